@@ -151,9 +151,6 @@ class Limits:
 
     view_points_max: int = 200_000
     """Points of other nodes in the view; further ones are counted and dropped."""
-    small_network_nodes: int = 8
-    """Most nodes of a *small* network, in which every node holds all points and a driver's list asks all nodes. Up to here
-    that costs less than forwarding searches and asking drivers' homes."""
 
     # Membership (SWIM; the names in HashiCorp's memberlist are ProbeInterval, ProbeTimeout, IndirectChecks, SuspicionMult)
 
@@ -307,6 +304,17 @@ class Limits:
     """First and longest pause before a message is repeated; doubled each time. A new message ends the pause."""
     webhook_keep_s: int = 259_200
     """How long a message is repeated: three days, to outlast a weekend."""
+
+    # Large networks
+
+    small_network_nodes: int = 8
+    """Most nodes of a *small* network, in which every node holds all points and a driver's list asks all nodes. Up to here
+    that costs less than forwarding searches and asking drivers' homes."""
+    feed_ms: int = 500
+    """Shortest interval between two messages of an owner to a holder of its points. With half of it, one broker would be the
+    limit of 50 busy nodes."""
+    cell_overlap_ms: int = 300_000
+    """How long a node goes on holding a cell that has passed to another. By then all nodes have learnt why."""
 
     # Retention of history
 

@@ -45,6 +45,9 @@ from nodes.requests.request import (
     ReadSession,
     ReadSnapshot,
     Request,
+    SearchHeld,
+    TripQuery,
+    is_query,
     is_trip_action,
     reports_energy,
 )
@@ -52,6 +55,7 @@ from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, MISDIRECTED, UNKNOWN_NODE, error_answer, is_problem, problem
 from nodes.trips.service import Trips
 
+_NodeQuery = FindPoints | ReadJournal | ReadSnapshot | ReadBookings | AskPartner | AskHome | SearchHeld
 _WITH_POWER = frozenset((ReadSession, FollowPower, Meter))
 
 
@@ -87,6 +91,10 @@ class Dispatcher:
         """Answers about a session with its share of a site's power. The node sets it."""
         self.check_driver: Callable[[Request], None] = lambda _request: None
         """Raises if a request books or starts for a blocked driver. The node sets it."""
+        self.search_held: Callable[[SearchHeld], Awaitable[Answer]]
+        """Answers another node's search. The node sets it."""
+        self.on_forwarded: Callable[[str, object], None] = lambda _owner, _driver_id: None
+        """Called with the owner and the driver of a forwarded change that has succeeded."""
         self.partners: Partners | None = None
         """The node sets it."""
         self._node_id = config.node_id
@@ -131,7 +139,7 @@ class Dispatcher:
             return self._replication.attested(action)  # about another node, so valid even if this database is outdated
         if forked is not None:
             raise Forked(node_id, forked)
-        if isinstance(action, (FindPoints, ReadJournal, ReadSnapshot, ReadBookings, AskPartner, AskHome)):
+        if isinstance(action, _NodeQuery):
             return await self._answer_query(action, forwarded_by)
         if partners is not None and partners.vouching.is_guests_booking(request, forwarded_by):
             await partners.check_guest(forwarded_by or "", request.key)
@@ -182,9 +190,7 @@ class Dispatcher:
         if self._metering is Metering.CHARGERS and principal.role is Role.DRIVER and reports_energy(action):
             raise EnergyForbidden("only a charger or an operator reports energy; a driver stops without energy_wh")
 
-    async def _answer_query(
-        self, query: FindPoints | ReadJournal | ReadSnapshot | ReadBookings | AskPartner | AskHome, sender: str | None
-    ) -> Answer:
+    async def _answer_query(self, query: _NodeQuery, sender: str | None) -> Answer:
         match query:
             case AskPartner():
                 assert self.partners is not None, "only a whole node has partners"
@@ -194,9 +200,11 @@ class Dispatcher:
             case FindPoints():
                 return await self._replication.find(query)
             case ReadJournal():
-                return await self._replication.journal(query)
+                return await self._replication.journal(query, sender)
             case ReadSnapshot():
-                return await self._replication.snapshot(query)
+                return await self._replication.snapshot(query, sender)
+            case SearchHeld():
+                return await self.search_held(query)
             case ReadBookings():
                 return (await self.driver_bookings.own(query)).answer()
 
@@ -215,6 +223,8 @@ class Dispatcher:
                 self.homes.on_forwarded(request, owner)
         if vouching is not None:
             vouching.on_answer(request, answer)
+        if answer.status < 400 and not (is_query(request.action) or isinstance(request.action, TripQuery)):
+            self.on_forwarded(owner, getattr(request.action, "driver_id", None))
         return answer
 
     async def send(self, request: Request, owner: str) -> Answer:

@@ -4,7 +4,7 @@ import asyncio
 import logging
 import secrets
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping, Sequence
-from functools import cached_property
+from functools import cached_property, partial
 from typing import TYPE_CHECKING, Any
 
 import orjson
@@ -17,6 +17,7 @@ from nodes.alerts.queries import load as load_alerts
 from nodes.billing.partner_items import PartnerItems
 from nodes.billing.queries import load as load_billing
 from nodes.billing.service import Billing
+from nodes.cells.service import Cells
 from nodes.cluster.event_stream import EventStream
 from nodes.cluster.fan_out import FanOut
 from nodes.cluster.gossip.anti_entropy import AntiEntropy
@@ -59,6 +60,7 @@ from nodes.stations.gateway import StationGateway
 from nodes.stations.queries import load as load_stations
 from nodes.tariffs.catalog import TariffCatalog
 from nodes.tariffs.queries import load as load_tariffs
+from nodes.trips.preparation import locate_stops
 from nodes.trips.queries import load as load_trips
 
 if TYPE_CHECKING:
@@ -222,6 +224,7 @@ class Node:
             self.peers,
             faults,
         )
+        self.cells = Cells(self.actor, self.view, self.point_index, self.publisher, clock, self.dispatcher.ask)
         self.fan_out = FanOut(config, self.view, clock, self.dispatcher.ask)
         self.partners = Partners(
             self.actor,
@@ -233,8 +236,7 @@ class Node:
             random_bytes,
             self.tariffs.find,
         )
-        self.trips = self.dispatcher.trips
-        self.homes = self.dispatcher.homes
+        self.trips, self.homes = self.dispatcher.trips, self.dispatcher.homes
         self.drivers = Blocks(self.actor, self.view, clock, self.dispatcher.ask)
         self.stations = StationGateway(
             self.actor, store, clock, self.dispatcher.ask, self.dispatcher.check_history, random_bytes, lease
@@ -254,7 +256,7 @@ class Node:
             clock,
         )
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
-        self.watchers = Watchers(bus, config.cluster)
+        self.watchers = Watchers(bus, config.cluster, self.view)
         self.bus_listener = NodeBusListener(
             self.actor, self.view, self.membership, self.publisher, self.point_index, self.event_stream, clock
         )
@@ -329,6 +331,7 @@ class Node:
         self.billing.issuer.start()
         self.eraser.start()
         self.retention.start()
+        self.cells.holding.start()
         self.anti_entropy.start()  # without a broker, it is the only source of other nodes' points
         if self.publisher is not None and self.bus is not None:
             self.publisher.start()
@@ -378,6 +381,7 @@ class Node:
         self.event_stream.close()
         await self.homes.calls.stop()
         await self.rollback_detector.stop()
+        await self.cells.stop()
         await self.anti_entropy.stop()
         await self.membership.prober.stop()
         says_farewell = says_farewell and self.fencing.refusal is None
@@ -404,7 +408,8 @@ class Node:
     async def list_points(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
         """Return a page of the points of all nodes. What it says of own ones is durable."""
         self.check_history()
-        return await self.search.page(filters, after, limit, is_timed=is_timed)
+        search = self.cells.search if self.cells.search.is_needed else self.search
+        return await search.page(filters, after, limit, is_timed=is_timed)
 
     def known_point(self, point_id: str) -> Answer | None:
         """Return another node's point as this one's view has it; None when it has nothing, or the point is an own one."""
@@ -415,11 +420,11 @@ class Node:
         """Let stations, sites, blocks, erasures, homes and partners count for the components that were created before them."""
         self.actor.is_offline = self.stations.is_offline
         self.dispatcher.answer_with_power = self.power.answer
+        self.dispatcher.on_forwarded = self.event_stream.on_booking
         self.dispatcher.check_driver = self.drivers.check_request
         self.stations.registry.is_blocked = self.stations.withdrawals.is_driver_blocked = self.drivers.is_blocked
         self.drivers.observers += (self.eraser.on_notices, self.stations.withdrawals.review)
         self.tariffs.was_erased = self.drivers.erasure_of
-        self.event_stream.on_readers = self.watchers.on_readers
         self.fan_out.locate = self.driver_bookings.fan_out.locate = self.homes.locate
         self.actor.journal.on_records = self.homes.registrar.on_records
         self.eraser.on_erased = self.homes.on_erased
@@ -427,6 +432,19 @@ class Node:
         connect_partners(
             self.partners, items, self.dispatcher, self.drivers, self.stations.registry, self.billing, self.eraser
         )
+
+    def _connect_cells(self, events: NodeEvents) -> None:
+        """Let this node hold cells, feed other holders, and search the network."""
+        holding, feeds = self.cells.holding, self.cells.feeds
+        self.bus_listener.on_echo = holding.decide
+        self.anti_entropy.on_points, self.cells.on_area = holding.review, self.watchers.on_view
+        self.replication.subscribe, self.membership.hash_for = feeds.subscribe, feeds.hash_for
+        self.dispatcher.search_held = self.cells.search.held
+        self.trips.coordinator.locate = partial(locate_stops, self.cells.search, self.config.limits.trip_candidates_max)
+        events.durable.add(holding.on_durable)
+        events.durable.add(feeds.on_durable)
+        events.time_passed.add(feeds.on_time)
+        events.member_changed.add(self.cells.on_member_changed)
 
     def _observe(self, events: NodeEvents, points_summary: PointsSummary) -> None:
         """Add the observers of each event, in the order in which they are called."""
@@ -440,6 +458,7 @@ class Node:
         events.durable.add(self.event_stream.on_durable)
         events.durable.add(self.stations.on_durable)
         events.durable.add(self.power.on_durable)
+        self._connect_cells(events)
         events.view_outdated.add(self.anti_entropy.sign)
         events.history_doubted.add(self.rollback_detector.suspect)
         events.member_changed.add(self.event_stream.on_member_changed)

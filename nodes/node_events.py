@@ -7,7 +7,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cluster.event_stream import EventStream, StreamItem
 from nodes.cluster.gossip.messages import relayed_payload
 from nodes.cluster.gossip.publisher import GossipPublisher
-from nodes.cluster.gossip.topics import Kind, is_watched
+from nodes.cluster.gossip.topics import Kind, is_watched, node_topic
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.membership import Membership
 from nodes.errors import StoreError
@@ -76,6 +76,9 @@ class NodeBusListener:
         event_stream: EventStream,
         clock: Clock,
     ) -> None:
+        self.on_echo: Callable[[], None] = lambda: None
+        """Called when this node's birth message has come back, and so the retained ones of the others have arrived."""
+        self._own_birth = node_topic(node_actor.config.cluster, node_actor.config.node_id, Kind.BIRTH)
         self._node_actor = node_actor
         self._view = view
         self._membership = membership
@@ -94,6 +97,7 @@ class NodeBusListener:
         assert self._publisher is not None
         self._point_index.connected = True
         self._publisher.on_connected()
+        self._view.doubt_feeds()
 
     def on_disconnected(self) -> None:
         """See ``BusListener.on_disconnected``."""
@@ -107,11 +111,13 @@ class NodeBusListener:
             return
         if not message.payload and self._publisher is not None:
             self._publisher.on_cleared(message.topic)
+        if message.topic == self._own_birth and not message.retain:
+            self.on_echo()
         heard = self._view.hear(message, (self._node_actor.epoch, self._node_actor.journal.ver), self._clock.now_ms())
         if heard is not None:
             topic, event = heard
             self._membership.hear(topic, event)
-            if topic.kind is Kind.POINTS:
+            if topic.kind in (Kind.POINTS, Kind.FEED):
                 return  # watchers get the public messages of these points, at most once a second each
             self._event_stream.publish(
                 lambda: StreamItem(

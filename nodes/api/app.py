@@ -33,6 +33,7 @@ from nodes.api.routes.sign_in import session_router
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
 from nodes.billing.routes import bills_router
+from nodes.cells.routes import cells_router
 from nodes.drivers.routes import drivers_router
 from nodes.history.routes import privacy_router
 from nodes.node import Node
@@ -57,6 +58,7 @@ ROUTERS = (
     trips_router,
     network_router,
     replication_router,
+    cells_router,
     health_router,
     session_router,
     export_router,

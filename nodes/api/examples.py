@@ -26,6 +26,11 @@ BODIES: dict[str, dict[str, Any]] = {
     "plugIn": {**_DRIVER, "duration_s": 3_600},
     "meter": {"energy_wh": 0},
     "stop": {**_DRIVER, "energy_wh": 0},
+    "searchHeldPoints": {
+        "filters": {"near": {"lat": -8.063, "lon": -34.871, "radius_m": 2_000}},
+        "after": "",
+        "limit": 10,
+    },
     "commitStop": {"trip_id": _TRIP},
     "abortStop": {"point_id": _POINT, "trip_id": _TRIP, "stop": 0},
     "ping": {

@@ -26,7 +26,7 @@ from nodes.cluster.gossip.messages import (
     Validity,
     encode_event,
 )
-from nodes.cluster.gossip.topics import POINT_KINDS, Kind, node_topic, point_topic, validity_topic
+from nodes.cluster.gossip.topics import POINT_KINDS, Kind, feed_topic, node_topic, point_topic, validity_topic
 from nodes.domain.point import Connector, Location, Point, PointSpec
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.session import SessionStatus
@@ -117,7 +117,8 @@ CHANNELS: tuple[Channel, ...] = (
         "recarga.node.birth",
         True,
         "A node has connected",
-        "Sent once after every connection to the broker. `life` numbers the connections of an epoch.",
+        "Sent after every connection to the broker, and again with a new `sample` of where its points are. `life` numbers "
+        "the connections of an epoch.",
         {"url": "http://127.0.0.1:9001", "points": 20, "life": 1},
     ),
     Channel(
@@ -150,6 +151,16 @@ CHANNELS: tuple[Channel, ...] = (
         "For other nodes: the state of points that have changed again within a second of their last `disponibilidade` message, "
         "at most four times a second. Other subscribers don't need it, because the next such message follows. Nodes of earlier "
         "versions don't send it. `points_hash` is as in `digest`.",
+        {"points": [_availability()], "points_hash": "5f2c1a9b7e3d4c60"},
+    ),
+    Channel(
+        Kind.FEED,
+        Event[ChangedPoints],
+        "recarga.node.feed",
+        False,
+        "Changed points of a node in the area that another node holds",
+        "Only in a large network, and only for that holder. A point outside the area has left it. `points_hash` covers the "
+        "node's points in the area.",
         {"points": [_availability()], "points_hash": "5f2c1a9b7e3d4c60"},
     ),
     Channel(
@@ -232,11 +243,15 @@ def _channel(channel: Channel) -> Json:
             "node": _parameter("The node's id: the part of its points' ids before the dot", "node", EXAMPLE_NODE)
         }
     else:
-        address = node_topic("{cluster}", "{node}", channel.kind)
         parameters = {
             "cluster": {"description": "Name of the nodes' cluster", "examples": [EXAMPLE_CLUSTER]},
             "node": _parameter("The node's id", "node", EXAMPLE_NODE),
         }
+        if channel.kind is Kind.FEED:
+            address = feed_topic("{cluster}", "{node}", "{holder}")
+            parameters["holder"] = {"description": "Id of the node that holds the area", "examples": ["server2"]}
+        else:
+            address = node_topic("{cluster}", "{node}", channel.kind)
     return {
         "address": address,
         "title": channel.title,

@@ -7,7 +7,15 @@ import secrets
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
-from nodes.cluster.gossip.topics import NODE_KINDS, POINT_KINDS, node_topic, point_topic, subscriptions, validity_topic
+from nodes.cluster.gossip.topics import (
+    NODE_KINDS,
+    POINT_KINDS,
+    feed_topic,
+    node_topic,
+    point_topic,
+    subscriptions,
+    validity_topic,
+)
 from nodes.domain.ids import is_point_id, owner_of
 from nodes.util.files import write_whole
 
@@ -30,6 +38,7 @@ def acl_text(cluster: str, points: Mapping[str, Collection[str]]) -> str:
         lines += ["", f"user {node_id}"]
         lines += [f"topic read {topic}" for topic in subscriptions(cluster)]
         lines += [f"topic write {node_topic(cluster, node_id, kind)}" for kind in NODE_KINDS]
+        lines += [f"topic read {feed_topic(cluster, '+', node_id)}", f"topic write {feed_topic(cluster, node_id, '+')}"]
         lines.append(f"topic write {validity_topic(node_id)}")
         lines += [f"topic write pontos/{point_id}/+" for point_id in sorted(own) if is_own(node_id, point_id)]
     return "\n".join(lines) + "\n"

@@ -38,9 +38,25 @@ class StreamItem:
         return None if self.ver is None else f"{self.node}:{self.ver}"
 
 
+@statically_frozen
+class Interest:
+    """What a reader wants."""
+
+    point_ids: frozenset[str] | None = None
+    """Only these points' events, and the nodes' states; None: all events."""
+    driver_id: str | None = None
+    """The reader is told when this driver's bookings may have changed. It must be allowed to list them."""
+
+    def has(self, item: StreamItem) -> bool:
+        """Whether an item is wanted."""
+        return self.point_ids is None or item.subject in self.point_ids or item.type in _FOR_ALL
+
+
+NODE_STATE, BOOKINGS_CHANGED = "node.state", "bookings.changed"
 NextItem = Callable[[], Awaitable[StreamItem | None]]
 EVENTS_MISSED = "events.missed"
 """Type of the event at the beginning of a stream that cannot resume."""
+_FOR_ALL = (NODE_STATE, BOOKINGS_CHANGED, EVENTS_MISSED)
 _OF_ANOTHER_NODE = 2**53
 _CLOSE_ONE_S = 5
 """``Retry-After`` of a reader with too many streams: one of them must be closed first."""
@@ -56,11 +72,10 @@ class EventStream:
     def __init__(self, *, readers_max: int, backlog: int) -> None:
         self.on_item: Callable[[StreamItem], None] | None = None
         """Called with every item, as a reader gets it that is never late. Virtual runs record them."""
-        self.on_readers: Callable[[int], None] = lambda _count: None
-        """Called with the number of readers when one has come or gone."""
         self._readers_max = readers_max
         self._backlog = backlog
         self._readers: dict[int, asyncio.Queue[StreamItem | None]] = {}
+        self._interests: dict[int, Interest] = {}
         self._lost: set[int] = set()
         """Readers that were too slow, and whose connections have not ended yet."""
         self._of: Counter[str] = Counter()
@@ -79,26 +94,39 @@ class EventStream:
         item = make()
         if self.on_item is not None:
             self.on_item(item)
-        for number, queue in list(self._readers.items()):
-            if queue.qsize() >= self._backlog:
-                del self._readers[number]
+        self._queue(item, [number for number in self._readers if self._interests[number].has(item)])
+
+    def on_booking(self, node_id: str, driver_id: object) -> None:
+        """Tell a driver's readers that a booking at a node has changed, by an event here or a forwarded request."""
+        numbers = [each for each in self._readers if driver_id and self._interests[each].driver_id == driver_id]
+        if numbers:
+            data = json_bytes({"type": BOOKINGS_CHANGED, "node": node_id})
+            self._queue(StreamItem(BOOKINGS_CHANGED, node_id, node_id, data), numbers)
+
+    def _queue(self, item: StreamItem, numbers: list[int]) -> None:
+        for number in numbers:
+            if self._readers[number].qsize() >= self._backlog:
                 self._lost.add(number)
-                queue.put_nowait(None)
+                self._readers.pop(number).put_nowait(None)
             else:
-                queue.put_nowait(item)
+                self._readers[number].put_nowait(item)
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Publish events of this node."""
         if self._readers or self.on_item is not None:
             for journal_event in events:
-                self.publish(partial(own_event_item, owner_of(journal_event.point_id), journal_event))
+                node_id = owner_of(journal_event.point_id)
+                self.publish(partial(own_event_item, node_id, journal_event))
+                self.on_booking(node_id, getattr(journal_event.event, "driver_id", None))
 
     def on_member_changed(self, node: NodeView) -> None:
         """Publish another node's new state."""
         self.publish(partial(member_item, node))
 
     @contextmanager
-    def joined(self, whose: str | None = None, whose_max: int = 0) -> Generator[NextItem, None, None]:
+    def joined(
+        self, whose: str | None = None, whose_max: int = 0, interest: Interest | None = None
+    ) -> Generator[NextItem, None, None]:
         """Be a reader within the context: the returned function waits for the next item, and returns None when the
         stream is closed or this reader is too slow.
 
@@ -114,14 +142,14 @@ class EventStream:
         number, self._next = self._next, self._next + 1
         queue: asyncio.Queue[StreamItem | None] = asyncio.Queue()
         self._readers[number] = queue
+        self._interests[number] = interest or Interest()
         with self._counted(whose):
             try:
-                self.on_readers(len(self))
                 yield queue.get
             finally:
                 self._readers.pop(number, None)
                 self._lost.discard(number)
-                self.on_readers(len(self))
+                del self._interests[number]
 
     @contextmanager
     def _counted(self, whose: str | None) -> Generator[None, None, None]:
@@ -200,7 +228,7 @@ def member_item(node: NodeView) -> StreamItem:
     """Return the stream item of another node's new state."""
     state, reason = node.shown
     data: Json = {
-        "type": "node.state",
+        "type": NODE_STATE,
         "node": node.node_id,
         "state": state,
         "epoch": node.epoch,
@@ -208,4 +236,4 @@ def member_item(node: NodeView) -> StreamItem:
         "since_ms": node.since_ms,
         **reason.json(),
     }
-    return StreamItem("node.state", node.node_id, node.node_id, json_bytes(data))
+    return StreamItem(NODE_STATE, node.node_id, node.node_id, json_bytes(data))

@@ -12,7 +12,7 @@ from nodes.domain.cluster import NodeState
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point, PointStatus
-from nodes.points.places import Near, Places
+from nodes.points.places import Coordinates, Near, Places
 from nodes.ports import BrokerRefusal, Clock, ReportsRefusals
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.record_json import Json, point_json
@@ -58,15 +58,18 @@ class PointIndex:
             self._update(point_id)
         node_actor.on_point = view.on_point = self._update
 
-    def page(self, filters: Filters, after: str, limit: int) -> tuple[list[Json], str | None]:
+    def page(
+        self, filters: Filters, after: str, limit: int, after_at: Coordinates | None = None
+    ) -> tuple[list[Json], str | None]:
         """Return up to ``limit`` points after the id ``after``, and the id to continue from (None: no more).
 
         They are sorted by id, or by distance if ``near`` is given. Own points may not be durable yet: see
-        ``NodeActor.flushed``.
+        ``NodeActor.flushed``. ``after_at``: where the point ``after`` is.
         """
         now_ms = self._clock.now_ms()
         found: list[Json] = []
-        candidates = self._by_id(filters, after) if filters.near is None else self._places.nearest(filters.near, after)
+        near = filters.near
+        candidates = self._by_id(filters, after) if near is None else self._places.nearest(near, after, after_at)
         for point_id in candidates if filters.free is None else self._free(candidates, filters.free, now_ms):
             item = self._match(point_id, filters, now_ms)
             if item is not None:

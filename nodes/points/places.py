@@ -9,6 +9,9 @@ from nodes.domain.frozen import statically_frozen
 
 EARTH_RADIUS_M = 6_371_008.8
 """Mean radius (IUGG)."""
+HALF_CIRCLE_M = math.pi * EARTH_RADIUS_M
+Coordinates = tuple[float, float]
+"""Latitude and longitude."""
 _ROW_DEGREES = 0.02
 """Height of a row: 2.2 km, about as far as drivers search."""
 _CIRCLE_POINTS = 128
@@ -81,13 +84,14 @@ class Places:
             if not row:
                 del self._rows[_row(place.lat)]
 
-    def nearest(self, near: Near, after: str = "") -> Iterator[str]:
+    def nearest(self, near: Near, after: str = "", after_at: Coordinates | None = None) -> Iterator[str]:
         """Return the points in the circle, nearest first: those that come after the point ``after``, or all if it isn't there.
 
-        No point may be added or removed meanwhile.
+        ``after_at``: where that point is, which need not be here then. No point may be added or removed meanwhile.
         """
         if after:
-            return self._search(near, after)
+            known_place = self._places.get(after)
+            return self._search(near, after, after_at or (known_place and (known_place.lat, known_place.lon)))
         # Drivers who find nothing free look again from the same place.
         known = self._recent.get(near)
         if known is None:
@@ -98,14 +102,13 @@ class Places:
             known = self._recent[near] = list(self._search(near, after))
         return iter(known)
 
-    def _search(self, near: Near, after: str) -> Iterator[str]:
+    def _search(self, near: Near, after: str, after_at: Coordinates | None = None) -> Iterator[str]:
         x, y, z = on_sphere(near.lat, near.lon)
         done, done_m = (-1.0, ""), 0.0
-        if (last := self._places.get(after)) is not None:
-            done_m = near.distance_m(last.lat, last.lon)
+        if after_at is not None:
+            done_m = near.distance_m(*after_at)
             if done_m <= near.radius_m:
-                dx, dy, dz = last.x - x, last.y - y, last.z - z
-                done = dx * dx + dy * dy + dz * dz, after
+                done = squared_chord(near, *after_at), after
         for radius_m in self._radii(near, done_m):
             longest = (2 * math.sin(min(math.pi, radius_m / EARTH_RADIUS_M) / 2)) ** 2
             south, north = near.lat - _degrees(radius_m), near.lat + _degrees(radius_m)
@@ -144,11 +147,10 @@ class Places:
         if len(self._places) <= _CIRCLE_POINTS:  # comparing all takes less time than looking for the range
             yield from ((row, 0, len(row)) for row in self._rows.values())
             return
-        height = _degrees(radius_m)
-        if abs(near.lat) + height >= 90:  # the circle holds a pole, and so any longitude
+        height, width = _degrees(radius_m), _width(near, radius_m)
+        if width == math.inf:
             sides = [(-180.0, 180.0)]
         else:
-            width = math.degrees(math.asin(math.sin(math.radians(height)) / math.cos(math.radians(near.lat))))
             west, east = near.lon - width, near.lon + width
             sides = [(west, east)]
             if west < -180:
@@ -163,6 +165,26 @@ class Places:
                     first, last = bisect_left(row, (west,)), bisect_right(row, (east, _ANY_LAT))
                     if first < last:
                         yield row, first, last
+
+
+def squared_chord(near: Near, lat: float, lon: float) -> float:
+    """Return what orders a place by its distance from the centre, exactly as a search computes it."""
+    (x, y, z), (px, py, pz) = on_sphere(near.lat, near.lon), on_sphere(lat, lon)
+    return (dx := px - x) * dx + (dy := py - y) * dy + (dz := pz - z) * dz
+
+
+def box_around(near: Near) -> tuple[float, float, float, float]:
+    """Return the southern, western, northern and eastern bound of a circle. Across a pole or 180°, it has all longitudes."""
+    height, width = _degrees(near.radius_m), _width(near, near.radius_m)
+    west, east = (near.lon - width, near.lon + width) if abs(near.lon) + width <= 180 else (-180.0, 180.0)
+    return max(-90.0, near.lat - height), west, min(90.0, near.lat + height), east
+
+
+def _width(near: Near, radius_m: float) -> float:
+    """Return how many degrees a circle reaches to the east; infinity if it holds a pole."""
+    if abs(near.lat) + (height := _degrees(radius_m)) >= 90:
+        return math.inf
+    return math.degrees(math.asin(math.sin(math.radians(height)) / math.cos(math.radians(near.lat))))
 
 
 def _degrees(distance_m: float) -> float:

@@ -13,6 +13,7 @@ import orjson
 from pydantic import ConfigDict, Field, TypeAdapter
 from typing_extensions import TypeIs
 
+from nodes.domain.cells import Area
 from nodes.domain.cluster import NodeState
 from nodes.domain.commands import Cancel, ChangePoint, Command, CreatePoint, Meter, PlugIn, Stop
 from nodes.domain.fields import without_later
@@ -81,6 +82,8 @@ class PingPayload:
     """In a response: whether the requested node could be reached."""
     vouched: bool = False
     """Whether that contact was at the receiver's configured address."""
+    sample_hash: _Count | None = None
+    """The hash of where the sender's points are, by which large networks divide the map."""
 
 
 PING_PAYLOAD: TypeAdapter[PingPayload] = TypeAdapter(PingPayload)
@@ -141,6 +144,8 @@ class ReadJournal:
 
     after_ver: int
     limit: int
+    area: Area | None = None
+    """What the asking node holds from now on; None: it doesn't say, and the response is about all points."""
 
 
 @statically_frozen
@@ -149,6 +154,14 @@ class ReadSnapshot:
 
     after: str
     limit: int
+    area: Area | None = None
+
+
+@statically_frozen
+class SearchHeld:
+    """Search the points that a node owns or holds (``nodes.cells.results``). The request's ``point_id`` is its id."""
+
+    search: dict[str, Any]
 
 
 @statically_frozen
@@ -236,6 +249,7 @@ Query = (
     | FindPoints
     | ReadJournal
     | ReadSnapshot
+    | SearchHeld
     | ReadConfirmedPosition
     | ReadBookings
     | Ping

@@ -8,7 +8,7 @@ across restarts.
 
 import asyncio
 import logging
-from collections.abc import Callable, Container, Sequence
+from collections.abc import Awaitable, Callable, Container, Sequence
 from dataclasses import replace
 from zlib import crc32
 
@@ -90,6 +90,8 @@ class Coordinator:
         """Returns the nodes whose points a caller's trip may have. The node sets this and the following."""
         self.partners_of: Callable[[str], Container[str]] = lambda _driver_id: ()
         """Returns the nodes that know a driver under a contract, and must not learn their name."""
+        self.locate: Callable[[PlanTrip, frozenset[str] | None], Awaitable[PlanTrip | Answer]] | None = None
+        """Finds the points of stops near a place that other nodes hold."""
         self._node_actor = node_actor
         self._trip_store = TripStore(node_actor, store, clock)
         self._clock = clock
@@ -125,12 +127,16 @@ class Coordinator:
         """
         assert isinstance(request.action, PlanTrip) and request.key is not None
         deadline_s = self._clock.monotonic_s() + self._limits.wait_ms(request.timeout_ms) / 1000
+        plan: PlanTrip | Answer = request.action
         with timing.waiting(Part.QUEUE):
+            if self.locate is not None and not all(stop.points for stop in request.action.stops):
+                nodes = None if request.caller is None else self.nodes_of_trip(request.caller, request.action)
+                plan = await self.locate(request.action, nodes)
             await self._wait_for_journal_room(deadline_s, timing)
             known = await self._trip_store.known(request.key, request.fingerprint)
         if isinstance(known, Answer):
             return known
-        active = known or self._begin(request, request.action, request.key)
+        active = known or (plan if isinstance(plan, Answer) else self._begin(request, plan, request.key))
         if isinstance(active, Answer):
             with timing.waiting(Part.WRITE):
                 await self._node_actor.journal.flushed()

@@ -4,6 +4,7 @@ import asyncio
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 
+from nodes.cells.search import NetworkSearch
 from nodes.domain.calendar import Window
 from nodes.domain.commands import PrepareStop
 from nodes.domain.ids import owner_of
@@ -14,7 +15,7 @@ from nodes.ports import Clock
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, PlanTrip, Request, StopWish
 from nodes.responses.answer import Answer
-from nodes.responses.problems import NO_POINT_FITS, error_answer, problem
+from nodes.responses.problems import AREA_MISSING, NO_POINT_FITS, error_answer, problem
 from nodes.trips.answers import held_from, is_busy, is_final, is_unknown
 from nodes.trips.timing import TripTiming
 from nodes.util.tasks import end
@@ -45,17 +46,43 @@ def candidates(
     return wanted
 
 
+async def locate_stops(
+    search: NetworkSearch, limit: int, plan: PlanTrip, nodes: frozenset[str] | None
+) -> PlanTrip | Answer:
+    """Return a plan with the nearest points for the stops that name a place, if other nodes may hold these.
+
+    Returns a problem if none is found where an area is missing: that is no reason to refuse the trip for good.
+    """
+
+    async def locate(stop: StopWish) -> StopWish | Answer:
+        found = None if stop.points else await search.find(_filters(stop, nodes), "", limit)
+        if found is None or isinstance(found, Answer):
+            return found or stop
+        if not found.items and any(each["area"] for each in found.missing):
+            return problem(AREA_MISSING, found.missing[0]["detail"], retry_after_s=5)
+        return replace(stop, points=tuple(point["id"] for point in found.items))
+
+    if not search.is_needed:
+        return plan
+    stops = await asyncio.gather(*map(locate, plan.stops))
+    located = replace(plan, stops=tuple(each for each in stops if isinstance(each, StopWish)))
+    return next((each for each in stops if isinstance(each, Answer)), located)
+
+
 def _nearby(point_index: PointIndex, stop: StopWish, limit: int, nodes: frozenset[str] | None) -> Sequence[str]:
+    found, _ = point_index.page(_filters(stop, nodes), "", limit)
+    return [point["id"] for point in found]
+
+
+def _filters(stop: StopWish, nodes: frozenset[str] | None) -> Filters:
     assert stop.near is not None, "a stop names points or coordinates"
     near = stop.near
-    filters = Filters(
+    return Filters(
         min_power_w=near.min_power_w,
         near=Near(near.lat, near.lon, near.radius_m),
         free=Window(stop.start_ms, stop.end_ms),
         nodes=nodes,
     )
-    found, _ = point_index.page(filters, "", limit)
-    return [point["id"] for point in found]
 
 
 _PAUSE_S = 0.05

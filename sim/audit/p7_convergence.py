@@ -1,6 +1,6 @@
 """P7: after the last fault, every view comes to equal its owner's state; and no view ever goes back to an older version.
 
-Views are read during the run, and at the end from every node for every other node's point.
+Views are read during the run, and at the end from every node for every other node's point that it holds.
 """
 
 from bisect import bisect_right
@@ -11,6 +11,7 @@ from sim.audit.history import Operation
 from sim.audit.p5_explanations import objection_to_read
 from sim.audit.p6_ownership import owner_of
 from sim.audit.p7_membership import check_membership
+from sim.audit.p7_searches import check_searches
 from sim.audit.point_model import PointLog
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
@@ -24,6 +25,7 @@ _MOMENT_MS = 5_000
 def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P7."""
     check_membership(audit_input, findings)
+    check_searches(audit_input, findings)
     views, metadata = audit_input.history.views, audit_input.history.metadata
     if not views:
         findings.notes.append("no view was read in this run")

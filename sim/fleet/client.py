@@ -1,7 +1,8 @@
 """The fleet's client: sends requests to the nodes, records them in the history, and holds what all vehicles share."""
 
 from collections import Counter
-from collections.abc import Coroutine, Generator, Sequence
+from collections.abc import Callable, Coroutine, Generator, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 
@@ -14,6 +15,7 @@ from nodes.responses.answer import Answer
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City
+from sim.fleet.generated_points import Place
 from sim.fleet.point_queue import PointQueue
 from sim.fleet.request_outcome import RequestOutcome, read_answer, recorded_answer, trip_of
 from sim.fleet.target import ALL_NODES, NoAnswerError, NotSentError, PointSearch, Target
@@ -29,6 +31,7 @@ if TYPE_CHECKING:
 _BUSY_STATUSES = (429, 503)
 """HTTP statuses whose ``Retry-After`` the history keeps."""
 _OF_TRIPS = (PlanTrip, CancelTrip, ReadTrip)
+_CIRCLE_POINTS_MAX = 200
 LONG_TIMEOUT_MS = 10_000
 """Timeout of requests in the liveness phase: long enough for slow disks and links."""
 
@@ -164,6 +167,8 @@ class FleetClient:
     power_log: PowerLog = field(default_factory=PowerLog, kw_only=True)
     stations: "dict[str, tuple[Station, dict[str, str]]]" = field(default_factory=dict, kw_only=True)
     """By point, the simulated station at which vehicles plug in, and the driver of each of its transactions."""
+    watch: "Callable[[str, list[str]], AbstractContextManager[None]] | None" = field(default=None, kw_only=True)
+    """Lets a node receive some points' events for a tab, within the context. Only in virtual time."""
 
     is_queue_told_all: bool = field(default=False, init=False)
     """Whether points become free only by vehicles leaving them, so that who waits need not search again."""
@@ -261,6 +266,17 @@ class FleetClient:
             self._send_and_record(caller, "read", node_id, answering, intended_ns, {"value": {"what": "points"}})
         )
 
+    def search_circle(
+        self, caller: Identity, node_id: str, place: Place, *, last: bool = False
+    ) -> Coroutine[Any, Any, RequestOutcome]:
+        """Return a coroutine that searches for all points near a place, and records them for the audit."""
+        search = PointSearch(place.lat, place.lon, self.scenario.fleet.look_radius_m, _CIRCLE_POINTS_MAX)
+        answering = self.target.search_points(node_id, search, LONG_TIMEOUT_MS)
+        circle = [search.lat, search.lon, search.radius_m]
+        value = {"what": "points", "circle": circle, "limit": search.limit, "last": last}
+        due_ns = None if last else self.bridge.due_ns(self.environment.now)
+        return self._send_and_record(caller, "read", node_id, answering, due_ns, {"value": value})
+
     def read_view(
         self, caller: Identity, node_id: str, point_id: str, *, last: bool = False
     ) -> Coroutine[Any, Any, RequestOutcome]:
@@ -272,7 +288,7 @@ class FleetClient:
         )
         invoke = {"value": {"what": "view"} | ({"last": True} if last else {}), "point": point_id}
         return self._send_and_record(
-            caller, "read", node_id, answering, self.bridge.due_ns(self.environment.now), invoke
+            caller, "read", node_id, answering, None if last else self.bridge.due_ns(self.environment.now), invoke
         )
 
     def send(

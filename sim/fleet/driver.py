@@ -213,6 +213,8 @@ class Driver:
             return []
         plan, client, items = self.plan, self.client, outcome.body["items"]
         ids = list(map(_id_of, items))
+        if self.tab is not None:
+            self.tab.show(ids)
         if client.city.stations:
             others = {point.id for point in client.city.station_points}
             ids = [each for each in ids if each not in others]

@@ -14,6 +14,7 @@ from nodes.requests.request import ReadPoint, Request
 from nodes.util.backoff import backoff
 from sim.fleet.background_client import BackgroundClient
 from sim.fleet.client import FleetClient, Identity
+from sim.fleet.generated_points import place_in
 from sim.fleet.outages import Outage
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
@@ -80,6 +81,16 @@ class Operator(BackgroundClient):
             yield from self._send(point_id, *_UNDO["retirement"])
             client.queue.freed(point_id)
 
+    def relocate_points(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
+        """Give a point new coordinates, ``per_hour`` times on average."""
+        client, environment = self._client, self._client.environment
+        while (pause_s := rng.expovariate(per_hour / 3600)) < self._until_s - environment.now:
+            yield environment.timeout(pause_s)
+            place = place_in(client.scenario.network.area, rng)
+            location = {"lat": place.lat, "lon": place.lon}
+            move = ChangePoint(location=tuple(location.items()))
+            yield from self._send(rng.choice(client.city.points).id, move, {"location": location})
+
     def _choose_point(self, rng: Random) -> str:
         city = self._client.city
         is_of_station = bool(city.station_points) and rng.random() < _STATIONS_SHARE
@@ -141,7 +152,9 @@ class Watcher:
         self._client = client
 
     def watch_views(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
-        """Read a random node's view of another node's point, ``per_hour`` times on average."""
+        """Read a random node's view of another node's point, ``per_hour`` times on average. In a large network, search
+        around it too.
+        """
         client, nodes = self._client, self._client.city.node_ids
         if per_hour <= 0 or len(nodes) < 2:
             return
@@ -151,6 +164,9 @@ class Watcher:
             point_id = rng.choice(client.city.points).id
             others = [node for node in nodes if node != owner_of(point_id)]
             yield client.bridge.event_of(client.read_view(reader, rng.choice(others), point_id))
+            if len(nodes) > client.scenario.virtual.node_limits().small_network_nodes:
+                place = client.city.by_id[point_id].place
+                yield client.bridge.event_of(client.search_circle(reader, rng.choice(nodes), place))
 
     def watch_points(self, rng: Random, per_hour: float) -> Generator[Event, Any, None]:
         """Read a point through any node at the moment at which a request to change it is sent.

@@ -108,6 +108,8 @@ def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:
     if asked.get("what") in ("reservations", "sessions"):
         ids, missing = [each["id"] for each in items], [each["node"] for each in body["missing"]]
         return {"ids": ids, "missing": missing, "is_whole": body["next_cursor"] is None}
+    if "circle" in asked:
+        return {"count": len(items), "points": [item["id"] for item in items], "missing": len(body.get("missing", ()))}
     return {"count": len(items), "stale": len([item for item in items if item.get("stale")])}
 
 

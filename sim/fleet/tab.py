@@ -1,6 +1,7 @@
 """A driver's open tab of the web client, which reads their lists."""
 
 from collections.abc import Generator
+from contextlib import ExitStack
 from typing import Any
 
 from simpy.events import Event
@@ -29,6 +30,8 @@ class Tab:
         self._node_ids = node_ids
         self._rng = client.randomness.stream("tab_node", plan.vehicle)
         self._identity = Identity(plan.vehicle, plan.class_name, _FIRST_PROCESS + plan.vehicle)
+        self._node_id = self._rng.choice(node_ids)
+        self._map = ExitStack()
         self._is_open = True
         self._woken = client.environment.event()
         self._is_outdated = True
@@ -39,9 +42,16 @@ class Tab:
         self._is_outdated = True
         self._wake()
 
+    def show(self, point_ids: list[str]) -> None:
+        """Have these points on the map, and their events."""
+        self._map.close()
+        if self._client.watch is not None:
+            self._map.enter_context(self._client.watch(self._node_id, point_ids))
+
     def close(self) -> Event:
         """Close the tab. The event triggers when it has read the last change."""
         self._is_open = False
+        self._map.close()
         self._wake()
         return self._process
 
@@ -50,14 +60,14 @@ class Tab:
             self._woken.succeed()
 
     def _run(self) -> Generator[Event, Any, None]:
-        client, node_id = self._client, self._rng.choice(self._node_ids)
+        client = self._client
         while self._is_outdated or (self._is_open and not client.closing.triggered):
             self._is_outdated, self._woken = False, client.environment.event()
             for kind in (BookingKind.RESERVATIONS, BookingKind.SESSIONS):
                 request = Request(ALL_NODES, ReadBookings(kind, _PAGE, self._driver_id))
                 value = {"what": kind.value, "driver_id": self._driver_id}
-                outcome = yield client.request(self._identity, "read", node_id, request, value)
+                outcome = yield client.request(self._identity, "read", self._node_id, request, value)
                 if outcome.needs_another_node:
-                    node_id = self._rng.choice(self._node_ids)
+                    self._node_id = self._rng.choice(self._node_ids)
             if not self._woken.triggered:
                 yield from client.pause_until(self._woken, _REFRESH_S)

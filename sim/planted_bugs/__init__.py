@@ -6,6 +6,7 @@ function that is called in place of one of ``nodes`` (see ``planting``).
 
 from sim.planted_bugs import (
     billing,
+    cells,
     cluster,
     durability,
     history,
@@ -27,6 +28,7 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
         points,
         durability,
         cluster,
+        cells,
         trips,
         stations,
         privacy,

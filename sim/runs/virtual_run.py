@@ -37,7 +37,7 @@ from sim.runs.scheduler_problems import log_scheduler_problems
 from sim.scenario.faults import Fault
 from sim.scenario.load import LoadedScenario
 from sim.worlds.virtual.billing_operator import BillingOperator
-from sim.worlds.virtual.convergence import measure_convergence
+from sim.worlds.virtual.convergence import holds, measure_convergence
 from sim.worlds.virtual.received import ReceivedLog
 from sim.worlds.virtual.world import VirtualWorld
 
@@ -72,6 +72,7 @@ def node_log(path: Path, loop: VirtualLoop) -> Iterator[None]:
 
 _WARM_UP_S = 60.0
 """Virtual time before the scenario begins, in which the nodes start and learn each other's points."""
+_FINAL_POINTS_MAX = 500
 _UNPLUG_S = 300.0
 """Virtual time that vehicles have to unplug after ``closing``."""
 _CONCURRENT_READS = 50
@@ -191,7 +192,7 @@ class VirtualRun:
             await self._loop.future_of(phases)
             for node_id, listed in await world.members():
                 record.members(node_id, listed)
-            await self._final_view_reads(client)
+            await self._final_view_reads(client, world)
             await liveness_phase.read_all_points()
             await world.visit_as_stranger(received)
             if world.partners is not None:
@@ -229,6 +230,7 @@ class VirtualRun:
             scale=1.0,
             fleet_size=self._fleet.numbers,
             power_log=power_log,
+            watch=world.watching,
         )
 
     def _phases(
@@ -259,6 +261,9 @@ class VirtualRun:
             outages.append(
                 environment.process(operator.retire_points(self._randomness.stream("retirements"), per_hour))
             )
+        if per_hour := self._scenario.virtual.relocations_per_hour:
+            rng = self._randomness.stream("relocations")
+            outages.append(environment.process(operator.relocate_points(rng, per_hour)))
         environment.process(self._misbehaving_client(client).run())
         billed = [self._loop.event_of(billing.run())] if self._scenario.virtual.billing_acts_per_hour else []
         ending = [] if world.partners is None else [self._loop.event_of(world.partners.end_agreements(self._scenario))]
@@ -336,14 +341,24 @@ class VirtualRun:
         ):
             self._environment.process(watching)
 
-    async def _final_view_reads(self, client: FleetClient) -> None:
-        """Read every node's view of every other node's points. The audit compares them with the owners."""
+    async def _final_view_reads(self, client: FleetClient, world: VirtualWorld) -> None:
+        """Read every node's view of every other node's points. The audit compares them with the owners.
+
+        In a large network, read some points at their holders, and search around them.
+        """
         steps = []
-        for place, point in enumerate(client.city.points):
-            for number, node_id in enumerate(client.city.node_ids):
+        points, nodes = client.city.points, client.city.node_ids
+        is_large = len(nodes) > self._scenario.virtual.node_limits().small_network_nodes
+        for place, point in enumerate(points[:: len(points) // _FINAL_POINTS_MAX + 1] if is_large else points):
+            owner = world.hosts[owner_of(point.id)].node
+            state = None if owner is None else owner.actor.point(point.id)
+            for number, node_id in enumerate(nodes):
+                reader = Identity(-1, "reader", -1 - place * len(nodes) - number)
                 if node_id != owner_of(point.id):
-                    reader = Identity(-1, "reader", -1 - place * len(client.city.node_ids) - number)
-                    steps.append(client.read_view(reader, node_id, point.id, last=True))
+                    if state is None or holds(world.hosts[node_id], state):
+                        steps.append(client.read_view(reader, node_id, point.id, last=True))
+                elif is_large:
+                    steps.append(client.search_circle(reader, nodes[place % len(nodes)], point.place, last=True))
         for start in range(0, len(steps), _CONCURRENT_READS):
             await asyncio.gather(*steps[start : start + _CONCURRENT_READS])
 

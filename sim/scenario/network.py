@@ -71,7 +71,7 @@ POINTS_MAX = 20_000
 class Network(ScenarioModel):
     """The nodes and their charging points: at sites, scattered over an area, or from points files."""
 
-    nodes: Annotated[int, Field(ge=1, le=50)] | Annotated[list[NodeId], Field(min_length=1, max_length=50)] = 3
+    nodes: Annotated[int, Field(ge=1, le=500)] | Annotated[list[NodeId], Field(min_length=1, max_length=500)] = 3
     """Number of nodes (``server1``, ``server2``, …), or their ids. Default with ``sites``: the nodes that these name;
     with ``power``: 1."""
     companies: Annotated[list[Company], Field(max_length=50)] = []

@@ -67,7 +67,8 @@ class Client(ScenarioModel):
     is another company's node. Otherwise it stays with one node while that responds, as a browser does."""
     tab_share: Share = 0.0
     """Share of the drivers who have the web client open during their visit. A tab reads the driver's reservations and sessions
-    when it opens, after each of their changes, and once a minute of civil time."""
+    when it opens, after each of their changes, and once a minute of civil time. In virtual time its node also receives the
+    events of the points that the driver's last search has found."""
 
 
 class Generator(ScenarioModel):

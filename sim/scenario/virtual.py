@@ -85,6 +85,8 @@ class Virtual(ScenarioModel):
     """How often the operator changes a price, or takes a point out of service for a while."""
     retirements_per_hour: PerHour = 0
     """How often the operator retires a point, which ends its reservations and its charge, and brings it back soon after."""
+    relocations_per_hour: PerHour = 0
+    """How often the operator gives a point other coordinates within ``network.area``."""
     meter_values_per_hour: PerHour = 0
     """How often a building's meter reports a random load to each site of stations that has a limit. The meter falls silent now
     and then; a third of the connection is firm. Only the audit knows these limits: the report's figures don't."""

@@ -101,12 +101,12 @@ class LocalWorld:
             watcher.result()
 
     async def wait_until_ready(self, timeout_s: float = 30.0) -> None:
-        """Wait until every node knows all points. Raises ``ChildError`` after ``timeout_s``."""
+        """Wait until every node holds the points that it is to hold. Raises ``ChildError`` after ``timeout_s``."""
         total = len(self._city.points)
         deadline_s = time.monotonic() + timeout_s
         async with aiohttp.ClientSession() as session:
             for node_id, url in self.urls.items():
-                while await _known_points(session, url) < total:
+                while not await _has_its_share(session, url, len(self.urls), total):
                     if time.monotonic() > deadline_s:
                         raise ChildError(f"{node_id} did not learn of all {total} points within {timeout_s:.0f} s")
                     await asyncio.sleep(0.05)
@@ -214,9 +214,10 @@ async def _gather_all(steps: Iterable[Awaitable[T]]) -> list[T]:
     return [result for result in results if not isinstance(result, BaseException)]
 
 
-async def _known_points(session: aiohttp.ClientSession, url: str) -> int:
+async def _has_its_share(session: aiohttp.ClientSession, url: str, nodes: int, points: int) -> bool:
     with suppress(aiohttp.ClientError, TimeoutError):
         async with session.get(f"{url}/v1/nodes") as response:
-            body = await response.json()
-            return sum(item["points_seen"] for item in body["items"])
-    return -1
+            items = (await response.json())["items"]
+        has_all = sum(item["points_seen"] for item in items) >= points
+        return has_all or (len(items) == nodes and all(item.get("loaded") for item in items))
+    return False

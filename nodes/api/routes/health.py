@@ -27,6 +27,8 @@ def health_router(handler: RequestHandler) -> APIRouter:
             "epoch": node.actor.epoch,
             "broker_connected": node.point_index.connected,
         }
+        if node.cells.holding.layout is not None:
+            body["is_large"] = True
         return Response(orjson.dumps(body), code, media_type="application/json")
 
     @api.get("/healthz", "isAlive", "Check that the node runs", EVERYBODY, HealthAnswer, has_problems=False)

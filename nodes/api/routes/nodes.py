@@ -10,17 +10,19 @@ from fastapi import Request as HttpRequest
 from fastapi.sse import EventSourceResponse, ServerSentEvent
 
 from nodes.api.documentation import EPOCH_HEADER, FORWARDED_HEADER
-from nodes.api.middleware.caller import check_node, check_token_for, identity_of
+from nodes.api.middleware.caller import check_node, check_token_for, driver_of, identity_of
 from nodes.api.node_list import known_nodes
 from nodes.api.operations import ANY_TOKEN, NODES, OPERATORS, Operations
+from nodes.api.parameters import invalid
 from nodes.api.request_handler import RequestHandler, ok
-from nodes.api.schemas.fields import NodeId, PointId
+from nodes.api.schemas.fields import DriverId, NodeId, PointId
 from nodes.api.schemas.requests import PingBody
 from nodes.api.schemas.responses import NodeList, RemovedAnswer
 from nodes.cluster.event_reader import read_events
-from nodes.cluster.event_stream import EVENTS_MISSED, NextItem, StreamItem, resume_ver
+from nodes.cluster.event_stream import EVENTS_MISSED, Interest, NextItem, StreamItem, resume_ver
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
+from nodes.domain.ids import POINT_ID_PATTERN
 from nodes.errors import StoreUnreadable
 from nodes.node import Node
 from nodes.requests.principal import Role
@@ -52,6 +54,10 @@ async def remove_node(node: Node, node_id: str) -> Answer:
 
 _CHECK_INTERVAL_S = 1.0
 """How often a stream's token is checked again: as often as the key file."""
+_POINTS_MAX = 250
+"""Points of one stream: with ids of 30 characters they fill a query."""
+_POINT_ID = POINT_ID_PATTERN.strip("^$")
+_POINT_IDS = f"^({_POINT_ID}(,{_POINT_ID})*)?$"
 
 
 def network_router(handler: RequestHandler) -> APIRouter:
@@ -105,14 +111,44 @@ def network_router(handler: RequestHandler) -> APIRouter:
         check_node(http, body.tidings.sender.node)
         return await handler.send(http, node.id, Ping(body.tidings, body.reach))
 
-    async def event_reader(http: HttpRequest) -> AsyncIterator[NextItem]:
+    async def interest_of(
+        http: HttpRequest,
+        points: Annotated[
+            str | None,
+            Query(
+                pattern=_POINT_IDS,
+                description=f"up to {_POINTS_MAX} ids, with commas: only these points' events, and the nodes' states",
+            ),
+        ] = None,
+        driver_id: Annotated[
+            DriverId | None,
+            Query(description="adds `bookings.changed` when this node makes or forwards a booking of theirs"),
+        ] = None,
+    ) -> Interest:
+        point_ids = None if points is None else frozenset(filter(None, points.split(",")))
+        if len(point_ids or ()) > _POINTS_MAX:
+            raise invalid("query", "points", f"expected at most {_POINTS_MAX} points", None)
+        identity = identity_of(http)
+        who = None if identity is None else identity.principal
+        may_list = who is None or (who.role in (Role.DRIVER, Role.OPERATOR) and who.is_for(node.id))
+        return Interest(point_ids, driver_of(http, driver_id) if driver_id is not None and may_list else None)
+
+    async def event_reader(
+        http: HttpRequest,
+        interest: Annotated[Interest, Depends(interest_of)],
+        point_id: Annotated[PointId | None, Query(description="only events of this point")] = None,
+    ) -> AsyncIterator[NextItem]:
         """Register a reader of the event stream for the duration of the request.
 
         A dependency, and not part of the endpoint's generator, for two reasons: it is always cleaned up, even if the
         generator is never finished; and its errors occur before the response has begun, so that they become a status.
         """
         node.check_history()
-        with node.event_stream.joined(*_share(http, node.config.limits)) as next_item:
+        watched = [point_id] if point_id is not None else interest.point_ids
+        with (
+            node.event_stream.joined(*_share(http, node.config.limits), interest) as next_item,
+            node.watchers.watching(watched),
+        ):
             await node.watchers.subscribed()
             yield next_item
 
@@ -128,6 +164,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
     async def watch_events(
         http: HttpRequest,
         next_item: Annotated[NextItem, Depends(event_reader)],
+        interest: Annotated[Interest, Depends(interest_of)],
         point_id: Annotated[PointId | None, Query(description="only events of this point")] = None,
         node_id: Annotated[
             NodeId | None, Query(alias="node", description="only events of this node and its points")
@@ -141,7 +178,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
     ) -> AsyncIterator[ServerSentEvent]:
         """This node's events once they are durable, with an id such as `server1:17` (17 is their `ver`), and other nodes'
         events from gossip. They contain no names and no cards. Only a trip's driver and the node's operators are told which
-        trip an event is about.
+        trip an event is about. In a large network, name the `points`: else this node has to read all changes of all nodes.
 
         A reader that is too slow is disconnected and can resume from the last id. If this node can't resume there, because the
         id is another node's or too old, the stream begins with the event `events.missed`: read the state again. A stream
@@ -154,7 +191,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
         with suppress(StoreUnreadable):  # the status is sent by now: the stream ends, and its client resumes it
             async with aclosing(reading) as items:
                 async for item in items:
-                    is_wanted = point_id in (None, item.subject) and node_id in (None, item.node)
+                    is_wanted = point_id in (None, item.subject) and node_id in (None, item.node) and interest.has(item)
                     if is_wanted or item.type == EVENTS_MISSED:
                         yield ServerSentEvent(event=item.type, id=item.id, raw_data=item.data.decode())
 

@@ -12,10 +12,18 @@ from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.fields import NodeId, PointId
 from nodes.api.schemas.responses import AttestedAnswer, JournalAnswer, SnapshotAnswer
+from nodes.domain.cells import AREA_CELLS_MAX, Area
 from nodes.drivers.homes.calls import HomeReply
 from nodes.requests.request import AskHome, ReadConfirmedPosition, ReadJournal, ReadSnapshot
 
 _VER_MAX = 2**53 - 1
+_Cells = Annotated[
+    str | None,
+    Query(
+        pattern=rf"^([1-9][0-9]{{0,11}}(,[1-9][0-9]{{0,11}}){{0,{AREA_CELLS_MAX - 1}}})?$",
+        description="the cells that the asking node holds, which it is fed from now on",
+    ),
+]
 
 
 def replication_router(handler: RequestHandler) -> APIRouter:
@@ -39,9 +47,10 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         node_id: AskedNode = None,
         after: Annotated[int, Query(ge=0, le=_VER_MAX, description="only events after this `ver`")] = 0,
         limit: counted = limits.page_size,
+        cells: _Cells = None,
     ) -> Response:
         """Sorted by `ver`, which has no gaps, and without drivers. `points` has the present state of the points concerned."""
-        return await handler.send(http, node_id or node.id, ReadJournal(after, limit))
+        return await handler.send(http, node_id or node.id, ReadJournal(after, limit, _area(cells)))
 
     @api.get(
         "/snapshot", "getSnapshot", "Get all points of a node (between nodes)", NODES, SnapshotAnswer, docs=query_docs()
@@ -51,11 +60,12 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         node_id: AskedNode = None,
         after: Annotated[PointId | None, Query(description="`next_after` of the previous page")] = None,
         limit: counted = limits.page_size,
+        cells: _Cells = None,
     ) -> Response:
         """Sorted by id, in their present state at the node itself. All pages together are complete up to the `head_ver`
         of the first one.
         """
-        return await handler.send(http, node_id or node.id, ReadSnapshot(after or "", limit))
+        return await handler.send(http, node_id or node.id, ReadSnapshot(after or "", limit, _area(cells)))
 
     @api.get(
         "/attested",
@@ -80,3 +90,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         return await handler.send(http, node.id, body)
 
     return api.router
+
+
+def _area(cells: str | None) -> Area | None:
+    return None if cells is None else Area.of(int(each) for each in cells.split(",") if each)

@@ -82,11 +82,21 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
     distance_m: int | None = Field(default=None, description="distance from `near`, if the request has it")
 
 
+class MissingPointsAnswer(AnswerModel):
+    """Points that a page may lack, and the problem."""
+
+    node: NodeId = Field(description="the holder of the area, or else the owner of the points")
+    area: dict[str, float] | None = Field(description="`south`, `west`, `north` and `east`; null: that node's points")
+    type: str = Field(examples=["urn:recarga:problem:owner-unreachable"])
+    detail: str
+
+
 class PointPage(AnswerModel):
     """Points, sorted by id."""
 
     items: list[PointAnswer]
     next_cursor: str | None = Field(description="pass it as `cursor` for the next page; null: this was the last")
+    missing: list[MissingPointsAnswer] = Field(default=[], description="only in a large network")
 
 
 class CalendarAnswer(AnswerModel):
@@ -189,6 +199,7 @@ class HistoryAnswer(AnswerModel):
     head_ver: int = Field(description="`ver` of the last event in its journal")
     points_hash: str = Field(description="hash over the versions of its points")
     count: int = Field(description="number of its points")
+    sample: dict[str, int | list[int]] | None = Field(default=None, description="as in its birth message")
 
 
 class ToldPointAnswer(PointAnswer):
@@ -265,6 +276,7 @@ class HealthAnswer(AnswerModel):
     node: NodeId
     epoch: int
     broker_connected: bool
+    is_large: bool = Field(default=False, description="whether the network is large: a client then reads only its area")
 
 
 class LagAnswer(AnswerModel):
@@ -300,7 +312,8 @@ class NodeAnswer(AnswerModel):
     incarnation: int = Field(description="how often it has refuted, within the epoch, that it is down")
     url: str | None
     points: int = Field(description="number of its points")
-    points_seen: int = Field(description="how many of them the responding node knows")
+    points_seen: int = Field(description="how many of them the responding node holds")
+    loaded: bool = Field(default=False, description="whether these are all that it is to hold, in a large network")
     ver: int = Field(description="`ver` of the last event in its journal that the responding node knows of")
     since_ms: Millis = Field(
         description="since when it is in that state, by the responding node's clock; 0: from the start"

@@ -4,9 +4,13 @@ It has nothing to do while gossip works. A node is asked when its digest differs
 is not known to be up, when its messages contradict each other, or when its journal has grown by ``attest_events``
 since it last confirmed its position. The view first has a round to agree by itself. Then the node is asked for the
 missing range of its journal, or for a snapshot, one page at a time over all nodes.
+
+In a large network each question names this node's area. The owner answers for that area, and feeds it from then on.
 """
 
 import asyncio
+from collections.abc import Callable
+from dataclasses import replace
 from hashlib import blake2b
 
 from nodes.cluster.gossip.replication_responses import JournalPage, SnapshotPage, read_journal_page, read_snapshot_page
@@ -19,6 +23,7 @@ from nodes.cluster.gossip.view_reconciliation import (
     reconcile_points,
 )
 from nodes.config import Limits
+from nodes.domain.cells import WORLD, Area
 from nodes.errors import Forked, InvalidReplicationResponse, RequestError
 from nodes.ports import Clock, Peers, Timer
 from nodes.requests.request import ReadJournal, ReadSnapshot, Request
@@ -39,6 +44,8 @@ class AntiEntropy:
         self.failures = 0
         self.points = 0
         """Points received in responses."""
+        self.on_points: Callable[[], None] = lambda: None
+        """Called when a node without feeds has another number of points in the view."""
         self._node_id = node_id
         self._clock = clock
         self._peers = peers
@@ -106,30 +113,41 @@ class AntiEntropy:
         if not self._view.needs_sync(node) or node.url is None:
             self._failed.pop(node_id, None)
             return
+        count = self._view.count_points(node_id)
         try:
-            await self._pull(node)
+            await self._pull(node, self._view.area)
         except Forked as forked:
             mark_forked(node, str(forked), self._clock.now_ms())
         except (RequestError, InvalidReplicationResponse):
             self.failures += 1
+        if node.sample is None and count != self._view.count_points(node_id):
+            self.on_points()
         if self._view.needs_sync(node):
             self._failed[node_id] = self._failed.get(node_id, 0) + 1
         else:
             self._failed.pop(node_id, None)
 
-    async def _pull(self, node: NodeView) -> None:
+    async def _pull(self, node: NodeView, area: Area) -> None:
         """Get what is missing: a range of the journal if it is short and sufficient, else a snapshot."""
         # 1. Ask only for the node's position and points hash: often the view has caught up by then.
-        asked = question(self._view, node)
-        page = await self._ask_journal(node, _HEAD)
-        if page is None or not reconcile_node(self._view, node, page, asked, self._clock.now_ms()):
+        view, asked = self._view, question(self._view, node)
+        page = await self._ask_journal(node, _HEAD, area)
+        if page is None:
+            return
+        area = WORLD if page.sample is None else area
+        node.is_sample_doubted = False
+        view.take_sample(node, None if page.sample is None else page.sample.read())
+        if area != node.area:  # what has arrived meanwhile is about the former area
+            view.take_area(node, area)
+            asked = replace(asked, serial=view.serial)
+        if not reconcile_node(view, node, page, asked, self._clock.now_ms()):
             return
         # 2. A short range of the journal is cheaper than all points, but doesn't correct contradictions.
-        if node.is_missing and not node.doubted and self._is_near(node, page):
+        if node.is_missing and not node.doubted and area is WORLD and self._is_near(node, page):
             await self._pull_journal(node)
         # 3. Still different: read all points.
-        if node.is_missing or node.doubted:
-            await self._pull_snapshot(node)
+        if not (node.is_missing or node.doubted) or await self._pull_snapshot(node, area):
+            node.loaded = area
 
     def _is_near(self, node: NodeView, page: JournalPage) -> bool:
         """Whether the journal contains all that is missing. A new epoch changes every point without an event."""
@@ -144,7 +162,7 @@ class AntiEntropy:
             if after is None:
                 return
             asked = question(self._view, node)
-            page = await self._ask_journal(node, after)
+            page = await self._ask_journal(node, after, WORLD)
             if page is None:
                 return  # trimmed meanwhile: ``_pull`` continues with a snapshot
             reconcile_points(self._view, page.points, asked)
@@ -154,32 +172,34 @@ class AntiEntropy:
             after = page.next_after
             await self._clock.sleep_s(self._limits.pull_pause_ms / 1000)
 
-    async def _pull_snapshot(self, node: NodeView) -> None:
+    async def _pull_snapshot(self, node: NodeView, area: Area) -> bool:
+        """Returns whether all pages were read."""
         view, after, doubted = self._view, "", node.doubted
         for _ in range(self._limits.pull_pages_max):
             asked = question(view, node)
-            page = await self._ask_snapshot(node, after)
+            page = await self._ask_snapshot(node, after, area)
             forget_others(view, node.node_id, page.items, after, page.next_after, asked)
             reconcile_points(view, page.items, asked)
             self.points += len(page.items)
             if not reconcile_node(view, node, page, asked, self._clock.now_ms()):
-                return
+                return False
             if page.next_after is None:
                 if node.doubted == doubted:
                     node.doubted = 0
-                return
+                return True
             after = page.next_after
             await self._clock.sleep_s(self._limits.pull_pause_ms / 1000)
+        return False
 
-    async def _ask_journal(self, node: NodeView, after: int) -> JournalPage | None:
+    async def _ask_journal(self, node: NodeView, after: int, area: Area) -> JournalPage | None:
         """Return a page of the node's journal; None if it has been trimmed before that."""
-        answer = await self._ask(node, ReadJournal(after, self._limits.pull_items))
+        answer = await self._ask(node, ReadJournal(after, self._limits.pull_items, area))
         if is_problem(answer, JOURNAL_TRIMMED):
             return None
         return read_journal_page(node.node_id, _body(node.node_id, answer))
 
-    async def _ask_snapshot(self, node: NodeView, after: str) -> SnapshotPage:
-        answer = await self._ask(node, ReadSnapshot(after, self._limits.pull_items))
+    async def _ask_snapshot(self, node: NodeView, after: str, area: Area) -> SnapshotPage:
+        answer = await self._ask(node, ReadSnapshot(after, self._limits.pull_items, area))
         return read_snapshot_page(node.node_id, _body(node.node_id, answer))
 
     async def _ask(self, node: NodeView, query: ReadJournal | ReadSnapshot) -> Answer:

@@ -15,6 +15,7 @@ import orjson
 from pydantic import AfterValidator, BaseModel, BeforeValidator, ConfigDict, Field
 
 from nodes.cluster.gossip.topics import Kind, Topic, parse_topic
+from nodes.domain.cells import CELL_MAX, DEPTH, SAMPLE_MAX, Sample
 from nodes.domain.fields import MAX_NAME_CHARS, Member
 from nodes.domain.ids import NODE_ID_PATTERN, POINT_ID_PATTERN, owner_of
 from nodes.domain.point import PointSpec, PointStatus
@@ -180,6 +181,18 @@ class Charging(Strict):
     truncated: bool = False
 
 
+class SampleOfPoints(Strict):
+    """Where a node's points are, roughly. Large networks divide the map by it."""
+
+    points: Annotated[int, Field(ge=0, le=1_000_000, description="number of its points that have a location")]
+    cells: Annotated[list[Annotated[int, Field(ge=1 << DEPTH, le=CELL_MAX)]], Field(max_length=SAMPLE_MAX)]
+    """Some of their places: a 1, followed by 36 bits of a geohash."""
+
+    def read(self) -> Sample:
+        """Return it as a record."""
+        return Sample(self.points, tuple(self.cells))
+
+
 class Birth(Strict):
     """A node has connected to the broker."""
 
@@ -187,6 +200,8 @@ class Birth(Strict):
     points: Count
     life: Count
     """Counts the node's connections to the broker within its epoch."""
+    sample: SampleOfPoints | None = None
+    """Nodes of earlier versions have none, and hold no cells."""
 
 
 class Death(Strict):
@@ -204,7 +219,7 @@ class Digest(Strict):
 
 
 class ChangedPoints(Strict):
-    """Points of a node that have changed again since their last public message (``points``)."""
+    """Points of a node that have changed again since their last public message (``points``), or in a holder's area (``feed``)."""
 
     points: Annotated[list[ReplicatedPoint], _LIST]
     points_hash: Annotated[str, Field(max_length=64)]
@@ -279,6 +294,7 @@ _MODELS: dict[Kind, type[Event[Any]]] = {
     Kind.DEATH: Event[Death],
     Kind.DIGEST: Event[Digest],
     Kind.POINTS: Event[ChangedPoints],
+    Kind.FEED: Event[ChangedPoints],
     Kind.VALIDITY: Event[Validity],
 }
 
@@ -322,7 +338,7 @@ def _is_consistent(topic: Topic, event: Event[Any]) -> bool:
     data = event.data
     if topic.kind is Kind.AVAILABILITY and data.id != topic.subject:
         return False
-    if topic.kind is Kind.POINTS and any(owner_of(point.id) != event.node for point in data.points):
+    if topic.kind in (Kind.POINTS, Kind.FEED) and any(owner_of(point.id) != event.node for point in data.points):
         return False
     return (
         event.subject == topic.subject

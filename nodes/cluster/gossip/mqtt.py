@@ -13,6 +13,7 @@ from aiomqtt import MqttError, Will
 from nodes.cluster.gossip.broker_connection import BrokerConnection, LoginRefused
 from nodes.cluster.gossip.broker_refusals import RefusalTracker
 from nodes.config import Limits
+from nodes.domain.cluster import Refused
 from nodes.errors import BusError, ConfigError
 from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
 from nodes.redaction import redacted_url
@@ -84,7 +85,7 @@ class MqttBus:
         self._connection: BrokerConnection | None = None
         self._task: asyncio.Task[None] | None = None
         self._wanted: Sequence[str] = ()
-        self._subscribed: list[str] = []
+        self._subscribed: set[str] = set()
         """Those of the wanted topic filters that the present connection has."""
         self._subscribing = asyncio.Lock()
         self._refusals = RefusalTracker(f"{address.host}:{address.port}")
@@ -177,13 +178,15 @@ class MqttBus:
     async def _subscribe(self, connection: BrokerConnection, *, is_new: bool = False) -> None:
         """Give a connection the wanted subscriptions, as far as the broker allows. Raises ``MqttError``."""
         async with self._subscribing:
-            wanted, present = self._wanted, [] if is_new else self._subscribed
-            if surplus := [each for each in present if each not in wanted]:
-                await connection.unsubscribe(surplus)
+            wanted, present = self._wanted, set() if is_new else self._subscribed
             refused: list[str] = []
             if missing := [each for each in wanted if each not in present]:
-                self._refusals.on_subscribed(refused := await connection.subscribe(missing))
-            self._subscribed = [each for each in wanted if each not in refused]
+                refused = await connection.subscribe(missing)
+                if is_new or refused or (self.refusal is not None and self.refusal.what is Refused.SUBSCRIPTION):
+                    self._refusals.on_subscribed(refused)
+            if surplus := sorted(present.difference(wanted)):  # only now: a wider filter may replace them
+                await connection.unsubscribe(surplus)
+            self._subscribed = set(wanted).difference(refused)
 
     def _new_connection(self, will: Message, on_message: Callable[[Message], None]) -> BrokerConnection:
         address = self._address
@@ -216,7 +219,7 @@ class MqttBus:
             await asyncio.wait([connection.ended], timeout=_KEEPALIVE_S / 2)
             if connection.ended.done():
                 raise MqttError(connection.ended.result())
-            if set(self._wanted) != set(self._subscribed):
+            if set(self._wanted) != self._subscribed:
                 await self._subscribe(connection)
             elif (probe := self._refusals.check_echo(loop.time())) is not None:
                 await connection.publish([probe])

@@ -5,7 +5,7 @@ not on requests. Only durable changes are sent. While the broker is unreachable,
 """
 
 import asyncio
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from itertools import islice
 
@@ -13,8 +13,9 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.pending_changes import PendingPointChanges
 from nodes.cluster.gossip.replication_responses import PointsHash
-from nodes.cluster.gossip.topics import NODE_KINDS, Kind, node_topic, point_topic, validity_topic
+from nodes.cluster.gossip.topics import NODE_KINDS, Kind, feed_topic, node_topic, point_topic, validity_topic
 from nodes.config import Limits
+from nodes.domain.cells import Sample
 from nodes.domain.point import Point, PointStatus
 from nodes.domain.trips.trip import TRIP_EVENTS
 from nodes.errors import BusError, StoreError
@@ -74,6 +75,10 @@ class GossipPublisher:
         self.connected = False
         self.published = 0
         self.failed = 0
+        self.sends_busy_points = True
+        """False in a large network, whose nodes have feeds instead."""
+        self.sample: Callable[[], Sample] = lambda: Sample(0, ())
+        """Returns the sample for the birth message. The node sets it."""
         self._node_actor = node_actor
         self._node_id = node_actor.config.node_id
         self._cluster = cluster
@@ -160,6 +165,16 @@ class GossipPublisher:
         self._sent_s.clear()
         self._note_all()
         self._wake.set()
+
+    def repeat_birth(self) -> None:
+        """Publish the birth message again, with a new sample."""
+        self._birth_sent_on = 0
+        self._wake.set()
+
+    async def feed(self, messages: Sequence[tuple[str, Json]]) -> None:
+        """Publish messages, each for one holder, if the broker is connected. Raises ``BusError``."""
+        if self.connected and not self._is_silent:
+            await self._publish(*(self._node_message(Kind.FEED, data, holder) for holder, data in messages))
 
     async def clear(self, node_id: str, point_ids: Sequence[str]) -> bool:
         """Delete the retained messages of another node. Returns whether the broker has done so."""
@@ -331,7 +346,7 @@ class GossipPublisher:
 
     def _busy_news(self) -> Iterator[Point]:
         """Yield those of which the other nodes don't have the present version."""
-        for point_id in self._dirty:
+        for point_id in self._dirty if self.sends_busy_points else ():
             point = self._node_actor.point(point_id) if point_id in self._sent_s else None
             if point is not None and self._hash.version(point_id) != (point.epoch, point.seq):
                 yield point
@@ -381,7 +396,7 @@ class GossipPublisher:
         left_ms = 0 if is_over else self._limits.validity_ms
         return self._node_message(Kind.VALIDITY, {"valid_until_ms": self._clock.now_ms() + left_ms})
 
-    def _node_message(self, kind: Kind, data: Json) -> Message:
+    def _node_message(self, kind: Kind, data: Json, holder: str = "") -> Message:
         is_public = kind is Kind.VALIDITY
         payload = encode_event(
             type_="node.validity" if is_public else f"node.{kind}",
@@ -393,8 +408,11 @@ class GossipPublisher:
             now_ms=self._clock.now_ms(),
             data=data,
         )
+        if holder:
+            return Message(feed_topic(self._cluster, self._node_id, holder), payload)
         topic = validity_topic(self._node_id) if is_public else node_topic(self._cluster, self._node_id, kind)
         return Message(topic, payload, retain=kind is not Kind.POINTS)
 
     def _birth(self) -> Json:
-        return {"url": self._url, "points": len(self._node_actor.points()), "life": self._life}
+        points = len(self._node_actor.points())
+        return {"url": self._url, "points": points, "life": self._life, "sample": self.sample()._asdict()}

@@ -14,6 +14,7 @@ from nodes.cluster.gossip.publisher import GossipPublisher
 from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
+from nodes.domain.cells import Area
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
 from nodes.responses.answer import Answer, Witness
@@ -37,6 +38,8 @@ class ReplicationEndpoint:
     ) -> None:
         self.removed_ver: Callable[[], int] = lambda: 0
         """Returns the last event that this process has archived and removed."""
+        self.subscribe: Callable[[str, Area], PointsHash | None] = lambda _holder, _area: None
+        """Feeds a holder an area, and returns the hash of its points; None: all. The node sets it."""
         self._node_actor = node_actor
         self._store = store
         self._view = view
@@ -67,7 +70,7 @@ class ReplicationEndpoint:
         await self._node_actor.flushed()
         return Answer(200, orjson.dumps({"items": found, "next_cursor": None}))
 
-    async def journal(self, query: ReadJournal) -> Answer:
+    async def journal(self, query: ReadJournal, holder: str | None = None) -> Answer:
         """Return events in order, and the present state of the points that they changed.
 
         If that part of the journal has been trimmed, the response is the problem ``journal-trimmed``, and the
@@ -83,7 +86,7 @@ class ReplicationEndpoint:
         events = await self._store.read(journal_after, query.after_ver, limit) if is_behind else []
         if events and events[0].ver > query.after_ver + 1:  # trimmed meanwhile
             return _trimmed(events[0].ver)
-        page = self._position()
+        page = self._position(self._held(holder, query.area))
         last = events[-1].ver if events else query.after_ver
         page["first_ver"] = first_ver
         page["items"] = [_event_json(journal_event) for journal_event in events]
@@ -92,14 +95,15 @@ class ReplicationEndpoint:
         await self._node_actor.flushed()
         return Answer(200, orjson.dumps(page))
 
-    async def snapshot(self, query: ReadSnapshot) -> Answer:
-        """Return points in their present state, sorted by id."""
+    async def snapshot(self, query: ReadSnapshot, holder: str | None = None) -> Answer:
+        """Return points in their present state, sorted by id. For another node, only those in its area."""
         limit = min(query.limit, self._limits.page_size_max)
         await self._hash_first()
-        points = self._node_actor.points()
-        first = bisect_right(points, query.after, key=lambda point: point.id)
-        wanted = [point.id for point in points[first : first + limit]]
-        page = self._position()
+        held = self._held(holder, query.area)
+        points = [point.id for point in self._node_actor.points()] if held is None else sorted(held)
+        first = bisect_right(points, query.after)
+        wanted = points[first : first + limit]
+        page = self._position(held)
         page["items"] = self._points(wanted)
         page["next_after"] = wanted[-1] if first + limit < len(points) else None
         await self._node_actor.flushed()
@@ -114,13 +118,16 @@ class ReplicationEndpoint:
         vouched = known is not None and known.is_configured
         return Answer(200, orjson.dumps({"of": query.of, "epoch": epoch, "ver": ver, "vouched": vouched}))
 
+    def _held(self, holder: str | None, area: Area | None) -> PointsHash | None:
+        return None if holder is None or area is None else self.subscribe(holder, area)
+
     async def _hash_first(self) -> None:
         """Hash all points in steps, once. Afterwards only the changed ones are hashed."""
         async for point in paced(() if self._hash else self._node_actor.points()):
             self._hash.set(point.id, (point.epoch, point.seq))
 
-    def _position(self) -> Json:
-        """Return this node's position: epoch, connection to the broker, journal and points hash."""
+    def _position(self, held: PointsHash | None = None) -> Json:
+        """Return this node's position: epoch, connection to the broker, journal, and the hash of all points or ``held``."""
         node_actor, journal = self._node_actor, self._node_actor.journal
         changed = map(node_actor.point, [*self._changed, *(each.point_id for each in journal.pending_events())])
         for point in filter(None, changed) if self._hashed_ver >= journal.durable_ver else node_actor.points():
@@ -132,8 +139,9 @@ class ReplicationEndpoint:
             "epoch": node_actor.epoch,
             "life": None if self._publisher is None else self._publisher.life,
             "head_ver": node_actor.journal.ver,
-            "points_hash": self._hash.text,
+            "points_hash": (self._hash if held is None else held).text,
             "count": len(self._hash),
+            "sample": self._view.own_sample._asdict(),
         }
 
     def _points(self, ids: list[str]) -> list[Json]:

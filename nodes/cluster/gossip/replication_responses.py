@@ -7,7 +7,7 @@ from typing import Annotated
 
 from pydantic import Field
 
-from nodes.cluster.gossip.messages import Count, NodeId, PointId, ReplicatedPoint, Strict, read_strictly
+from nodes.cluster.gossip.messages import Count, NodeId, PointId, ReplicatedPoint, SampleOfPoints, Strict, read_strictly
 from nodes.domain.ids import owner_of
 from nodes.errors import InvalidReplicationResponse
 from nodes.responses.answer import Witness
@@ -23,6 +23,8 @@ class ReplicationResponse(Strict):
     head_ver: Count
     points_hash: Annotated[str, Field(max_length=64)]
     count: Count
+    sample: SampleOfPoints | None = None
+    """None: the node is of a version without feeds, and its response is about all its points."""
 
 
 class JournalPage(ReplicationResponse):

@@ -18,6 +18,7 @@ class Kind(StrEnum):
     DIGEST = "digest"
     POINTS = "points"
     VALIDITY = "validade"
+    FEED = "feed"
 
 
 WATCHED_KINDS = (Kind.RESERVATION, Kind.CHARGING)
@@ -48,13 +49,18 @@ def node_topic(cluster: str, node_id: str, kind: Kind) -> str:
     return f"recarga/{cluster}/{node_id}/{kind}"
 
 
+def feed_topic(cluster: str, owner: str, holder: str) -> str:
+    """Return ``recarga/{cluster}/{owner}/{holder}/feed``."""
+    return f"recarga/{cluster}/{owner}/{holder}/{Kind.FEED}"
+
+
 def validity_topic(node_id: str) -> str:
     """Return ``pontos/{node}/validade``."""
     return f"pontos/{node_id}/{Kind.VALIDITY}"
 
 
 def subscriptions(cluster: str, *, has_watchers: bool = True) -> list[str]:
-    """Return the topic filters that a node of that cluster subscribes to."""
+    """Return the topic filters that a node of a small network subscribes to."""
     of_points = (point_topic("+", kind) for kind in POINT_KINDS if has_watchers or kind not in WATCHED_KINDS)
     return [*of_points, *(node_topic(cluster, "+", kind) for kind in NODE_KINDS)]
 
@@ -81,6 +87,8 @@ def _parse(text: str, cluster: str) -> Topic | None:
             return Topic(Kind(kind), point_id)
         case ["recarga", other, node_id, kind] if other == cluster and kind in NODE_KINDS and is_node_id(node_id):
             return Topic(Kind(kind), node_id)
+        case ["recarga", other, node_id, _, Kind.FEED] if other == cluster and is_node_id(node_id):
+            return Topic(Kind.FEED, node_id)
     return None
 
 

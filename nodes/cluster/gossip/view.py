@@ -1,11 +1,13 @@
 """The view: what this node knows about other nodes and their points. Information for people and vehicles, never a
 basis for decisions.
 
-Only newer versions of a point are accepted, so repeated, reordered or old messages don't take the view back.
+Only newer versions of a point are accepted, so repeated, reordered or old messages don't take the view back. In a large
+network it has only the points in this node's area (``nodes.cells``), and all of nodes that are too old to feed it.
 """
 
+from bisect import bisect_left
 from collections import Counter
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -20,9 +22,10 @@ from nodes.cluster.gossip.messages import (
     read_message,
 )
 from nodes.cluster.gossip.replication_responses import PointsHash
-from nodes.cluster.gossip.topics import Kind, Topic, node_topic
+from nodes.cluster.gossip.topics import POINT_KINDS, Kind, Topic, node_topic
 from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.config import Limits
+from nodes.domain.cells import NOWHERE, WORLD, Area, Sample
 from nodes.domain.cluster import NodeState
 from nodes.domain.ids import owner_of
 from nodes.domain.point import PointStatus
@@ -31,6 +34,8 @@ from nodes.responses.answer import Witness
 from nodes.responses.record_json import Json
 
 _NEVER_MET = Reason(ReasonCode.NEVER_MET)
+_WITNESSES = 3
+"""Nodes that follow the length of a node's journal in a large network. Rollback detection needs two."""
 
 
 @dataclass(slots=True)
@@ -82,6 +87,15 @@ class NodeView:
     """When its last message arrived, as ``View.serial``."""
     stated_url: str | None = None
     """The URL in its own last ping, which its token proves. ``url`` may be what any other node says of it."""
+    sample: Sample | None = None
+    """None: not known, or it is of a version without feeds."""
+    is_sample_doubted: bool = False
+    area: Area = WORLD
+    """Its points in this area are kept. Unless that is the world, they come by its feed."""
+    loaded: Area = WORLD
+    """All its points in this area have arrived once."""
+    is_witnessed: bool = True
+    """Whether this node has it confirm its position as its journal grows."""
 
     @property
     def shown(self) -> tuple[NodeState, Reason]:
@@ -143,7 +157,12 @@ class View:
         """Number of removed points."""
         self.on_point: Callable[[str], None] = lambda _point_id: None
         """Called with the id of a point that was stored or removed."""
-        self._node_id = node_id
+        self.on_sample: Callable[[], None] = lambda: None
+        """Called when there is a new node, or one has a new sample."""
+        self.area = WORLD
+        """What this node holds of the other nodes' points."""
+        self.own_sample = Sample(0, ())
+        self.node_id = node_id
         self._cluster = cluster
         self._limits = limits
         self._hears_addresses = hears_addresses
@@ -167,7 +186,62 @@ class View:
         node = self.nodes.get(node_id)
         if node is None or node.shown[0] is not NodeState.ALIVE or node.doubted:
             return True
+        if node.sample is not None and self.area is not WORLD and (node.digest is None or node.area is WORLD):
+            return True  # it doesn't feed this node yet
         return node.digest is not None and node.digest != self._hash_of(node_id).text
+
+    def set_area(self, area: Area) -> None:
+        """Hold another area from now on. Each owner's points change to it when that is asked next."""
+        ring = sorted(each.node_id for each in self.nodes.values() if each.state is NodeState.ALIVE)
+        at = bisect_left(ring, self.node_id)
+        witnessed = (ring[at:] + ring[:at])[:_WITNESSES]
+        was_world = self.area is WORLD
+        if area != self.area:
+            self.area = area
+        for node in self.nodes.values():
+            node.is_witnessed = area is WORLD or node.sample is None or node.node_id in witnessed
+            if was_world and area is not WORLD and node.synced is None:
+                node.loaded = NOWHERE
+            if self.needs_sync(node):
+                self._on_sign(node.node_id, False)
+
+    def take_area(self, node: NodeView, area: Area) -> None:
+        """Keep only those of a node's points that are in the area that it has agreed to feed."""
+        if area != node.area:
+            node.area, node.loaded = area, node.loaded & area
+            for point in list(self.points_of(node.node_id)):
+                if not area.has(point.data.location.lat, point.data.location.lon):
+                    self.forget(point.data.id)
+
+    def take_sample(self, node: NodeView, sample: Sample | None) -> None:
+        """Store a node's sample."""
+        if sample != node.sample:
+            node.sample = sample
+            self.on_sample()
+
+    def compare_sample(self, node: NodeView, sample_hash: int | None) -> None:
+        """Ask a node for its sample if its ping shows that it has another, and the network is large enough to need it."""
+        if len(self.nodes) >= self._limits.small_network_nodes and sample_hash != (node.sample and node.sample.hash):
+            node.is_sample_doubted = True
+            self._on_sign(node.node_id, False)
+
+    def doubt_feeds(self) -> None:
+        """Ask the nodes that feed this one, because messages may have been lost, and none is retained."""
+        for node in self.nodes.values():
+            if node.area is not WORLD:
+                node.digest, node.is_missing = None, True
+                self._on_sign(node.node_id, False)
+
+    def lacking(self, cells: Sequence[int]) -> list[str] | None:
+        """Return the nodes whose points in these cells have not all arrived; None if this node doesn't hold the cells."""
+        if not all(map(self.area.covers, cells)):
+            return None
+        behind = (each for each in self.nodes.values() if each.loaded is not self.area)
+        return [
+            each.node_id
+            for each in behind
+            if each.state is not NodeState.REMOVED and not all(map(each.loaded.covers, cells))
+        ]
 
     def needs_sync(self, node: NodeView) -> bool:
         """Whether a node should be asked: its points are missing or wrong here, or it hasn't confirmed its position
@@ -181,8 +255,14 @@ class View:
             or node.doubted > 0
             or node.forked is not None
             or max(node.epoch, node.born_epoch) > epoch
-            or node.ver - ver >= self._limits.attest_events
+            or (node.is_witnessed and node.ver - ver >= self._limits.attest_events)
+            or node.is_sample_doubted
+            or (node.loaded != self.area_for(node) and node.state is not NodeState.REMOVED)
         )
+
+    def area_for(self, node: NodeView) -> Area:
+        """Return the area in which a node's points are wanted."""
+        return WORLD if node.sample is None else self.area
 
     def compare(self, node: NodeView) -> None:
         """Compare the view of a node's points with its last digest."""
@@ -191,7 +271,14 @@ class View:
             node.synced = (node.ver_epoch, node.ver)
 
     def put(self, point_id: str, witness: Witness, data: Availability) -> bool:
-        """Store a point's state, whatever was known before. Returns False if there is no room for it."""
+        """Store a point's state, whatever was known before, or remove a point that has left the area. Returns False if
+        there is no room for it.
+        """
+        owner = self.nodes.get(owner_of(point_id))
+        if owner is not None and not owner.area.has(data.location.lat, data.location.lon):
+            if point_id in self.points:
+                self.forget(point_id)
+            return True
         if point_id not in self.points and len(self.points) >= self._limits.view_points_max:
             return False
         self.serial += 1
@@ -237,6 +324,7 @@ class View:
         node = self.nodes.get(node_id)
         if node is not None:
             node.digest, node.synced, node.is_missing, node.behind_ms, node.points = None, None, False, 0, 0
+            node.loaded = WORLD if self.area is WORLD else NOWHERE
 
     def configure(self, node_id: str, url: str) -> None:
         """Set a node's address from the operator's configuration. Gossip doesn't change it."""
@@ -268,7 +356,7 @@ class View:
         topic, event = read
         # 2. Messages about this node are its own. If they claim more than it has done, they are forged, or this node is an
         #    old copy: rollback detection finds out.
-        if event.node == self._node_id:
+        if event.node == self.node_id:
             if event.epoch <= own[0] and event.ver <= own[1]:
                 return "own", None
             self._on_claim()
@@ -277,6 +365,8 @@ class View:
         node = self._node(event.node)
         if node is None:
             return "over-limit", None
+        if message.retain and topic.kind in POINT_KINDS and not self._reads_public(node):
+            return "stale", None  # a reader of the event stream has subscribed, and wants only what changes
         outcome = self._apply(topic, event, node)
         if outcome in ("news", "repeated"):
             node.heard_ms = now_ms
@@ -290,10 +380,12 @@ class View:
         if event.epoch < node.met_epoch:
             return "stale"  # from an old process of it
         match topic.kind:
-            case Kind.AVAILABILITY:
+            case Kind.AVAILABILITY if self._reads_public(node):
                 return self._apply_point(event.data, (event.epoch, event.pointseq), event.epoch, node)
             case Kind.POINTS:
-                return self._apply_points(event, node)
+                return self._apply_points(event, node) if self._reads_public(node) else "stale"
+            case Kind.FEED:
+                return "stale" if node.area is WORLD else self._apply_feed(event, node)
             case Kind.BIRTH:
                 return self._apply_birth(event, node)
             case Kind.DEATH:
@@ -306,6 +398,20 @@ class View:
         outcomes = {self._apply_point(point, point.witness, event.epoch, node) for point in event.data.points}
         outcomes.add(self._take_digest(node, (event.epoch, event.ver), event.data.points_hash))
         return next(each for each in ("contradicted", "over-limit", "news", "repeated", "stale") if each in outcomes)
+
+    def _reads_public(self, node: NodeView) -> bool:
+        """Whether the view of a node's points follows its public messages."""
+        return node.area is WORLD and self.area_for(node) is WORLD
+
+    def _apply_feed(self, event: Event[ChangedPoints], node: NodeView) -> str:
+        if (event.epoch, event.ver) >= (node.ver_epoch, node.ver):
+            return self._apply_points(event, node)
+        # A late message adds no point, which may have left the area since. If one is missing, the digest shows it.
+        for point in event.data.points:
+            if point.id in self.points:
+                self._apply_point(point, point.witness, event.epoch, node)
+        self.compare(node)
+        return "stale"
 
     def _apply_point(self, data: Availability, witness: Witness, epoch: int, node: NodeView) -> str:
         if node.state is NodeState.REMOVED and epoch <= node.epoch:
@@ -331,6 +437,9 @@ class View:
         born, known = (event.epoch, event.data.life), (node.born_epoch, node.life)
         if born < known or (born == known and node.is_over):
             return "stale"
+        if event.data.sample is not None and (sample := event.data.sample.read()) != node.sample:
+            self.compare_sample(node, sample.hash)  # it moves cells, and may be forged
+            self.take_sample(node, sample)
         if born == known:
             return "repeated"
         if event.epoch > node.ver_epoch:
@@ -355,7 +464,12 @@ class View:
         return "news"
 
     def _apply_digest(self, event: Event[Digest], node: NodeView) -> str:
-        return self._take_digest(node, (event.epoch, event.ver), event.data.points_hash)
+        if self._reads_public(node):
+            return self._take_digest(node, (event.epoch, event.ver), event.data.points_hash)
+        if event.epoch != node.ver_epoch or event.ver <= node.ver:
+            return "stale"
+        node.ver = event.ver  # its hash is of all points
+        return "news"
 
     def _take_digest(self, node: NodeView, position: Witness, points_hash: str) -> str:
         known = (node.ver_epoch, node.ver)
@@ -378,7 +492,8 @@ class View:
     def _node(self, node_id: str) -> NodeView | None:
         node = self.nodes.get(node_id)
         if node is None and len(self.nodes) < self._limits.peers_max:
-            node = self.nodes[node_id] = NodeView(node_id)
+            node = self.nodes[node_id] = NodeView(node_id, loaded=WORLD if self.area is WORLD else NOWHERE)
+            self.on_sample()
         return node
 
     def _hash_of(self, node_id: str) -> PointsHash:

@@ -1,38 +1,92 @@
-"""Subscribes to the topics that only the event stream needs while it has readers. A message costs CPU time even unread."""
+"""A node's subscriptions: only those that its view and its event stream need now. A message costs CPU time even unread."""
 
 import asyncio
+from collections import Counter
+from collections.abc import Collection, Iterator
+from contextlib import contextmanager
 
-from nodes.cluster.gossip.topics import subscriptions
+from nodes.cluster.gossip.topics import POINT_KINDS, Kind, feed_topic, node_topic, point_topic, subscriptions
+from nodes.cluster.gossip.view import View
+from nodes.domain.cells import WORLD
+from nodes.domain.cluster import NodeState
 from nodes.ports import Bus, BusListener, Resubscribes
 
 _SUBSCRIBE_S = 1.0
 """How long a reader waits for the broker. A stream with the node's own events is better than none."""
+_ALL = "+"
 
 
 class Watchers:
     """A node's subscriptions. A bus that can't change them always has all."""
 
-    def __init__(self, bus: Bus | None, cluster: str) -> None:
+    def __init__(self, bus: Bus | None, cluster: str, view: View) -> None:
         self._bus = bus
         self._cluster = cluster
-        self._has_readers = False
+        self._view = view
+        self._is_decided = False
+        """Until the size of the network is known, no points are read: the broker may retain a million."""
+        self._watched: Counter[str] = Counter()
+        """Readers of the event stream by point; ``_ALL``: those of all points."""
+        self._of_view: list[str] = []
+        self._wanted: list[str] = []
         self._changes: set[asyncio.Task[None]] = set()
 
     async def start_bus(self, listener: BusListener) -> None:
         """Start the bus with the subscriptions that are needed now."""
         if self._bus is not None:
-            has_watchers = self._has_readers or not isinstance(self._bus, Resubscribes)
-            await self._bus.start(listener, subscriptions(self._cluster, has_watchers=has_watchers))
+            own = feed_topic(self._cluster, _ALL, self._view.node_id)
+            self._wanted = (
+                self._topics() if isinstance(self._bus, Resubscribes) else [*subscriptions(self._cluster), own]
+            )
+            await self._bus.start(listener, self._wanted)
 
-    def on_readers(self, count: int) -> None:
-        """The event stream has that many readers now."""
-        if self._has_readers != (count > 0) and isinstance(self._bus, Resubscribes):
-            self._has_readers = count > 0
-            wanted = subscriptions(self._cluster, has_watchers=self._has_readers)
-            self._changes.add(task := asyncio.create_task(self._bus.set_subscriptions(wanted)))
-            task.add_done_callback(self._changes.discard)
+    def on_view(self) -> None:
+        """The view's area is decided, or it has other nodes or points."""
+        self._is_decided, self._of_view = True, []
+        view, cluster = self._view, self._cluster
+        if view.area is not WORLD:
+            self._of_view.append(feed_topic(cluster, _ALL, view.node_id))
+            for node_id, node in view.nodes.items():
+                if node.sample is None and node.state is not NodeState.REMOVED:  # of a version without feeds
+                    self._of_view += (node_topic(cluster, node_id, kind) for kind in (Kind.DIGEST, Kind.POINTS))
+                    self._of_view += (point_topic(each, Kind.AVAILABILITY) for each in view.ids_of(node_id))
+                elif node.is_witnessed:
+                    self._of_view.append(node_topic(cluster, node_id, Kind.DIGEST))
+        self._update()
+
+    @contextmanager
+    def watching(self, point_ids: Collection[str] | None) -> Iterator[None]:
+        """Receive the public messages of these points, or of all, within the context."""
+        watched = Counter([_ALL] if point_ids is None else point_ids)
+        self._watched += watched
+        self._update()
+        try:
+            yield
+        finally:
+            self._watched -= watched
+            self._update()
 
     async def subscribed(self) -> None:
         """Wait until the broker sends what the present readers need."""
         if self._changes:
             await asyncio.wait(self._changes, timeout=_SUBSCRIBE_S)
+
+    def _topics(self) -> list[str]:
+        """Return the topic filters. None overlap, because some brokers would deliver a message once for each."""
+        cluster, watches_all = self._cluster, _ALL in self._watched
+        if self._is_decided and self._view.area is WORLD:
+            topics = subscriptions(cluster, has_watchers=watches_all)
+            if any(node.area is not WORLD for node in self._view.nodes.values()):
+                topics.append(feed_topic(cluster, _ALL, self._view.node_id))
+        else:
+            topics = [node_topic(cluster, _ALL, kind) for kind in (Kind.BIRTH, Kind.DEATH)]
+            topics += (point_topic(_ALL, kind) for kind in POINT_KINDS if watches_all and self._is_decided)
+        single = [point_topic(each, kind) for each in self._watched if each != _ALL for kind in POINT_KINDS]
+        wide = {each.rpartition("/")[2] for each in topics}
+        return topics + [each for each in dict.fromkeys(self._of_view + single) if each.rpartition("/")[2] not in wide]
+
+    def _update(self) -> None:
+        if self._wanted and isinstance(self._bus, Resubscribes) and (wanted := self._topics()) != self._wanted:
+            self._wanted = wanted
+            self._changes.add(task := asyncio.create_task(self._bus.set_subscriptions(wanted)))
+            task.add_done_callback(self._changes.discard)

@@ -46,6 +46,8 @@ class Membership:
         known. ``on_removed`` is called when an operator has removed this node, which is up; ``on_replaced`` with a peer
         that has responded from a new process, though it never seemed down.
         """
+        self.hash_for: Callable[[str, str | None], str | None] = lambda _node_id, of_all: of_all
+        """Returns the hash of those of this node's points that a peer holds. The node sets it."""
         self._view = view
         self._clock = clock
         self._limits = limits
@@ -82,7 +84,8 @@ class Membership:
         known = self._view.nodes.get(to)
         vouched = known is not None and known.met_as_given
         met, claim, digest = members.met(to), members.claim, members.digest.text
-        return PingPayload(claim, points, ver, points_hash, digest, met, news, vouched=vouched)
+        points_hash, sample_hash = self.hash_for(to, points_hash), self._view.own_sample.hash
+        return PingPayload(claim, points, ver, points_hash, digest, met, news, vouched=vouched, sample_hash=sample_hash)
 
     def read(self, payload: PingPayload, answered_at: str | None) -> None:
         """Process the payload of a peer that sent a ping, or that responded at an address.
@@ -117,6 +120,7 @@ class Membership:
                 self._on_removed()
         node = self._view.nodes[sender.node]
         node.points, node.heard_ms = payload.points, now.ms
+        self._view.compare_sample(node, payload.sample_hash)
         if payload.points_hash is not None:
             self._view.note_digest(sender.node, (sender.epoch, payload.ver), payload.points_hash, now.ms)
 

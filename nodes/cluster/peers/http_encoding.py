@@ -7,6 +7,7 @@ from urllib.parse import quote, urlencode
 
 import orjson
 
+from nodes.domain.cells import Area
 from nodes.domain.commands import (
     AbortStop,
     Cancel,
@@ -50,6 +51,7 @@ from nodes.requests.request import (
     ReadStop,
     ReadTrip,
     Request,
+    SearchHeld,
     StopWish,
     TripAction,
 )
@@ -274,6 +276,8 @@ def _stop_body(stop: StopWish) -> dict[str, Any]:
 def _of_query(point_id: str, query: Query) -> tuple[str, str, dict[str, Any] | None]:
     if isinstance(query, CallApi):
         return query.method, query.path, query.body
+    if isinstance(query, SearchHeld):
+        return "POST", "/v1/held-points", query.search
     if isinstance(query, AskPartner):
         return "POST", f"/v1/partner-messages/{query.kind}", {"message": query.message}
     if isinstance(query, AskHome):
@@ -307,16 +311,20 @@ def _query_path(point_id: str, query: Query) -> str:
         case FindPoints():
             return f"/v1/points?node={point_id}&name={quote(query.name, safe='')}"
         case ReadJournal():
-            return f"/v1/journal?node={point_id}&after={query.after_ver}&limit={query.limit}"
+            return f"/v1/journal?node={point_id}&after={query.after_ver}&limit={query.limit}{_cells(query.area)}"
         case ReadSnapshot():
             after = f"&after={query.after}" if query.after else ""
-            return f"/v1/snapshot?node={point_id}{after}&limit={query.limit}"
+            return f"/v1/snapshot?node={point_id}{after}&limit={query.limit}{_cells(query.area)}"
         case ReadBookings():
             return f"/v1/{query.kind}?{urlencode(_bookings_query(point_id, query))}"
         case ReadConfirmedPosition():
             return f"/v1/attested?node={point_id}&of={query.of}"
-        case Ping() | CallApi() | AskPartner() | AskHome() | FollowPower():
+        case Ping() | CallApi() | AskPartner() | AskHome() | FollowPower() | SearchHeld():
             raise AssertionError("these are no plain GET requests")
+
+
+def _cells(area: Area | None) -> str:
+    return "" if area is None else f"&cells={','.join(map(str, sorted(area.cells)))}"
 
 
 def _bookings_query(node_id: str, query: ReadBookings) -> dict[str, str | int]:

@@ -5,6 +5,7 @@ ones. Like Mosquitto it has one thread, in which each message that it receives o
 """
 
 import asyncio
+import re
 from collections import deque
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -66,8 +67,12 @@ class VirtualBroker:
         self._hangs = 0
         self._network = network
         self._sessions: list[Session] = []
-        self._subscribers: dict[str, list[Session]] = {}
-        """Cache of each topic's subscribers, cleared when a session opens or ends."""
+        self._subscribers: dict[str, dict[Session, None]] = {}
+        """By topic filter."""
+        self._wildcards: dict[str, None] = {}
+        """The filters with wildcards that were ever used."""
+        self._filters: dict[str, list[str]] = {}
+        """Cache of the filters that may match each topic."""
         self._retained: dict[str, Message] = {}
         self._recent: list[Message] = []
         self._deferred: deque[Callable[[], None]] = deque()
@@ -93,16 +98,33 @@ class VirtualBroker:
             self.lose(other)
         session.is_open = True
         self._sessions.append(session)
-        self._subscribers.clear()
-        for message in [each for topic, each in self._retained.items() if _is_subscribed(session, topic)]:
-            self._deliver(session, message)
+        wanted, session.subscriptions = session.subscriptions, ()
+        self.subscribe(session, wanted)
+
+    def subscribe(self, session: Session, wanted: Sequence[str]) -> None:
+        """Replace a session's subscriptions, and deliver the retained messages of the new ones."""
+        for pattern in set(session.subscriptions).difference(wanted):
+            self._subscribers[pattern].pop(session, None)
+        session.subscriptions = wanted
+        for pattern in wanted if session.is_open else ():
+            if session in (subscribers := self._subscribers.setdefault(pattern, {})):
+                continue
+            subscribers[session] = None
+            topics = [pattern]
+            if "+" in pattern or "#" in pattern:
+                if pattern not in self._wildcards:
+                    self._wildcards[pattern] = None
+                    self._filters.clear()
+                topics = list(filter(_matcher(pattern), self._retained))
+            for topic in filter(self._retained.__contains__, topics):
+                self._deliver(session, self._retained[topic])
 
     def disconnect(self, session: Session) -> None:
         """End a session after the client's DISCONNECT. Its will is not published."""
         if session.is_open:
             session.is_open = False
             self._sessions.remove(session)
-            self._subscribers.clear()
+            self.subscribe(session, ())
             session.to_client.close()
 
     def lose(self, session: Session) -> None:
@@ -110,7 +132,7 @@ class VirtualBroker:
         if session.is_open:
             session.is_open = False
             self._sessions.remove(session)
-            self._subscribers.clear()
+            self.subscribe(session, ())
             self._hang_up(session)
             self.publish(session.will)
 
@@ -205,10 +227,10 @@ class VirtualBroker:
         session.to_client.send("reset", session.closed)
 
     def _subscribers_of(self, topic: str) -> list[Session]:
-        found = self._subscribers.get(topic)
-        if found is None:
-            found = self._subscribers[topic] = [each for each in self._sessions if _is_subscribed(each, topic)]
-        return found
+        filters = self._filters.get(topic)
+        if filters is None:
+            filters = self._filters[topic] = [topic, *(each for each in self._wildcards if _matcher(each)(topic))]
+        return list({session: None for each in filters for session in self._subscribers.get(each, ())})
 
     def _after_keepalive(self, check: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
         self._network.loop.call_later(KEEPALIVE_S, check, *arguments, context=self._network.context)
@@ -237,7 +259,7 @@ class VirtualBroker:
         if not self._recent or self._draw(session, "repeat") >= self.repeat_share:
             return
         old = self._recent[int(self._draw(session, "which") * len(self._recent))]
-        if _is_subscribed(session, old.topic):
+        if session in self._subscribers_of(old.topic):
             self._network.counts["gossip_repeated"] += 1
             session.to_client.send(old.topic, session.deliver, old)
 
@@ -246,18 +268,12 @@ class VirtualBroker:
         return self._network.chance.number(f"{what} {session.client} {self._serial}") / 2**64
 
 
-def _is_subscribed(session: Session, topic: str) -> bool:
-    return any(_matches(pattern, topic) for pattern in session.subscriptions)
-
-
-@lru_cache(maxsize=100_000)
-def _matches(pattern: str, topic: str) -> bool:
-    """Whether a topic matches an MQTT 3.1.1 topic filter (section 4.7)."""
-    wanted, found = pattern.split("/"), topic.split("/")
-    if wanted[-1] == "#":
-        wanted = wanted[:-1]
-        found = found[: len(wanted)]
-    return len(wanted) == len(found) and all(each in ("+", level) for each, level in zip(wanted, found, strict=True))
+@lru_cache(maxsize=4_096)
+def _matcher(pattern: str) -> Callable[[str], object]:
+    """Return the test whether a topic matches an MQTT 3.1.1 topic filter (section 4.7)."""
+    return re.compile(
+        re.escape(pattern).replace(r"\+", "[^/]*").replace(r"/\#", "(/.*)?").replace(r"\#", ".*")
+    ).fullmatch
 
 
 class VirtualBus:
@@ -293,6 +309,7 @@ class VirtualBus:
         self._limits = limits
         self._call_in_process = call_in_process
         self._cpu = cpu
+        self._wanted: Sequence[str] = ()
         self._attempt: Session | None = None
         """The session that is in use or being opened."""
         self._session: Session | None = None
@@ -303,7 +320,18 @@ class VirtualBus:
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
         """See ``Bus.start``."""
-        self._task = asyncio.create_task(self._run(listener, subscriptions))
+        self._wanted = subscriptions
+        self._task = asyncio.create_task(self._run(listener))
+
+    async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
+        """See ``Resubscribes.set_subscriptions``. It doesn't wait for the broker."""
+        self._wanted = subscriptions
+        if (session := self._attempt) is not None:
+            session.to_broker.send("subscribe", self._broker.act, self._resubscribe, session, subscriptions)
+
+    def _resubscribe(self, session: Session, subscriptions: Sequence[str]) -> None:
+        if session.is_open:
+            self._broker.subscribe(session, subscriptions)
 
     async def publish(self, *messages: Message) -> None:
         """See ``Bus.publish``. If the broker does not confirm in time, the connection is closed."""
@@ -347,12 +375,12 @@ class VirtualBus:
         if self._attempt is not None:
             self._close_session(self._attempt)
 
-    async def _run(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
+    async def _run(self, listener: BusListener) -> None:
         first_ms, longest_ms = self._limits.broker_retry_ms
         pauses, loop = 0, asyncio.get_running_loop()
         while True:
             started_s, closed = loop.time(), self._new_future()
-            session = await self._connect(listener, subscriptions, closed)
+            session = await self._connect(listener, self._wanted, closed)
             if session is not None:
                 self.connects += 1
                 self._session = session

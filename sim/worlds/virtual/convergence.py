@@ -6,10 +6,12 @@ it has the owner's version and is not marked as stale. The audit later compares 
 
 import asyncio
 from collections.abc import Mapping
+from itertools import islice
 from typing import Any
 
 from nodes.config import Limits
 from nodes.domain.ids import owner_of
+from nodes.domain.point import Point
 from sim.errors import LaboratoryError
 from sim.worlds.virtual.host import Host
 
@@ -38,18 +40,23 @@ async def measure_convergence(hosts: Mapping[str, Host], within_s: float) -> dic
     """
     loop = asyncio.get_running_loop()
     begun_s = loop.time()
-    waiting = [
+    views = (
         (host, point.id)
         for owner in hosts.values()
         if owner.node is not None
         for point in owner.node.actor.points()
         for host in hosts.values()
-        if host is not owner
-    ]
+        if host is not owner and holds(host, point)
+    )
+    waiting = list(islice(views, _VIEWS_MAX + 1))
     if not waiting or len(waiting) > _VIEWS_MAX:
         await asyncio.sleep(within_s)
         return {}
-    within_ms = two_rounds_ms(next(host for host, _ in waiting).limits)
+    limits = next(host for host, _ in waiting).limits
+    within_ms = two_rounds_ms(limits)
+    if len(hosts) > limits.small_network_nodes:  # only a ping may show that the last message of a feed was lost
+        within_ms += int((len(hosts) - 1) * limits.probe_interval_ms * _JITTER_MAX)
+        within_s = max(within_s, within_ms / 1000)
     agreed_ms: list[int] = []
     late: list[dict[str, Any]] = []
     while waiting and loop.time() < begun_s + within_s:
@@ -67,10 +74,15 @@ async def measure_convergence(hosts: Mapping[str, Host], within_s: float) -> dic
     return {"within_ms": within_ms, "after_ms": agreed_ms, "late": late}
 
 
+def holds(host: Host, point: Point) -> bool:
+    """Whether a point is in the area that a node holds."""
+    return host.node is None or host.node.view.area.has(point.spec.location.lat, point.spec.location.lon)
+
+
 def _is_current(hosts: Mapping[str, Host], host: Host, point_id: str) -> bool:
     owner = hosts[owner_of(point_id)].node
     point = None if owner is None else owner.actor.point(point_id)
     known = None if host.node is None else host.node.point_index.foreign(point_id)
     if point is None or known is None:
-        return False
+        return point is not None and not holds(host, point)
     return known["witness"] == (point.epoch, point.seq) and not known["stale"]

@@ -18,10 +18,10 @@ from collections.abc import Callable, Sequence
 from functools import cache
 from typing import Any
 
-from nodes.cluster.gossip.topics import is_watched
+from nodes.cluster.gossip.topics import Kind, is_watched
 from nodes.domain.commands import AbortStop, CommitStop, PrepareStop, Reserve, ReserveNow
 from nodes.ports import Message
-from nodes.requests.request import CancelTrip, PlanTrip, TripQuery, is_query
+from nodes.requests.request import CancelTrip, PlanTrip, SearchHeld, TripQuery, is_query
 from sim.engine.loop import VirtualLoop
 from sim.fleet.city import City
 from sim.fleet.target import PointSearch
@@ -47,7 +47,7 @@ def _kind_of(action: Any) -> str:
 
 def is_own(topic: str, node_id: str) -> bool:
     """Whether a gossip message is a node's own."""
-    return f"/{node_id}." in topic or f"/{node_id}/" in topic
+    return f"/{node_id}." in topic or (f"/{node_id}/" in topic and not topic.endswith(f"/{node_id}/{Kind.FEED}"))
 
 
 def updates_view(topic: str, node_id: str) -> bool:
@@ -104,6 +104,9 @@ class Cpu:
         """Handle a request in its turn. ``action``: that of the request, or a search; None: any read."""
         if type(action) is PointSearch:
             cost_us = self._costs.search + self._costs.search_point * self._points_near(action.radius_m)
+        elif type(action) is SearchHeld:
+            near = action.search["filters"].get("near")
+            cost_us = self._costs.search + self._costs.search_point * self._points_near(near["radius_m"] if near else 0)
         else:
             if type(action) not in self._action_us:
                 self._action_us[type(action)] = getattr(self._costs, _kind_of(action))

@@ -405,7 +405,7 @@ class Host:
         if self._process is None and not (self.is_kept_down or self.is_retired or self.is_being_replaced):
             self.start()
 
-    def call_in_process(self, callback: Callable[..., None], *arguments: Any) -> None:
+    def call_in_process(self, callback: Callable[..., object], *arguments: Any) -> None:
         """Call back as part of the node's process: at once, or when it is no longer suspended."""
         process = self._process
         if process is None:

@@ -4,7 +4,8 @@ time.
 
 import asyncio
 from collections import Counter
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -115,10 +116,10 @@ class VirtualWorld:
             host.start()
 
     async def wait_until_ready(self, within_s: float) -> None:
-        """Wait until every node knows all points. Raises ``NotReadyError``."""
+        """Wait until every node holds the points that it is to hold. Raises ``NotReadyError``."""
         total = sum(len(host.entries) for host in self.hosts.values())
         deadline_s = self.loop.time() + within_s
-        while behind := [host.id for host in self.hosts.values() if _points_seen(host) < total]:
+        while behind := [host.id for host in self.hosts.values() if not _has_its_share(host, len(self.hosts), total)]:
             if self.loop.time() > deadline_s:
                 raise NotReadyError(f"{', '.join(behind)} did not learn of all {total} points within {within_s:.0f} s")
             await asyncio.sleep(_POLL_S)
@@ -135,6 +136,17 @@ class VirtualWorld:
         mend = self.fault_injector.begin(fault)
         await hold()
         await mend()
+
+    @contextmanager
+    def watching(self, node_id: str, point_ids: list[str]) -> Iterator[None]:
+        """Let a node receive what a tab with these points on its map needs: in a small network, everything."""
+        host, stack = self.hosts[node_id], ExitStack()
+        if (node := host.node) is not None and host.is_listening:
+            wanted = None if node.cells.holding.layout is None else point_ids
+            host.call_in_process(stack.enter_context, node.watchers.watching(wanted))
+        yield
+        if host.node is node:
+            host.call_in_process(stack.close)
 
     def heal(self) -> None:
         """End the safety phase: links lose nothing, no fault point fires, and no crash is aimed at commits."""
@@ -208,8 +220,12 @@ class VirtualWorld:
             host.start_later()
 
 
-def _points_seen(host: Host) -> int:
+def _has_its_share(host: Host, nodes: int, points: int) -> bool:
     node = host.node
     if node is None or not host.is_listening:
-        return -1
-    return len(node.actor.points()) + len(node.view.points)
+        return False
+    if (layout := node.cells.holding.layout) is None:
+        return len(node.actor.points()) + len(node.view.points) >= points and nodes <= host.limits.small_network_nodes
+    view = node.view
+    is_loaded = all(each.loaded == view.area for each in view.nodes.values())
+    return len(layout.members) == nodes and node.cells.holding.is_settled and is_loaded

@@ -14,7 +14,7 @@ createPoint criarPonto listPoints getPoint changePoint getCalendar listarPontos 
 reserve getReservation moveReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
 getReadings getSignedValues listBills listCharges getBill correctBill listTotals getFigures
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
-listNodes ping removeNode getAttested getJournal getSnapshot
+listNodes ping removeNode getAttested searchHeldPoints getJournal getSnapshot
 putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration
 getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
 listAlerts testWebhooks putCompany getCompany

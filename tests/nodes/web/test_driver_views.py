@@ -106,6 +106,7 @@ def test_bookings_are_the_same_on_all_devices(network: Network, user: BrowserUse
     assert phone.evaluate(COLORS.format(".slot.picked")) == phone.evaluate(COLORS.format("[type=submit]"))
     phone.get_by_role("button", name="Reserve", exact=True).click()
     phone.wait_for_selector(".note.good")
+    desk.evaluate("dispatchEvent(new Event('focus'))")  # its node has had no part in it
     desk.wait_for_selector(".booking >> text=Lagoa um")
     desk.reload()
     desk.wait_for_selector(".booking >> text=Lagoa um")
@@ -118,6 +119,40 @@ def test_bookings_are_the_same_on_all_devices(network: Network, user: BrowserUse
     desk.wait_for_selector(".past-list >> text=Cancelled")
     phone.goto(f"{network.client_1.url}/#/mine")
     phone.wait_for_selector(".past-list >> text=Cancelled")
+
+
+def test_a_tab_reads_its_lists_for_its_drivers_bookings_and_not_for_strangers(
+    network: Network, user: BrowserUser
+) -> None:
+    page = user.open(network.client_2.url, "/#/mine", driver="Rui")
+    page.wait_for_selector("text=No reservations yet")
+    start_ms = int(time.time() * 1000) + 200 * HOUR_MS
+
+    def reserve(driver: str, hour: int) -> None:
+        window = {"start_ms": start_ms + hour * HOUR_MS, "end_ms": start_ms + (hour + 1) * HOUR_MS}
+        body = {"point_id": "server1.mercado", "driver_id": driver, **window}
+        assert ask(f"{network.server2.url}/v1/reservations", "POST", body, Idempotency_Key=f"tab-{hour}").status == 201
+
+    reserve("Rui", 0)
+    page.wait_for_selector(".booking >> text=Mercado um")
+    page.evaluate(
+        """async () => {
+            const script = document.querySelector("script[type=module]").src;
+            const { onEvent } = await import(new URL("core/event_stream.js", script));
+            window.heard = 0;
+            onEvent(({ type }) => (window.heard += type === "point.reservations"));
+        }"""
+    )
+    for hour in (1, 2):  # events about one point come a second apart, so the reads for Rui's booking are over then
+        reserve("Stranger", hour)
+        page.wait_for_function(f"() => window.heard >= {hour}")
+    lists: list[str] = []
+    page.on("request", lambda request: lists.append(request.url) if "/v1/reservations?" in request.url else None)
+    for hour in (3, 4):
+        heard = page.evaluate("window.heard")
+        reserve("Stranger", hour)
+        page.wait_for_function(f"() => window.heard > {heard}")
+    assert lists == []
 
 
 def test_a_refusal_offers_the_next_free_window(network: Network, user: BrowserUser) -> None:

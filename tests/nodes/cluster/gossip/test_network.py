@@ -95,7 +95,7 @@ async def test_other_nodes_reservations_arrive_only_while_somebody_reads_events(
         return topics.count("pontos/server1.a/reserva")
 
     assert await reserve_and_count(60) == 0
-    with other.node.event_stream.joined():
+    with other.node.event_stream.joined(), other.node.watchers.watching(None):
         await other.node.watchers.subscribed()
         assert await reserve_and_count(120) == 1
     await other.node.watchers.subscribed()

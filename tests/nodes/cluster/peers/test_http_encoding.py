@@ -28,7 +28,18 @@ from nodes.domain.commands import (
 )
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Location, PointSpec
-from nodes.requests.request import AskHome, AskPartner, CallApi, FindPoints, Ping, Query, ReadPoint, Request, TripAction
+from nodes.requests.request import (
+    AskHome,
+    AskPartner,
+    CallApi,
+    FindPoints,
+    Ping,
+    Query,
+    ReadPoint,
+    Request,
+    SearchHeld,
+    TripAction,
+)
 from nodes.responses.answer import Answer, Timing
 from tests.nodes.cluster.peers.requests import (
     ABOUT_A_NODE,
@@ -82,6 +93,7 @@ async def test_every_kind_of_request_is_covered() -> None:
         CallApi,
         AskPartner,
         AskHome,
+        SearchHeld,  # tests/nodes/cells
         BeginTransaction,
         ReportTransaction,
         DropSession,

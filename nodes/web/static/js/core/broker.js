@@ -5,6 +5,7 @@ import { backoff } from "./backoff.js";
 import { connection } from "./connection.js";
 import { pageSetting } from "./dom.js";
 import { emitter } from "./emitter.js";
+import { isLocal, onScope } from "./scope.js";
 import { now } from "./server_time.js";
 
 const STATES = "pontos/+/disponibilidade";
@@ -35,6 +36,7 @@ export const onBroker = changed.subscribe;
 export async function followBroker() {
   if (url === null) return;
   const { default: mqtt } = await import("../../vendor/mqtt.esm.js"); // larger than the whole page, so it is loaded only if needed
+  if (isLocal()) return;
   const waits = backoff(1_000, 60_000);
   const client = mqtt.connect(url, {
     protocolVersion: 4,
@@ -63,6 +65,7 @@ export async function followBroker() {
     heard.set(point.id, point);
     messages.emit({ point, isRetained: packet.retain });
   });
+  onScope(() => isLocal() && client.end(true)); // it would bring every point of a large network
   setInterval(expire, VALIDITY_CHECK_MS);
 }
 

@@ -1,14 +1,18 @@
 // Client for the nodes' event stream (server-sent events). Not `EventSource`: it chooses its own pauses, and says nothing
 // about the response's status.
 
-import { apiUrl, install } from "./api.js";
+import { apiUrl, install, query } from "./api.js";
 import { backoff, pause } from "./backoff.js";
 import { connection, setConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
+import { driver, onIdentity } from "./identity.js";
+import { isLocal, onScope, setLarge } from "./scope.js";
 import { syncClock } from "./server_time.js";
 
 const SILENCE_MS = 40_000; // nodes send a comment every 15 s
 const PROBE_MS = 4_000;
+const POINTS_MAX = 250;
+const QUERY_CHARS_MAX = 7_000; // nodes take 8 kB
 
 const events = emitter();
 const reconnected = emitter();
@@ -16,6 +20,9 @@ const waits = backoff(500, 15_000);
 let waiting = null;
 let reading = null;
 let seen = { node: null, id: null };
+let asked = null; // the query of the present stream
+let isReplaced = false; // whether it was ended for one with another query
+const watched = { bookings: [], map: [] }; // ids of points, the more important first
 
 /** Call `listener` with `{type, node, subject, data, id}` for every event. */
 export const onEvent = events.subscribe;
@@ -24,6 +31,25 @@ export const onEvent = events.subscribe;
  * Call `listener` whenever the stream opens. Events may have been missed before, so the state has to be read again.
  */
 export const onReconnect = reconnected.subscribe;
+
+/** Name the points whose events `bookings` or `map` needs, where the page doesn't follow all. */
+export function watchPoints(who, ids) {
+  watched[who] = ids;
+  reviewQuery();
+}
+
+function wantedQuery() {
+  const ids = [...new Set(Object.values(watched).flat())].slice(0, POINTS_MAX);
+  while (ids.join().length > QUERY_CHARS_MAX) ids.pop();
+  const named = query({ driver_id: driver() });
+  return isLocal() ? `${named === "" ? "?" : `${named}&`}points=${ids.sort().join()}` : named;
+}
+
+function reviewQuery() {
+  if (reading === null || asked === wantedQuery()) return;
+  isReplaced = true;
+  reading.abort();
+}
 
 /** Reconnect now instead of after the pause. */
 export function retryNow() {
@@ -35,9 +61,12 @@ export function retryNow() {
 export async function followEvents() {
   install({ onUnreachable: checkConnection });
   addEventListener("online", retryNow);
+  onIdentity(reviewQuery);
+  onScope(reviewQuery);
   document.addEventListener("visibilitychange", () => document.hidden || (connection.state === "away" && retryNow()));
   for (;;) {
     const outcome = await readStream();
+    if (outcome === "replaced") continue;
     const ms = outcome === "refused" ? 30_000 : waits.next();
     setConnection(outcome === "away" ? "away" : outcome === "refused" ? "polling" : connection.state, {
       retryAtMs: Date.now() + ms,
@@ -57,23 +86,28 @@ async function probe() {
     const response = await fetch(apiUrl("/healthz"), { signal: AbortSignal.timeout(PROBE_MS), cache: "no-store" });
     if (!response.ok) return null;
     syncClock(response.headers.get("Date"));
-    return (await response.json()).node ?? "";
+    const health = await response.json();
+    setLarge(health.is_large === true);
+    return health.node ?? "";
   } catch {
     return null;
   }
 }
 
 /**
- * Read one stream to its end. Returns `away` (no node responds), `refused` (a node responds without a stream) or
- * `ended`.
+ * Read one stream to its end. Returns `away` (no node responds), `refused` (a node responds without a stream),
+ * `replaced` (by one with another query) or `ended`.
  */
 async function readStream() {
+  const isQuiet = isReplaced && connection.state === "live";
+  isReplaced = false;
   const node = await probe();
   if (node === null) return "away";
   const resumes = seen.node === node && seen.id !== null;
   reading = new AbortController();
+  asked = wantedQuery();
   try {
-    const response = await fetch(apiUrl("/v1/events"), {
+    const response = await fetch(apiUrl(`/v1/events${asked}`), {
       headers: { Accept: "text/event-stream", ...(resumes ? { "Last-Event-ID": seen.id } : {}) },
       signal: reading.signal,
       cache: "no-store",
@@ -90,10 +124,11 @@ async function readStream() {
     if (!resumes) seen = { node, id: null };
     setConnection("live", { node });
     waits.reset();
-    reconnected.emit();
+    if (!isQuiet) reconnected.emit();
     await readAll(response.body);
     return "ended";
   } catch {
+    if (isReplaced) return "replaced";
     return (await probe()) === null ? "away" : "ended";
   } finally {
     reading = null;

@@ -3,16 +3,15 @@
 
 import { get, missingNodes, Problem } from "../core/api.js";
 import { emitter } from "../core/emitter.js";
-import { onEvent, onReconnect } from "../core/event_stream.js";
+import { onEvent, onReconnect, watchPoints } from "../core/event_stream.js";
 import { driver, onIdentity } from "../core/identity.js";
 import { forget } from "../core/settings.js";
 
 const OPEN_MAX = 500;
 const PAST_MAX = 60;
 const DEBOUNCE_MS = 200; // one change often causes several events
-// Events do not say whose booking has changed, so the shortest interval between two reads depends on what is known:
-const INTERVAL_PENDING_MS = 1_000; // a trip is being decided, and most events may concern it
-const INTERVAL_OTHER_MS = 5_000; // the event concerns no known booking; it may be of one made on another device
+const INTERVAL_PENDING_MS = 1_000; // while a trip is being decided
+const INTERVAL_MS = 60_000; // no event tells of a booking that was made through another node, or with a card
 const PATHS = { reservations: "/v1/reservations", sessions: "/v1/sessions", trips: "/v1/trips" };
 const OPEN_LISTS = [
   ["reservations", { active: true, limit: OPEN_MAX }],
@@ -71,21 +70,30 @@ function insert(kind, item) {
 /** Start to update the store by events. */
 export function followBookings() {
   forget("mine."); // stored by earlier versions
-  onEvent(({ type, subject, data }) => {
-    if (!/^(reservation|session|trip|point\.(reservations|charging))/.test(type)) return;
+  onEvent(({ type, subject, data: { data: news } }) => {
     const { reservations, sessions, trips } = currentStore();
-    const isKnown =
-      subject in trips ||
-      [reservations, sessions].some((items) =>
-        Object.values(items).some((item) => item.point_id === subject && !isOver(item)),
-      );
-    const isPending = Object.values(trips).some(({ status }) => status === "PENDING");
-    schedule(isKnown ? 0 : isPending ? INTERVAL_PENDING_MS : INTERVAL_OTHER_MS);
-    readCompletedBills(data.data);
+    const changes = [...(news?.reservations ?? []), ...(news?.sessions ?? [])].map(({ id }) => id);
+    const ids = [subject, news?.reservation_id, news?.session_id, ...changes];
+    const isKnown = ids.some((id) => id in reservations || id in sessions || id in trips);
+    const isAtKnownPoint = news?.truncated && openPoints().includes(subject); // the event names only some changes
+    if (type === "bookings.changed" || isKnown || isAtKnownPoint) schedule(0);
+    readCompletedBills(news);
   });
+  onBookings(() => {
+    watchPoints("bookings", openPoints());
+    const isPending = Object.values(store.trips).some(({ status }) => status === "PENDING");
+    schedule(isPending ? INTERVAL_PENDING_MS : INTERVAL_MS);
+  });
+  addEventListener("focus", () => schedule(INTERVAL_PENDING_MS));
   onReconnect(readOpen);
   onIdentity(readOpen);
   document.addEventListener("visibilitychange", () => document.hidden || readOpen());
+}
+
+/** Return the points of the bookings that may still change. */
+function openPoints() {
+  const items = [store.reservations, store.sessions].flatMap(Object.values);
+  return items.filter((item) => !isOver(item) || item.stop_pending).map((item) => item.point_id);
 }
 
 /** Read the ended sessions that an event changes: the charger's last reading, or its stop, came after their end. */

@@ -19,8 +19,8 @@ const FARTHEST = 2;
 const SCALE_PX = 110;
 const MOVE_MS = 260;
 
-/** Return `{element, show, select, route, you, center, fit}`. `onPick(point)` is called for a chosen point. */
-export function createMap({ onPick }) {
+/** Return `{element, show, select, route, you, center, fit}`. `onPick(point)` is called for a chosen point, `onMove(center)` while the map moves. */
+export function createMap({ onPick, onMove }) {
   const land = s("g", { class: "land" });
   const lines = s("g", { class: "graticule" });
   const names = s("g", { class: "districts", "aria-hidden": "true" });
@@ -182,6 +182,7 @@ export function createMap({ onPick }) {
 
   function moveTo(center, pixels, isAnimated = true) {
     cancelAnimationFrame(animation);
+    onMove(center);
     const to = { center, pixels: Math.min(NEAREST, Math.max(FARTHEST, pixels)) };
     if (!isAnimated || matchMedia("(prefers-reduced-motion: reduce)").matches) {
       Object.assign(state, to);

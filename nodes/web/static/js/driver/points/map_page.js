@@ -4,7 +4,8 @@ import { h, setChildren, setText } from "../../core/dom.js";
 import { t } from "../../core/i18n.js";
 import { mayUse } from "../../core/identity.js";
 import { createMap } from "../../core/map/map.js";
-import { onPoints, points } from "../../core/point_store.js";
+import { onPoints, points, showAround } from "../../core/point_store.js";
+import { isLocal } from "../../core/scope.js";
 import { now } from "../../core/server_time.js";
 import { toast } from "../../core/toast.js";
 import { addStop, draftStops, onDraft } from "../trips/trip_draft.js";
@@ -19,6 +20,7 @@ export function mapPage() {
   let selected = null;
   let endPanel = () => {};
   const map = createMap({
+    onMove: showAround,
     onPick(point) {
       if (view === "trip") addStop({ point_id: point.id }, now());
       else location.hash = `#/point/${point.id}`;
@@ -47,7 +49,11 @@ export function mapPage() {
     list.show(wanted, selected);
     list.element.classList.toggle("loading", !points.isLoaded);
     const free = wanted.filter((point) => point.status === "AVAILABLE" && mayUse(point)).length;
-    setText(count, points.isLoaded ? t("list.found", { n: wanted.length, free }) : t("list.loading"));
+    const notes = [isLocal() && t("list.around"), points.isIncomplete && t("list.incomplete")].filter(Boolean);
+    setText(
+      count,
+      points.isLoaded ? [t("list.found", { n: wanted.length, free }), ...notes].join(" · ") : t("list.loading"),
+    );
   }
 
   function openOnly() {

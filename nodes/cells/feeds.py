@@ -1,0 +1,164 @@
+"""Feeds: an owner sends each holder the changes of its points in that holder's area.
+
+A holder names its area whenever it asks the owner (``nodes.cluster.gossip.anti_entropy``). So the two need not agree on the
+layout, and nothing is retained at the broker, which would hand a new subscriber only some of it.
+"""
+
+import asyncio
+from collections.abc import Iterable, Sequence
+from dataclasses import dataclass, field
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.gossip.publisher import GossipPublisher
+from nodes.cluster.gossip.replication_responses import PointsHash
+from nodes.domain.cells import WORLD, Area, cell_at
+from nodes.errors import BusError, StoreError
+from nodes.ports import Clock, JournalEvent, Timer
+from nodes.responses.record_json import Json, availability_json
+from nodes.util.long_work import paced
+from nodes.util.tasks import end
+
+_POINTS_PER_MESSAGE = 32
+"""About 25 kB, and 55 kB if all have ``busy_windows_max`` windows."""
+_NO_CELL = 0
+"""That of a point without a location. No area covers it."""
+
+
+@dataclass(slots=True)
+class Feed:
+    """What one holder gets."""
+
+    area: Area
+    hash: PointsHash = field(default_factory=PointsHash)
+    """Of the points in the area."""
+    due: dict[str, None] = field(default_factory=dict)
+    """Points to send: changed ones, and those that have left the area."""
+
+
+class Feeds:
+    """The feeds of this node's points. Without any, it does nothing."""
+
+    def __init__(self, node_actor: NodeActor, publisher: GossipPublisher | None, clock: Clock) -> None:
+        self._node_actor = node_actor
+        self._publisher = publisher
+        self._clock = clock
+        self._limits = node_actor.config.limits
+        self._feeds: dict[str, Feed] = {}
+        self._cells: dict[str, int] = {}
+        """The smallest cell of each point, as the feeds have it."""
+        self._readers: dict[int, list[str]] = {}
+        """The holders of these cells, as far as they were needed."""
+        self._changed: dict[str, None] = {}
+        self._due: dict[str, None] = {}
+        """Holders that get a message with the next flush."""
+        self._unrepeated: dict[str, None] = {}
+        self._repeating: Timer | None = None
+        self._sending: asyncio.Task[None] | None = None
+        self._is_stopped = False
+
+    def subscribe(self, holder: str, area: Area) -> PointsHash | None:
+        """Feed a holder that area from now on, and return the present hash of its points. The whole world needs no feed."""
+        feed = self._feeds.get(holder)
+        if feed is None and area is WORLD:
+            return None
+        if not self._feeds:  # no change was followed
+            self._changed = dict.fromkeys(self._node_actor.actors)
+        self._changed.update((each.point_id, None) for each in self._node_actor.journal.pending_events())
+        self._sort_changes()
+        if feed is None or feed.area != area:
+            self._readers.clear()
+            if area is WORLD:
+                del self._feeds[holder]
+                return None
+            feed = self._feeds[holder] = Feed(area)
+            inside = (point_id for point_id, cell in self._cells.items() if area.covers(cell))
+            for point in filter(None, map(self._node_actor.point, inside)):
+                feed.hash.set(point.id, (point.epoch, point.seq))
+        return feed.hash
+
+    def hash_for(self, holder: str, of_all: str | None) -> str | None:
+        """Return the hash that a ping has for a node; None while changes are on their way."""
+        feed = self._feeds.get(holder)
+        if feed is None:
+            return of_all
+        if self._publisher is not None and self._publisher.connected and (self._changed or feed.due):
+            return None
+        self._sort_changes()
+        return feed.hash.text
+
+    def on_durable(self, events: Sequence[JournalEvent]) -> None:
+        """Note changed points."""
+        if self._feeds:
+            self._note(each.point_id for each in events)
+
+    def on_time(self, point_id: str) -> None:
+        """Note a point that has changed by time alone."""
+        if self._feeds:
+            self._note([point_id])
+
+    async def stop(self) -> None:
+        """Send no more."""
+        self._is_stopped = True
+        if self._repeating is not None:
+            self._repeating.cancel()
+        await end(self._sending)
+
+    def _note(self, point_ids: Iterable[str]) -> None:
+        self._changed.update(dict.fromkeys(point_ids))
+        if self._publisher is not None and not self._is_stopped and (self._sending is None or self._sending.done()):
+            self._sending = asyncio.create_task(self._run(self._publisher))
+
+    def _sort_changes(self) -> None:
+        """Enter the changed points into the feeds that have them, or had them."""
+        for point in filter(None, map(self._node_actor.point, self._changed)):
+            lat, lon = point.spec.location.lat, point.spec.location.lon
+            cell = _NO_CELL if lat is None or lon is None else cell_at(lat, lon)
+            before, self._cells[point.id] = self._cells.get(point.id, cell), cell
+            for holder in self._readers_of(before):
+                self._feeds[holder].hash.discard(point.id)
+                self._feeds[holder].due[point.id] = self._due[holder] = None
+            for holder in self._readers_of(cell):
+                self._feeds[holder].hash.set(point.id, (point.epoch, point.seq))
+                self._feeds[holder].due[point.id] = self._due[holder] = None
+        self._changed.clear()
+
+    def _readers_of(self, cell: int) -> list[str]:
+        if cell not in self._readers:
+            self._readers[cell] = [holder for holder, feed in self._feeds.items() if feed.area.covers(cell)]
+        return self._readers[cell]
+
+    async def _run(self, publisher: GossipPublisher) -> None:
+        while self._changed or self._due:
+            self._sort_changes()
+            try:
+                await self._flush(publisher)
+            except (BusError, StoreError):  # holders ask for what they lack when this node is back
+                publisher.failed += 1
+            await self._clock.sleep_s(self._limits.feed_ms / 1000)
+
+    async def _flush(self, publisher: GossipPublisher) -> None:
+        holders, self._due = self._due, {}
+        messages: list[tuple[str, Json]] = []
+        async for holder in paced(holders, at_once=8):
+            self._sort_changes()  # so that the hash is that of the states below
+            if (feed := self._feeds.get(holder)) is None:
+                continue
+            now_ms, points = self._clock.now_ms(), filter(None, map(self._node_actor.point, feed.due))
+            states = [availability_json(point, now_ms, self._limits.busy_windows_max) for point in points]
+            feed.due = {}
+            self._due.pop(holder, None)
+            if states:
+                self._unrepeated[holder] = None
+            for start in range(0, len(states) or 1, _POINTS_PER_MESSAGE):
+                data = {"points": states[start : start + _POINTS_PER_MESSAGE], "points_hash": feed.hash.text}
+                messages.append((holder, data))
+        if self._unrepeated and self._repeating is None:
+            self._repeating = self._clock.call_later_s(self._limits.validity_ms / 1000, self._repeat)
+        await self._node_actor.flushed()
+        await publisher.feed(messages)
+
+    def _repeat(self) -> None:
+        """Send the hashes once more, because a holder can't notice that it has missed the last message."""
+        self._due |= self._unrepeated
+        self._unrepeated, self._repeating = {}, None
+        self._note(())

@@ -1,0 +1,146 @@
+"""Decides which area this node holds, from the nodes that are up and where their points are.
+
+A suspicion moves no cell; a death, a farewell or a new node does. A node then goes on holding its former cells for a while,
+because the others learn of the change at different times, and the new holder has to load them.
+"""
+
+from collections import deque
+from collections.abc import Callable, Sequence
+from itertools import islice
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cells.layout import Layout, layout_of
+from nodes.cluster.gossip.view import NodeView, View
+from nodes.cluster.membership.reason import ReasonCode
+from nodes.domain.cells import AREA_CELLS_MAX, SAMPLE_MAX, WORLD, Area, Sample, cell_at
+from nodes.domain.cluster import NodeState
+from nodes.domain.events import PointChanged, PointCreated
+from nodes.ports import Clock, JournalEvent, Timer
+
+_GATHER_S = 1.0
+"""Changes within this time make one new layout."""
+_RESAMPLE_SHARE = 0.25
+"""A node takes a new sample when this share of its points is new or has moved. Each one costs every node a request."""
+_FORMER_MAX = 16
+"""Former layouts that are kept."""
+
+
+class Holding:
+    """The present layout and the former ones. Sets the view's area and this node's sample."""
+
+    def __init__(self, node_actor: NodeActor, view: View, clock: Clock) -> None:
+        self.layout: Layout | None = None
+        """None: the network is small."""
+        self.former: deque[tuple[float, Layout | None]] = deque(maxlen=_FORMER_MAX)
+        """Layouts whose cells are still held, each with the time until when; the latest first."""
+        self.on_decided: Callable[[], None] = lambda: None
+        """Called when the area may have changed."""
+        self.on_sample: Callable[[], None] = lambda: None
+        """Called when this node has a new sample."""
+        self._node_actor = node_actor
+        self._node_id = node_actor.config.node_id
+        self._limits = node_actor.config.limits
+        self._view = view
+        self._clock = clock
+        self._since_s: float | None = None
+        """Since when the layout is in force; None: none was decided yet."""
+        self._gathering: Timer | None = None
+        self._expiring: Timer | None = None
+        self._is_running = False
+        self._cells: dict[str, int] = {}
+        """The smallest cell of each own point that has a location."""
+        self._moved = 0
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether no change of the area is to come."""
+        return self._gathering is None and not self.former
+
+    def start(self) -> None:
+        """Take the first sample. The first decision follows when the other nodes are known, or else soon."""
+        for point in self._node_actor.points():
+            self._note_place(point.id)
+        self._take_sample()
+        self._is_running = True
+        self.review()
+
+    def stop(self) -> None:
+        """Decide no more."""
+        self._is_running = False
+        for timer in filter(None, (self._gathering, self._expiring)):
+            timer.cancel()
+
+    def on_durable(self, events: Sequence[JournalEvent]) -> None:
+        """Note own points that are new or have moved."""
+        for each in events:
+            if type(each.event) in (PointCreated, PointChanged):
+                self._note_place(each.point_id)
+                if self._needs_sample():
+                    self.review()
+
+    def review(self) -> None:
+        """Decide again soon, because the nodes or their samples have changed."""
+        if self._is_running and self._gathering is None:
+            self._gathering = self._clock.call_later_s(_GATHER_S, self._gathered)
+
+    def decide(self) -> None:
+        """Compute the layout, and hold this node's cells of it and of the former ones."""
+        if not self._is_running:
+            return
+        if self._needs_sample():
+            self._take_sample()
+            self.on_sample()
+        layout, now_s = self._present_layout(), self._clock.monotonic_s()
+        if self._since_s is None:
+            self._since_s = now_s
+        elif (layout and layout.members) != (self.layout and self.layout.members):
+            # Nobody has relied on a layout for longer than it was in force, as during a network's start.
+            overlap_s = min(self._limits.cell_overlap_ms / 1000, now_s - self._since_s)
+            self.former.appendleft((now_s + overlap_s, self.layout))
+            self._since_s = now_s
+        self.layout = layout
+        self.former = deque((each for each in self.former if each[0] > now_s), _FORMER_MAX)
+        layouts = [layout, *(each for _, each in self.former)]
+        areas = (WORLD if each is None else each.area_of(self._node_id) for each in layouts)
+        self._view.set_area(Area.of(islice((cell for area in areas for cell in area.cells), AREA_CELLS_MAX)))
+        if self._expiring is not None:
+            self._expiring.cancel()
+        if self.former:
+            self._expiring = self._clock.call_later_s(min(each for each, _ in self.former) - now_s, self.review)
+        self.on_decided()
+
+    def _gathered(self) -> None:
+        self._gathering = None
+        self.decide()
+
+    def _present_layout(self) -> Layout | None:
+        nodes = [each for each in self._view.nodes.values() if each.state is not NodeState.REMOVED]
+        if len(nodes) < self._limits.small_network_nodes:
+            return None
+        members = [(each.node_id, each.sample) for each in nodes if each.sample is not None and _is_up(each)]
+        if any(each.state is NodeState.UNKNOWN and _is_up(each) for each in nodes):
+            self.review()  # a first ping that fails changes no state
+        return layout_of(tuple(sorted([*members, (self._node_id, self._view.own_sample)])))
+
+    def _note_place(self, point_id: str) -> None:
+        point = self._node_actor.point(point_id)
+        if point is not None and (lat := point.spec.location.lat) is not None:
+            cell = cell_at(lat, point.spec.location.lon or 0.0)
+            self._moved += self._cells.get(point_id) != cell
+            self._cells[point_id] = cell
+
+    def _needs_sample(self) -> bool:
+        return self._moved > _RESAMPLE_SHARE * self._view.own_sample.points
+
+    def _take_sample(self) -> None:
+        cells = sorted(self._cells.values())
+        count = min(len(cells), SAMPLE_MAX)
+        picked = (cells[(2 * each + 1) * len(cells) // (2 * count)] for each in range(count))
+        self._view.own_sample, self._moved = Sample(len(cells), tuple(picked)), 0
+
+
+def _is_up(node: NodeView) -> bool:
+    """Until the first ping has ended, the broker's word counts. So a node that starts has the others' layout at once."""
+    if node.state is NodeState.UNKNOWN:
+        return node.reason.code is ReasonCode.NEVER_MET and node.url is not None and not node.is_over
+    return node.shown[0] in (NodeState.ALIVE, NodeState.SUSPECT)

@@ -1,0 +1,92 @@
+"""What a search asks another node, and how the nodes' results become one page."""
+
+from dataclasses import dataclass
+from heapq import nsmallest
+from typing import Annotated, Any
+
+from pydantic import Field, TypeAdapter
+
+from nodes.domain.cells import AREA_CELLS_MAX, CELL_MAX
+from nodes.domain.ids import is_point_id, owner_of
+from nodes.points.index import Filters
+from nodes.points.places import HALF_CIRCLE_M, Coordinates, Near, squared_chord
+from nodes.responses.record_json import Json
+
+ROUNDING_M = 1.0
+"""Margin in comparing the distances of a point and of a cell."""
+
+
+@dataclass(frozen=True, slots=True)
+class HeldSearch:
+    """A search among the points that a node holds."""
+
+    filters: Filters
+    after: str
+    limit: Annotated[int, Field(ge=1, le=1_000)]
+    after_at: Coordinates | None = None
+    """Where the point ``after`` is."""
+    cells: Annotated[
+        tuple[Annotated[int, Field(ge=1, le=CELL_MAX)], ...], Field(max_length=AREA_CELLS_MAX, fail_fast=True)
+    ] = ()
+    """The cells for which the node is asked."""
+
+    def __post_init__(self) -> None:
+        near, (lat, lon) = self.filters.near or Near(0, 0, 1), self.after_at or (0, 0)
+        is_on_earth = all(abs(each) <= most for each, most in ((near.lat, 90), (near.lon, 180), (lat, 90), (lon, 180)))
+        if not (is_on_earth and 0 < near.radius_m <= 2 * HALF_CIRCLE_M):
+            raise ValueError("expected places and a radius on the earth")
+
+
+HELD_SEARCH = TypeAdapter(HeldSearch)
+
+
+class Results:
+    """The points found so far, each once, in the newest version."""
+
+    def __init__(self, search: HeldSearch, node_id: str) -> None:
+        self.search = search
+        self.has_more = False
+        self._node_id = node_id
+        self._found: dict[object, tuple[tuple[float, str], Json]] = {}
+        self._last: Any = None
+        """The distance or id of the page's last point, once the page is full."""
+
+    @property
+    def is_full(self) -> bool:
+        """Whether there are enough points for a page."""
+        return self._last is not None
+
+    def needs(self, first: Any) -> bool:
+        """Whether a point at this distance, or with this id, would belong on the page."""
+        return self._last is None or first <= self._last
+
+    def add(self, items: list[Json], next_cursor: object, teller: str, *, is_owner: bool = False) -> None:
+        """Add the points that a node has found. Raises ``LookupError``, ``TypeError`` or ``ValueError`` for an invalid one."""
+        near, found = self.search.filters.near, self._found
+        if is_owner:  # a copy that is held here may be outdated
+            self._found = found = {key: each for key, each in found.items() if owner_of(each[1]["id"]) != teller}
+        for item in items:
+            point_id = item["id"]
+            if not is_point_id(point_id) or (is_owner and owner_of(point_id) != teller):
+                raise ValueError(point_id)
+            if teller != self._node_id and owner_of(point_id) == self._node_id:
+                continue
+            item["witness"] = tuple(map(int, item["witness"]))
+            if (key := self._key_of(item)) not in found or found[key][1]["witness"] < item["witness"]:
+                found[key] = (0.0 if near is None else squared_chord(near, *place_of(item)), point_id), item
+        self.has_more |= next_cursor is not None or len(found) > self.search.limit
+        last = self.page()[-1] if len(found) >= self.search.limit else None
+        self._last = last and (last["id"] if near is None else near.distance_m(*place_of(last)) + ROUNDING_M)
+
+    def _key_of(self, item: Json) -> object:
+        """A point that has moved may be at its former holder and at its new one."""
+        return item["id"]
+
+    def page(self) -> list[Json]:
+        """Return the first points."""
+        return [item for _, item in nsmallest(self.search.limit, self._found.values(), key=lambda each: each[0])]
+
+
+def place_of(item: Json) -> Coordinates:
+    """Return where a point is."""
+    return item["location"]["lat"], item["location"]["lon"]

@@ -1,0 +1,243 @@
+"""Searches the points of a large network: near a place at the holders of its cells, and otherwise at the owners.
+
+The nearest sources are asked first, and only as many as could still change the page. So most searches take one or two
+requests, however large the network is.
+"""
+
+import asyncio
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from itertools import count
+from typing import Any, NamedTuple
+
+import orjson
+
+from nodes.actors.node_actor import NodeActor
+from nodes.cells.holding import Holding
+from nodes.cells.layout import Layout
+from nodes.cells.results import HELD_SEARCH, ROUNDING_M, HeldSearch, Results, place_of
+from nodes.cluster.gossip.view import View
+from nodes.domain.cells import WORLD, box_of, cell_at, nearest_places
+from nodes.domain.cluster import NodeState
+from nodes.domain.frozen import replaced
+from nodes.errors import PeerTimeout, PeerUnreachable
+from nodes.points.index import Filters, Near, PointIndex
+from nodes.points.places import HALF_CIRCLE_M, Coordinates, box_around
+from nodes.ports import Clock
+from nodes.requests.request import Ask, ReadPoint, Request, SearchHeld
+from nodes.responses.answer import Answer, Timing
+from nodes.responses.problems import AREA_MISSING, error_answer, problem
+from nodes.responses.record_json import Json
+
+_ASK_MS = 1_000
+"""Time for one node to respond; then the next holder is asked. A search takes it about a millisecond."""
+_ASKS_IN_A_ROW = 4
+"""A search ends after the time of so many, within a client's default timeout."""
+_CURSORS_MAX = 1_000
+"""Cursors whose places are remembered, so that paging goes on if the point's owner is down."""
+
+
+class Found(NamedTuple):
+    """A page of points, and what may be missing in it."""
+
+    items: list[Json]
+    next_cursor: str | None
+    missing: list[Json]
+
+
+@dataclass(slots=True)
+class _Source:
+    """A cell or an owner that a search has to look at."""
+
+    first: Any
+    """None of its points comes before this distance or id."""
+    nodes: list[str]
+    """The nodes that are left to ask for it."""
+    cell: int | None = None
+    missing: list[Json] = field(default_factory=list)
+    """What the best response so far lacks."""
+    is_answered: bool = False
+
+
+class NetworkSearch:
+    """Searches for this node's callers, and answers other nodes' searches."""
+
+    def __init__(
+        self, node_actor: NodeActor, index: PointIndex, view: View, holding: Holding, clock: Clock, ask: Ask
+    ) -> None:
+        self._node_actor = node_actor
+        self._node_id = node_actor.config.node_id
+        self._index = index
+        self._view = view
+        self._holding = holding
+        self._clock = clock
+        self._ask = ask
+        self._turns = count()
+        self._cursors: dict[str, Coordinates] = {}
+
+    @property
+    def is_needed(self) -> bool:
+        """Whether this node holds only some of the points."""
+        nodes = self._view.nodes.values()
+        return self._view.area is not WORLD or any(
+            each.loaded is not WORLD and each.state is NodeState.ALIVE for each in nodes
+        )
+
+    async def held(self, query: SearchHeld) -> Answer:
+        """Answer another node's search."""
+        search = HELD_SEARCH.validate_python(query.search)
+        items, following = self._index.page(search.filters, search.after, search.limit, search.after_at)
+        body = orjson.dumps({"items": items, "next_cursor": following, "lacks": self._view.lacking(search.cells)})
+        await self._node_actor.flushed()
+        return Answer(200, body)
+
+    async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
+        """Return a page of the points of all nodes. Raises ``StoreError``."""
+        asked_s = self._clock.stopwatch_s()
+        found = await self.find(filters, after, limit)
+        if isinstance(found, Answer):
+            return found
+        timing = Timing(0.0, 0.0, 0.0, self._clock.stopwatch_s() - asked_s) if is_timed else None
+        return Answer(200, orjson.dumps(found._asdict()), timing=timing)
+
+    async def find(self, filters: Filters, after: str, limit: int) -> Found | Answer:
+        """Return a page, or the problem that the place of the cursor's point is unknown."""
+        near = filters.near
+        after_at = await self._place_of(after) if after and near is not None else None
+        if isinstance(after_at, Answer):
+            return after_at
+        search, layout = HeldSearch(filters, after, limit, after_at), self._holding.layout
+        if near is None or filters.node is not None or layout is None:
+            sources = self._owners(search)
+        else:
+            sources = self._cells(layout, near, after_at)
+        results = Results(search, self._node_id)
+        results.add(*self._index.page(filters, after, limit, after_at), self._node_id)
+        until_s = self._clock.monotonic_s() + _ASKS_IN_A_ROW * _ASK_MS / 1000
+        asked: list[_Source] = []
+        following = next(sources, None)
+        while following is not None and results.needs(following.first):
+            batch, size = list[_Source](), min(1 + len(asked), self._node_actor.config.limits.list_peers_at_once)
+            # Once the page is full, few sources are left that matter. Until then, the first ones may be enough.
+            while following is not None and results.needs(following.first) and len(batch) < size + 2 * results.is_full:
+                batch.append(following)
+                following = next(sources, None)
+            await self._ask_for(batch, results, until_s)
+            asked += batch
+        await self._node_actor.flushed()
+        items = results.page()
+        has_more = len(items) == limit and (results.has_more or following is not None)
+        if has_more and near is not None:
+            self._cursors[items[-1]["id"]] = place_of(items[-1])
+            if len(self._cursors) > _CURSORS_MAX:
+                del self._cursors[next(iter(self._cursors))]
+        missing = {(each["node"], each["area"]): each for source in asked for each in source.missing}
+        listed = [each | {"area": each["area"] and each["area"]._asdict()} for each in missing.values()]
+        return Found(items, items[-1]["id"] if has_more else None, listed)
+
+    async def _place_of(self, point_id: str) -> Coordinates | Answer | None:
+        if point_id in self._cursors:
+            return self._cursors[point_id]
+        answer = await self._ask(Request(point_id, ReadPoint(), timeout_ms=_ASK_MS))
+        if answer.status != 200:
+            return None if answer.status == 404 else answer
+        place = place_of(answer.json())
+        return None if None in place else place
+
+    def _owners(self, search: HeldSearch) -> Iterator[_Source]:
+        """Yield the owners in the order of their points' ids, except those of which this node holds all points."""
+        filters = search.filters
+        for prefix, node in sorted((f"{node_id}.", node) for node_id, node in self._view.nodes.items()):
+            is_wanted = filters.node in (None, node.node_id) and (
+                filters.nodes is None or node.node_id in filters.nodes
+            )
+            is_left = filters.near is not None or prefix >= search.after[: len(prefix)]
+            if is_wanted and is_left and node.sample is not None and node.state is not NodeState.REMOVED:
+                yield _Source(prefix if filters.near is None else 0.0, [node.node_id])
+
+    def _cells(self, layout: Layout, near: Near, after_at: Coordinates | None) -> Iterator[_Source]:
+        """Yield the cells in a circle, nearest first, without those that earlier pages have covered."""
+        south, west, north, east = box_around(near)
+        corner, opposite = cell_at(south, west), cell_at(north, east)
+        within = corner >> (corner ^ opposite).bit_length()
+        antipode = Near(-near.lat, near.lon - 180 if near.lon > 0 else near.lon + 180, 0)
+        done_m = 0.0 if after_at is None else near.distance_m(*after_at) - ROUNDING_M
+        # Both holders take turns. That shares the load, and neither can hide a rival's points for long.
+        turn = next(self._turns)
+        for away_m, cell in layout.nearest(within, partial(_distance_m, near), near.radius_m):
+            if done_m <= 0 or HALF_CIRCLE_M - _distance_m(antipode, cell) >= done_m:
+                holders = layout.holders_of(cell)
+                former = (each for _, before in self._holding.former if before for each in before.holders_of(cell))
+                nodes = dict.fromkeys([*sorted(holders, reverse=turn % 2 == 1), *former])
+                yield _Source(away_m, sorted(nodes, key=self._preference), cell)
+
+    def _preference(self, node_id: str) -> int:
+        """This node comes first, then those that are alive."""
+        node = self._view.nodes.get(node_id)
+        return 0 if node is None else 1 if node.state is NodeState.ALIVE else 2
+
+    async def _ask_for(self, sources: Sequence[_Source], results: Results, until_s: float) -> None:
+        """Ask for each source until a node has all of it that can be had, or none is left."""
+        while sources := [each for each in sources if each.nodes]:
+            by_node: dict[str, list[_Source]] = {}
+            for source in sources:
+                node_id = next((each for each in source.nodes[:2] if each in by_node), source.nodes[0])
+                source.nodes.remove(node_id)
+                by_node.setdefault(node_id, []).append(source)
+            left_ms = min(_ASK_MS, int(1000 * (until_s - self._clock.monotonic_s())))
+            await asyncio.gather(*(self._ask_one(*each, results, left_ms) for each in by_node.items()))
+
+    async def _ask_one(self, node_id: str, sources: list[_Source], results: Results, left_ms: int) -> None:
+        cells = tuple(each.cell for each in sources if each.cell is not None)
+        lacks = await self._lacks_of(node_id, cells, results, left_ms)
+        for source in sources:
+            area = None if source.cell is None else box_of(source.cell)
+            if isinstance(lacks, Answer):
+                if not source.is_answered:
+                    source.missing = [_missing(node_id, area, lacks)]
+                continue
+            if not source.is_answered or len(lacks) < len(source.missing):
+                source.missing = [_missing(each, None, _NOT_LOADED) for each in lacks]
+            source.is_answered = True
+            if not any(
+                self._preference(each) == 1 for each in lacks
+            ):  # else another holder may have that owner's points
+                source.nodes.clear()
+
+    async def _lacks_of(
+        self, node_id: str, cells: tuple[int, ...], results: Results, left_ms: int
+    ) -> list[str] | Answer:
+        """Add a node's points to the results. Returns the owners whose points it lacks, or its problem."""
+        if node_id == self._node_id:
+            lacks = self._view.lacking(cells)
+            return _NOT_HELD if lacks is None else lacks
+        if left_ms < 1 or self._view.nodes[node_id].state in (NodeState.DEAD, NodeState.LEFT, NodeState.REMOVED):
+            return error_answer(PeerUnreachable(node_id, "it is down, or the time limit passed before it was asked"))
+        search = results.search
+        filters = search.filters if cells else replaced(search.filters, node=node_id)
+        query = HELD_SEARCH.dump_python(
+            HeldSearch(filters, search.after, search.limit, search.after_at, cells), mode="json", exclude_none=True
+        )
+        answer = await self._ask(Request(node_id, SearchHeld(query), timeout_ms=left_ms))
+        if answer.status != 200:
+            return answer
+        try:
+            body = answer.json()
+            results.add(body["items"][: search.limit], body["next_cursor"], node_id, is_owner=not cells)
+            return _NOT_HELD if body["lacks"] is None else [each for each in body["lacks"] if each in self._view.nodes]
+        except (LookupError, TypeError, ValueError):
+            return error_answer(PeerTimeout(node_id, "its response doesn't match the request"))
+
+
+_NOT_HELD = problem(AREA_MISSING, "the node does not hold the points of this area yet")
+_NOT_LOADED = problem(AREA_MISSING, "the holders of this area have not got this node's points")
+
+
+def _distance_m(near: Near, cell: int) -> float:
+    return min(near.distance_m(*place) for place in nearest_places(cell, near.lat, near.lon))
+
+
+def _missing(node_id: str, area: object, answer: Answer) -> Json:
+    body = answer.json()
+    return {"node": node_id, "area": area, "type": body.get("type"), "detail": str(body.get("detail", ""))}

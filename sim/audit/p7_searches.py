@@ -1,0 +1,66 @@
+"""P7, continued: in a large network a search lists each point of its circle once, or says that something is missing.
+
+After the last fault, nothing is missing.
+"""
+
+import math
+from bisect import bisect_left
+from collections import Counter
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.history import Operation
+from sim.audit.rows import Event
+from sim.audit.verdicts import Findings
+
+_METRES_PER_RADIAN = 6_371_008.8
+_EDGE = 0.999
+"""Points closer to the edge of the circle may be listed or not."""
+
+
+def check_searches(audit_input: AuditInput, findings: Findings) -> None:
+    """Check the searches whose points were recorded."""
+    history = audit_input.history
+    searches = [each for each in history.operations if each.is_ok and "circle" in each.asked]
+    states = {point_id: list(filter(_describes, log.events)) for point_id, log in audit_input.logs.items() if searches}
+    by_lat = sorted((lat, point_id) for point_id, events in states.items() if (lat := _last_lat(events)) is not None)
+    is_forged = "gossip_forge" in history.metadata.kinds()
+    for search in searches:
+        findings.checked += 1
+        is_last = search.asked.get("last") is True and history.metadata.heal_ns is not None
+        listed = Counter(search.told["points"])
+        for point_id in (point_id for point_id, times in listed.items() if times > 1):
+            message = f"a search at {search.node} lists {point_id} twice"
+            findings.violated("point-twice", point_id, message, operations=[search])
+        if search.told["missing"]:
+            if is_last:
+                message = f"a search at {search.node} still lacks points, long after the last fault"
+                findings.violated("area-missing", None, message, operations=[search])
+        elif len(listed) < search.asked["limit"] and (is_last or not is_forged):
+            lat, _, radius_m = search.asked["circle"]
+            height = math.degrees(radius_m / _METRES_PER_RADIAN)
+            for _, point_id in by_lat[bisect_left(by_lat, (lat - height,)) : bisect_left(by_lat, (lat + height,))]:
+                events = states[point_id]
+                # Until the end, a view may still show any earlier state.
+                possible = events[-1:] if is_last else events
+                if point_id not in listed and all(_is_in(search, each) for each in possible):
+                    message = f"a search at {search.node} omits {point_id}, and doesn't say that anything is missing"
+                    findings.violated("point-omitted", point_id, message, operations=[search], events=events[-1:])
+
+
+def _describes(event: Event) -> bool:
+    return "spec" in event.data
+
+
+def _last_lat(events: list[Event]) -> float | None:
+    return events[-1].data["spec"]["location"]["lat"] if events else None
+
+
+def _is_in(search: Operation, event: Event) -> bool:
+    """Whether a point in that state belongs into the result."""
+    spec, (lat, lon, radius_m) = event.data["spec"], search.asked["circle"]
+    place = spec["location"]
+    if place["lat"] is None or spec.get("retired_ms") is not None:
+        return False
+    north, south, east = math.radians(lat), math.radians(place["lat"]), math.radians(lon - place["lon"])
+    cosine = math.sin(north) * math.sin(south) + math.cos(north) * math.cos(south) * math.cos(east)
+    return bool(_METRES_PER_RADIAN * math.acos(min(1.0, cosine)) < _EDGE * radius_m)

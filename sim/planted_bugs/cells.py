@@ -1,0 +1,32 @@
+"""Planted bugs in the cells of a large network."""
+
+from collections.abc import Callable
+from typing import Any
+
+from nodes.cells.layout import Layout
+from nodes.cells.results import Results
+from nodes.domain.cells import Area
+from sim.planted_bugs.planting import planted_bug
+
+_LARGE: dict[str, Any] = {"limits": {"small_network_nodes": 2}}
+
+
+@planted_bug("nodes.cells.layout:Layout.area_of", "P7", budget_seeds=10, settings={"virtual": _LARGE})
+def cell_without_holder(_original: Callable[..., Area], layout: Layout, node_id: str) -> Area:
+    """Nobody loads the smallest cell of the layout. Reported as ``area-missing``."""
+    smallest = max(layout.holders)
+    return Area.of(cell for cell, holders in layout.holders.items() if node_id in holders and cell != smallest)
+
+
+@planted_bug(
+    "nodes.cells.results:Results._key_of",
+    "P7",
+    budget_seeds=100,
+    scenario=("gossip_loss",),
+    settings={"virtual": _LARGE | {"relocations_per_hour": 120, "view_reads_per_hour": 1_200}},
+)
+def moved_point_twice(_original: Callable[..., object], _results: Results, item: dict[str, Any]) -> object:
+    """A search tells points apart by their place too, so one that has moved to another cell shows at both places until its
+    former holder hears of it. Reported as ``point-twice``.
+    """
+    return item["id"], item["location"]["lat"]
