@@ -55,7 +55,7 @@ class Directory:
             return None
         if self._always_asked and not self._is_pulling:
             self._is_pulling = True
-            self._calls.spawn(self._pull_all())
+            self._calls.spawn(self._pull_and_pause())
         return sorted(self._always_asked.union(*(self._owners.get(mark, ()) for mark in marks)))
 
     def add(self, owner: str, marks: Iterable[int]) -> None:
@@ -77,6 +77,15 @@ class Directory:
             if others := tuple(each for each in self._owners.pop(mark) if each != owner):
                 self._owners[mark] = others
 
+    async def pull_all(self) -> None:
+        """Ask each living owner without a valid handover for one."""
+        self._follow_membership()
+        for owner in sorted(self._always_asked):
+            self._follow_membership()
+            life = self._network.life_of(owner)
+            if self._ring and life and self._excluded.get(owner) != life[0]:
+                await self._pull(owner, self._ring, _Handover(life))
+
     def _exclude(self, owner: str, handover: _Handover) -> None:
         self.drop(owner)
         self._excluded[owner] = handover.life[0]
@@ -95,13 +104,9 @@ class Directory:
             if handover.life != network.life_of(owner):
                 self.drop(owner)
 
-    async def _pull_all(self) -> None:
+    async def _pull_and_pause(self) -> None:
         try:
-            for owner in sorted(self._always_asked):
-                self._follow_membership()
-                life = self._network.life_of(owner)
-                if self._ring and life and self._excluded.get(owner) != life[0]:
-                    await self._pull(owner, self._ring, _Handover(life))
+            await self.pull_all()
             await self._clock.sleep_s(_ROUND_PAUSE_S)
         finally:
             self._is_pulling = False

@@ -39,10 +39,8 @@ class Homes:
     async def locate(self, driver_id: str, caller: Caller | None) -> set[str] | None:
         """Return the nodes that may have something of a driver; None: any."""
         network, ring = self._network, self._network.ring()
-        is_companys = (
-            caller is not None and caller.principal.nodes is not None
-        )  # even the question would reveal the mark
-        if ring is None or is_companys:
+        is_companys = caller is not None and caller.principal.nodes is not None
+        if ring is None or is_companys:  # even the question would reveal the mark
             return None
         mark = mark_of(driver_id)
         if not all(map(network.life_of, ring.homes(mark))):
@@ -54,6 +52,10 @@ class Homes:
                 return None
             found.update(reply.nodes)
         return found.union(self._forwarded.get(mark, ()))
+
+    async def prepare(self) -> None:
+        """Pull the handovers now, instead of when this node is first asked as a home."""
+        await self._directory.pull_all()
 
     async def confirmed(self, request: Request) -> None:
         """Wait until a home knows of a booking that this node has made, but for at most half of the request's time."""

@@ -130,6 +130,11 @@ class VirtualWorld:
             await self.partners.agree()
         await self.stations.register(city.stations, city.companies)
 
+    async def prepare_homes(self) -> None:
+        """Let the drivers' homes pull their handovers, as in a network that has run for a while."""
+        running = [(host, host.node) for host in self.hosts.values() if host.node is not None]
+        await asyncio.gather(*(host.spawn(node.homes.prepare()) for host, node in running))
+
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Begin a fault, wait for ``hold``, and end the fault."""
         self.counts[fault.kind] += 1
