@@ -124,6 +124,7 @@ nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/takeovers.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/companies_exploration.yaml --seeds $(SEEDS)
+	$(BIN)/recarga explore scenarios/cells_exploration.yaml --seeds $(SEEDS)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all

@@ -101,9 +101,15 @@ class Network:
     def __init__(self, client: HttpClient) -> None:
         self.client = client
 
-    async def points(self, filters: PointFilters | None = None) -> AsyncGenerator[Point]:
-        """Yield the points in order of id, reading page by page."""
+    async def points(
+        self, filters: PointFilters | None = None, missing: dict[str, ClientError] | None = None
+    ) -> AsyncGenerator[Point]:
+        """Yield the points in order of id, reading page by page. ``missing`` gets the nodes whose points a large network
+        could not list.
+        """
         async for page in self.pages("/v1/points", **(filters or PointFilters()).query(), limit=_PAGE_SIZE):
+            if missing is not None:
+                missing |= _missing_in(page)
             for point in read_items(Point, page):
                 yield point
 
@@ -378,12 +384,16 @@ class Network:
             page_query = {**query, "limit": min(_PAGE_SIZE, most - len(found)), "cursor": cursor}
             page = (await self.client.ask("GET", path, query=page_query)).data
             found += read_items(kind, page)
-            for missing in read_items(UnavailableNode, {"items": page.get("missing", [])}):
-                errors[missing.node] = Unreachable(f"{missing.node}: {missing.detail}")
+            errors |= _missing_in(page)
             cursor = page.get("next_cursor")
             if cursor is None:
                 break
         return ListResult(found, list(errors.values()))
+
+
+def _missing_in(page: Any) -> dict[str, ClientError]:
+    missing = read_items(UnavailableNode, {"items": page.get("missing", []) if isinstance(page, dict) else []})
+    return {each.node: Unreachable(f"{each.node}: {each.detail}") for each in missing}
 
 
 def read_items(kind: type[T], page: Any) -> list[T]:

@@ -64,7 +64,8 @@ async def points(
         from_ms = parse_time_ms(start, context.now_ms)
         filters = replace(filters, free_from=from_ms, free_until=from_ms + parse_duration_ms(duration))
     found: list[Point] = []
-    async with aclosing(context.network.points(filters)) as matching:
+    missing: dict[str, ClientError] = {}
+    async with aclosing(context.network.points(filters, missing)) as matching:
         async for point in matching:
             if len(found) == limit:
                 context.warn(context.localizer("more_points", n=limit))
@@ -72,6 +73,7 @@ async def points(
             found.append(point)
             if context.json:
                 context.print_line(json_line(point.raw))
+    context.warn_unavailable(missing.values())
     if not context.json:
         context.print_tables(
             points_table(found, context.localizer, context.now_ms) if found else context.localizer("no_points")
