@@ -37,6 +37,9 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
         signal.signal(number, signal.SIG_IGN)
     if sys.platform == "linux":
         ctypes.CDLL(None).prctl(_PR_SET_PDEATHSIG, signal.SIGKILL)
+    # ``sqlite3`` looks for an adapter for each None and bool that it binds, and finding none takes longer than calling one.
+    sqlite3.register_adapter(type(None), lambda _: None)
+    sqlite3.register_adapter(bool, int)
     node = socket.socket(fileno=file_descriptor)
     connection = _connect(path, settings)
     checkpoints = Checkpoints(connection, path, settings)
