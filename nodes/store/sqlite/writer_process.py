@@ -54,7 +54,7 @@ class WriterProcess:
         try:
             with theirs:
                 files = [theirs.fileno(), lock]
-                command = [sys.executable, "-I", "-S", str(_PROGRAM), str(files[0]), str(path), *settings]
+                command = [sys.executable, "-I", str(_PROGRAM), str(files[0]), str(path), *settings]
                 self._process = subprocess.Popen(command, stdin=subprocess.DEVNULL, pass_fds=files)  # noqa: S603 - our own program
         except BaseException:
             ours.close()

@@ -1,7 +1,7 @@
 """Program of a node's writer process: executes statements on an SQLite file. ``writer_process`` starts and describes it.
 
-Called with the file descriptor of its socket, the path of the database, and the connection's pragmas. It imports the standard
-library only, to start fast.
+Called with the file descriptor of its socket, the path of the database, and the connection's pragmas. It imports nothing of
+``nodes``, to start fast.
 """
 
 import ctypes
@@ -16,6 +16,11 @@ from collections.abc import Sequence
 from contextlib import suppress
 from threading import Thread
 from typing import Any
+
+try:
+    from orjson import loads  # ``json`` takes a quarter of this process's time
+except ImportError:  # in isolated mode, Python ignores the user's packages and ``PYTHONPATH``
+    from json import loads  # type: ignore[assignment] # it has more parameters
 
 LENGTH_BYTES = 8
 """Each message is JSON text, after its length (little-endian): a batch, or null for ``Checkpoints.wipe``."""
@@ -49,7 +54,7 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
             batch = incoming.read(size)
             if len(batch) < size:
                 break  # the node has ended while it sent this
-            asked = json.loads(batch)
+            asked = loads(batch)
             result = checkpoints.wipe() if asked is None else _execute(connection, asked)
             answer = json.dumps(result).encode()
             node.sendall(len(answer).to_bytes(LENGTH_BYTES, "little") + answer)
