@@ -193,7 +193,7 @@ class Calendar:
 
     def _append(self, leaf: _Node, gap_ms: int) -> None:
         """Add a window after all others, as most are. It changes what every node on the way knows. That is simple to say in
-        advance, and then the repair ends after a step or two.
+        advance, and then only heights are left to repair.
         """
         path, node = [], self._root
         while node is not None:
@@ -204,7 +204,15 @@ class Calendar:
             node = node.right
         path[-1].right = leaf
         self._size += 1
-        self._repair(path)
+        height = 1  # of the right subtree that has grown
+        while path and path[-1].height == height:
+            node = path.pop()
+            if _height(node.left) < height - 1:
+                # It has grown at its right edge, so one rotation restores the former height.
+                self._replace(path[-1] if path else None, node, _rotate_left(node))
+                return
+            height += 1
+            node.height = height
 
     def _repair(self, path: list[_Node]) -> None:
         """Rebalance and summarise the nodes of a path, from its end to the root, or until nothing changes any more.
