@@ -44,8 +44,10 @@ def encode(subject: Subject, now_ms: int, point: Point | None = None) -> bytes:
 
 def record_json(record: Any) -> Json:
     """Return the public fields of a record as JSON data."""
-    names, of_records, sparse = _public_fields(record.__class__)
-    json = {name: getattr(record, name) for name in names}
+    template, of_records, sparse = _public_fields(record.__class__)
+    json = template.copy()  # faster than a new dictionary, which has to grow
+    for name in template:
+        json[name] = getattr(record, name)
     for name in of_records:
         json[name] = record_json(json[name])
     for name in sparse:
@@ -55,11 +57,12 @@ def record_json(record: Any) -> Json:
 
 
 @cache
-def _public_fields(kind: type) -> tuple[list[str], list[str], list[str]]:
-    """Return their names, the names of those that are records themselves, and of those that may be left out."""
+def _public_fields(kind: type) -> tuple[Json, list[str], list[str]]:
+    """Return their names as keys, the names of those that are records themselves, and of those that may be left out."""
     public = [member for member in members(kind) if member.layout.is_public]
     records = [member.name for member in public if is_dataclass(member.type)]
-    return [member.name for member in public], records, [member.name for member in public if member.layout.is_sparse]
+    sparse = [member.name for member in public if member.layout.is_sparse]
+    return dict.fromkeys(member.name for member in public), records, sparse
 
 
 spec_json: Callable[[PointSpec], Json] = record_json

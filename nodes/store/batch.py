@@ -266,10 +266,8 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
             rows[_DELETE_OLD_CHARGE].append((record.session_id,))
         else:
             states.append(snapshot(record))
-    whole = {
-        values[0]
-        for _, values in _last_states(each for each in batch.events if not isinstance(each.event, SessionMetered))
-    }
+    has_sessions = any(kind is Session for kind, _ in states)
+    whole = _changed_beyond_metering(batch.events) if has_sessions else set()
     for statement, parameters in dict.fromkeys(_trims(batch.registered.values())):
         rows[statement].append(parameters)
     for kind, values in states:
@@ -323,6 +321,11 @@ def _last_states(events: Iterable[JournalEvent]) -> list[Snapshot]:
     changes = {id(event.changed): event.changed for event in events}  # the events of one decision share theirs
     last = {(kind, values[0]): (kind, values) for changed in changes.values() for kind, values in changed or ()}
     return list(last.values())
+
+
+def _changed_beyond_metering(events: Iterable[JournalEvent]) -> set[str]:
+    """Return the ids of the records that other events than meter readings have changed."""
+    return {values[0] for _, values in _last_states(each for each in events if type(each.event) is not SessionMetered)}
 
 
 def _point_versions(events: Iterable[JournalEvent]) -> list[Sequence[Any]]:
