@@ -136,22 +136,21 @@ def test_a_tab_reads_its_lists_for_its_drivers_bookings_and_not_for_strangers(
     reserve("Rui", 0)
     page.wait_for_selector(".booking >> text=Mercado um")
     page.evaluate(
-        """async () => {
-            const script = document.querySelector("script[type=module]").src;
-            const { onEvent } = await import(new URL("core/event_stream.js", script));
+        """() => new Promise((opened) => {
             window.heard = 0;
-            onEvent(({ type }) => (window.heard += type === "point.reservations"));
-        }"""
+            const stream = new EventSource("/v1/events");
+            stream.addEventListener("point.reservations", () => (window.heard += 1));
+            stream.onopen = () => opened();
+        })"""
     )
-    for hour in (1, 2):  # events about one point come a second apart, so the reads for Rui's booking are over then
-        reserve("Stranger", hour)
-        page.wait_for_function(f"() => window.heard >= {hour}")
     lists: list[str] = []
     page.on("request", lambda request: lists.append(request.url) if "/v1/reservations?" in request.url else None)
-    for hour in (3, 4):
+    for hour in range(1, 9):  # events about one point come a second apart
         heard = page.evaluate("window.heard")
         reserve("Stranger", hour)
-        page.wait_for_function(f"() => window.heard > {heard}")
+        wait_until(page, f"window.heard > {heard}")
+        if hour == 2:  # the reads for Rui's booking are over
+            lists.clear()
     assert lists == []
 
 

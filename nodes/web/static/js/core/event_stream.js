@@ -5,7 +5,6 @@ import { apiUrl, install, query } from "./api.js";
 import { backoff, pause } from "./backoff.js";
 import { connection, setConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
-import { driver, onIdentity } from "./identity.js";
 import { isLocal, onScope, setLarge } from "./scope.js";
 import { syncClock } from "./server_time.js";
 
@@ -20,6 +19,7 @@ const waits = backoff(500, 15_000);
 let waiting = null;
 let reading = null;
 let seen = { node: null, id: null };
+let driverId = "";
 let asked = null; // the query of the present stream
 let isReplaced = false; // whether it was ended for one with another query
 const watched = { bookings: [], map: [] }; // ids of points, the more important first
@@ -38,10 +38,16 @@ export function watchPoints(who, ids) {
   reviewQuery();
 }
 
+/** Name the driver for whom `bookings.changed` is wanted. */
+export function watchDriver(id) {
+  driverId = id;
+  reviewQuery();
+}
+
 function wantedQuery() {
   const ids = [...new Set(Object.values(watched).flat())].slice(0, POINTS_MAX);
   while (ids.join().length > QUERY_CHARS_MAX) ids.pop();
-  const named = query({ driver_id: driver() });
+  const named = query({ driver_id: driverId });
   return isLocal() ? `${named === "" ? "?" : `${named}&`}points=${ids.sort().join()}` : named;
 }
 
@@ -61,7 +67,6 @@ export function retryNow() {
 export async function followEvents() {
   install({ onUnreachable: checkConnection });
   addEventListener("online", retryNow);
-  onIdentity(reviewQuery);
   onScope(reviewQuery);
   document.addEventListener("visibilitychange", () => document.hidden || (connection.state === "away" && retryNow()));
   for (;;) {

@@ -3,7 +3,7 @@
 
 import { get, missingNodes, Problem } from "../core/api.js";
 import { emitter } from "../core/emitter.js";
-import { onEvent, onReconnect, watchPoints } from "../core/event_stream.js";
+import { onEvent, onReconnect, watchDriver, watchPoints } from "../core/event_stream.js";
 import { driver, onIdentity } from "../core/identity.js";
 import { forget } from "../core/settings.js";
 
@@ -86,6 +86,8 @@ export function followBookings() {
   });
   addEventListener("focus", () => schedule(INTERVAL_PENDING_MS));
   onReconnect(readOpen);
+  watchDriver(driver());
+  onIdentity(() => watchDriver(driver()));
   onIdentity(readOpen);
   document.addEventListener("visibilitychange", () => document.hidden || readOpen());
 }
