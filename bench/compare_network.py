@@ -38,7 +38,7 @@ def _cpu_per_request_us(nodes: int, changes: list[str]) -> int:
     load = [f"fleet.rate_per_h={nodes * _VEHICLES_PER_NODE_S * 3_600}", "time.duration_s=3"]
     with TemporaryDirectory(prefix="recarga-") as path:
         loaded, folder = load_scenario(_SCENARIO, changes + load), RunFolder(Path(path) / "run")
-        VirtualRun(loaded, folder, "bench").play()
+        VirtualRun(loaded, folder, "bench", lambda _progress: None).play()
         requests = 0
         for line in read_history(folder.history):
             requests += line["type"] == "invoke"
