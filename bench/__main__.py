@@ -29,6 +29,8 @@ BENCHMARKS = {
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
     "prediction": "capacity that virtual time predicts after a calibration, beside that of real processes (7 min)",
     "network": "CPU time per request of 3 to 200 nodes in virtual time, and capacity of up to 50 (40 min)",
+    "million": "start, memory and searches of a node among a million points, beside one in a network of three (3 min)",
+    "lists": "requests and CPU time that a driver's lists cost each of 10 nodes (1 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
     "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (15 min)",
@@ -108,7 +110,12 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
     option("--seconds", _from(float, 0.1), defaults.duration_s, "measured seconds per turn")
     option("--warmup", _from(float, 0), defaults.warmup_s, "seconds before the measurement")
     option("--connections", _from(int, 1), defaults.connections, "connections of the load generator")
-    option("--points", _from(int, 1), defaults.points, "charging points that share the load")
+    option(
+        "--points",
+        _from(int, 1),
+        defaults.points,
+        "charging points that share the load; million: of each node, else 5,000",
+    )
     option(
         "--patience", _from(int, 0), defaults.patience, "how often a turn is repeated that other processes disturbed"
     )

@@ -1,0 +1,36 @@
+"""The script answers as nodes would: otherwise the benchmark would measure the script's mistakes."""
+
+from bench.compare_million import brute_force
+from bench.continent import Continent, scatter
+from nodes.cells.results import HeldSearch
+from nodes.cluster.gossip.replication_responses import PointsHash, read_snapshot_page
+from nodes.domain.cells import Area
+from nodes.points.index import Filters
+from nodes.points.places import Near
+from nodes.responses.record_json import json_bytes
+
+OWNED = scatter(10, 100)
+
+
+def test_the_pages_of_a_snapshot_are_valid_and_match_their_hash() -> None:
+    continent, area = Continent(OWNED), Area.of([OWNED["node001"][0].cell >> 28])
+    received, after = PointsHash(), ""
+    while True:
+        page = read_snapshot_page("node001", json_bytes(continent.snapshot("node001", area, after, 3)))
+        for point in page.items:
+            received.set(point.id, point.witness)
+        if page.next_after is None:
+            break
+        after = page.next_after
+    assert list(received) == [spot.id for spot in OWNED["node001"] if area.covers(spot.cell)]
+    assert received.text == page.points_hash
+
+
+def test_only_its_two_holders_answer_for_a_part_of_a_cell() -> None:
+    continent, spot = Continent(OWNED), OWNED["node001"][0]
+    near = Near(spot.lat, spot.lon, 1)
+    search = HeldSearch(Filters(near=near), "", 5, cells=(spot.cell,))
+    answers = [answer for node in OWNED if (answer := continent.held(node, search))["lacks"] is not None]
+    by_lat = sorted((each for spots in OWNED.values() for each in spots), key=lambda each: each.lat)
+    assert [[item["id"] for item in each["items"]] for each in answers] == [brute_force(by_lat, near, 5)] * 2
+    assert brute_force(by_lat, near, 5) == [spot.id]
