@@ -2,7 +2,6 @@
 
 from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.membership.reason import Reason, ReasonCode
-from nodes.domain.cells import WORLD
 from nodes.domain.cluster import NodeState
 from nodes.node import Node
 from nodes.responses.record_json import Json
@@ -25,7 +24,7 @@ def _self_json(node: Node) -> Json:
         "url": node.url,
         "points": count,
         "points_seen": count,
-        "loaded": node.view.area is not WORLD and node.cells.holding.is_settled,
+        "loaded": None if node.cells.holding.layout is None else not node.cells.holding.is_deciding,
         "ver": node_actor.journal.durable_ver,
         "since_ms": node.started_ms,
         "heard_ms": node.clock.now_ms(),
@@ -47,7 +46,7 @@ def _node_json(node: Node, view: NodeView) -> Json:
         "url": view.url,
         "points": view.points,
         "points_seen": node.view.count_points(view.node_id),
-        "loaded": node.view.area is not WORLD and view.loaded == node.view.area_for(view),
+        "loaded": None if node.cells.holding.layout is None else view.loaded == node.view.area_for(view),
         "ver": view.ver,
         "since_ms": view.since_ms,
         "heard_ms": view.heard_ms,

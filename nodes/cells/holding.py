@@ -52,9 +52,14 @@ class Holding:
         self._moved = 0
 
     @property
+    def is_deciding(self) -> bool:
+        """Whether the layout is about to be computed again."""
+        return self._gathering is not None
+
+    @property
     def is_settled(self) -> bool:
         """Whether no change of the area is to come."""
-        return self._gathering is None and not self.former
+        return not self.is_deciding and not self.former
 
     def start(self) -> None:
         """Take the first sample. The first decision follows when the other nodes are known, or else soon."""

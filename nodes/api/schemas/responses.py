@@ -313,7 +313,9 @@ class NodeAnswer(AnswerModel):
     url: str | None
     points: int = Field(description="number of its points")
     points_seen: int = Field(description="how many of them the responding node holds")
-    loaded: bool = Field(default=False, description="whether these are all that it is to hold, in a large network")
+    loaded: bool | None = Field(
+        default=None, description="whether these are all that it is to hold; null in a small network"
+    )
     ver: int = Field(description="`ver` of the last event in its journal that the responding node knows of")
     since_ms: Millis = Field(
         description="since when it is in that state, by the responding node's clock; 0: from the start"
