@@ -78,11 +78,10 @@ class NetworkSearch:
 
     @property
     def is_needed(self) -> bool:
-        """Whether this node holds only some of the points."""
-        nodes = self._view.nodes.values()
-        return self._view.area is not WORLD or any(
-            each.loaded is not WORLD and each.state is NodeState.ALIVE for each in nodes
-        )
+        """Whether the network is large, or was so recently that this node hasn't all points yet."""
+        if self._holding.layout is not None or self._view.area is not WORLD:
+            return True
+        return any(each.loaded is not WORLD and each.state is NodeState.ALIVE for each in self._view.nodes.values())
 
     async def held(self, query: SearchHeld) -> Answer:
         """Answer another node's search."""
@@ -169,7 +168,8 @@ class NetworkSearch:
             if done_m <= 0 or HALF_CIRCLE_M - _distance_m(antipode, cell) >= done_m:
                 holders = layout.holders_of(cell)
                 former = (each for _, before in self._holding.former if before for each in before.holders_of(cell))
-                nodes = dict.fromkeys([*sorted(holders, reverse=turn % 2 == 1), *former])
+                own = [self._node_id] if self._view.area.covers(cell) else []
+                nodes = dict.fromkeys([*own, *sorted(holders, reverse=turn % 2 == 1), *former])
                 yield _Source(away_m, sorted(nodes, key=self._preference), cell)
 
     def _preference(self, node_id: str) -> int:

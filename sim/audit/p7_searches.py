@@ -40,9 +40,10 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
             height = math.degrees(radius_m / _METRES_PER_RADIAN)
             for _, point_id in by_lat[bisect_left(by_lat, (lat - height,)) : bisect_left(by_lat, (lat + height,))]:
                 events = states[point_id]
-                # Until the end, a view may still show any earlier state.
+                # Until the end, a view may still show any earlier state, and a point that moves may be at no holder.
                 possible = events[-1:] if is_last else events
-                if point_id not in listed and all(_is_in(search, each) for each in possible):
+                stays = all(each.data["spec"]["location"] == possible[0].data["spec"]["location"] for each in possible)
+                if stays and point_id not in listed and all(_is_in(search, each) for each in possible):
                     message = f"a search at {search.node} omits {point_id}, and doesn't say that anything is missing"
                     findings.violated("point-omitted", point_id, message, operations=[search], events=events[-1:])
 

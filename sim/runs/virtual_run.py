@@ -179,8 +179,6 @@ class VirtualRun:
             await world.start()
             await world.wait_until_ready(_WARM_UP_S * 0.9)
             await world.set_up(self._fleet.city)
-            if self._scenario.client.tab_share:
-                await world.prepare_homes()
             await asyncio.sleep(-self._loop.time())  # the clock starts at -_WARM_UP_S, the scenario at 0
             client = self._fleet_client(history, power_log, world)
             record = RunRecord(self._loaded, self._fleet, client)

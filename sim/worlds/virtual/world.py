@@ -55,6 +55,7 @@ class VirtualWorld:
         virtual, randomness = scenario.virtual, Randomness(scenario.seed)
         self.counts: Counter[str] = Counter()
         self.loop = loop
+        self._has_tabs = scenario.client.tab_share > 0
         self.network = Network(loop, virtual, Chance(scenario.seed, "network"))
         self.broker = VirtualBroker(self.network)
         self.injected_faults = InjectedFaults(virtual.buggify, randomness.stream("buggify"))
@@ -129,11 +130,9 @@ class VirtualWorld:
         if self.partners is not None:
             await self.partners.agree()
         await self.stations.register(city.stations, city.companies)
-
-    async def prepare_homes(self) -> None:
-        """Let the drivers' homes pull their handovers, as in a network that has run for a while."""
-        running = [(host, host.node) for host in self.hosts.values() if host.node is not None]
-        await asyncio.gather(*(host.spawn(node.homes.prepare()) for host, node in running))
+        if self._has_tabs:  # drivers' homes have their handovers, as in a network that has run for a while
+            running = [(host, host.node) for host in self.hosts.values() if host.node is not None]
+            await asyncio.gather(*(host.spawn(node.homes.prepare()) for host, node in running))
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Begin a fault, wait for ``hold``, and end the fault."""
