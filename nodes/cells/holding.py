@@ -12,7 +12,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.cells.layout import Layout, layout_of
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.reason import ReasonCode
-from nodes.domain.cells import AREA_CELLS_MAX, SAMPLE_MAX, WORLD, Area, Sample, cell_at
+from nodes.domain.cells import AREA_CELLS_MAX, NOWHERE, SAMPLE_MAX, WORLD, Area, Sample, cell_at
 from nodes.domain.cluster import NodeState
 from nodes.domain.events import PointChanged, PointCreated
 from nodes.ports import Clock, JournalEvent, Timer
@@ -67,6 +67,8 @@ class Holding:
             self._note_place(point.id)
         self._take_sample()
         self._is_running = True
+        if len(self._view.nodes) >= self._limits.small_network_nodes:
+            self.decide()
         self.review()
 
     def stop(self) -> None:
@@ -96,6 +98,16 @@ class Holding:
             self._take_sample()
             self.on_sample()
         layout, now_s = self._present_layout(), self._clock.monotonic_s()
+        unheard = sum(
+            each.sample is None and each.synced is None and _is_up(each) for each in self._view.nodes.values()
+        )
+        if self._since_s is None and layout is not None and unheard >= len(layout.members):
+            # Its share of the few nodes that it has heard from would be most of the map.
+            self.layout = layout
+            self._view.set_area(NOWHERE)
+            self.review()
+            self.on_decided()
+            return
         if self._since_s is None:
             self._since_s = now_s
         elif (layout and layout.members) != (self.layout and self.layout.members):

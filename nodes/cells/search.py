@@ -152,7 +152,8 @@ class NetworkSearch:
                 filters.nodes is None or node.node_id in filters.nodes
             )
             is_left = filters.near is not None or prefix >= search.after[: len(prefix)]
-            if is_wanted and is_left and node.sample is not None and node.state is not NodeState.REMOVED:
+            is_elsewhere = node.sample is not None or node.synced is None
+            if is_wanted and is_left and is_elsewhere and node.state is not NodeState.REMOVED:
                 yield _Source(prefix if filters.near is None else 0.0, [node.node_id])
 
     def _cells(self, layout: Layout, near: Near, after_at: Coordinates | None) -> Iterator[_Source]:

@@ -236,12 +236,9 @@ class View:
         """Return the nodes whose points in these cells have not all arrived; None if this node doesn't hold the cells."""
         if not all(map(self.area.covers, cells)):
             return None
-        behind = (each for each in self.nodes.values() if each.loaded is not self.area)
-        return [
-            each.node_id
-            for each in behind
-            if each.state is not NodeState.REMOVED and not all(map(each.loaded.covers, cells))
-        ]
+        behind = (each for each in self.nodes.values() if each.loaded is not self.area or each.synced is None)
+        lacked = (each for each in behind if each.synced is None or not all(map(each.loaded.covers, cells)))
+        return [each.node_id for each in lacked if each.state is not NodeState.REMOVED]
 
     def needs_sync(self, node: NodeView) -> bool:
         """Whether a node should be asked: its points are missing or wrong here, or it hasn't confirmed its position
