@@ -28,7 +28,7 @@ BENCHMARKS = {
     "station_load": "memory and CPU time of 5,000 simulated stations in one process (1 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
     "prediction": "capacity that virtual time predicts after a calibration, beside that of real processes (7 min)",
-    "network": "CPU time per request of 3 to 200 nodes in virtual time, and capacity of up to 50 (40 min)",
+    "network": "CPU time per request of 3 to 200 nodes in virtual time, and capacity of up to 50 (25 min)",
     "million": "start, memory and searches of a node among a million points, beside one in a network of three (3 min)",
     "lists": "requests and CPU time that a driver's lists cost each of 10 nodes (1 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",

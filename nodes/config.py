@@ -242,13 +242,6 @@ class Limits:
     """Nodes asked at the same time for one such list. Each returns up to ``page_size_max`` items of about 500 bytes."""
     lists_max: int = 32
     """Such lists in the making; then 503. Each may cause a request to every node."""
-    home_find_ms: int = 500
-    """Time for a driver's homes to say which nodes a list must ask; then it asks all."""
-    home_wait_ms: int = 1_000
-    """Longest wait of a driver's first booking at a node for a home's confirmation; then it is acknowledged without."""
-    home_marks_max: int = 1_000_000
-    """Drivers' marks that a node keeps as a home, about 200 bytes each. An owner with more than its equal share is asked by
-    every list."""
     export_s: float = 600.0
     """Time for one export of the database. The journal of a year takes a minute or two."""
     streams_max: int = 256
@@ -305,17 +298,6 @@ class Limits:
     webhook_keep_s: int = 259_200
     """How long a message is repeated: three days, to outlast a weekend."""
 
-    # Large networks
-
-    small_network_nodes: int = 8
-    """Most nodes of a *small* network, in which every node holds all points and a driver's list asks all nodes. Up to here
-    that costs less than forwarding searches and asking drivers' homes."""
-    feed_ms: int = 500
-    """Shortest interval between two messages of an owner to a holder of its points. With half of it, one broker would be the
-    limit of 50 busy nodes."""
-    cell_overlap_ms: int = 300_000
-    """How long a node goes on holding a cell that has passed to another. By then all nodes have learnt why."""
-
     # Retention of history
 
     history_step_rows: int = 200
@@ -355,6 +337,24 @@ class Limits:
 
     read_retry_s: tuple[float, float] = (1.0, 30.0)
     """The first and the longest pause of billing and archiving after a read of the database has failed."""
+
+    # Large networks
+
+    small_network_nodes: int = 8
+    """Most nodes of a *small* network, in which every node holds all points and a driver's list asks all nodes. Up to here
+    that costs less than forwarding searches and asking drivers' homes."""
+    feed_ms: int = 500
+    """Shortest interval between two messages of an owner to a holder of its points. With half of it, one broker would be the
+    limit of 50 busy nodes."""
+    cell_overlap_ms: int = 300_000
+    """How long a node goes on holding a cell that has passed to another. By then all nodes have learnt why."""
+    home_find_ms: int = 500
+    """Time for a driver's homes to say which nodes a list must ask; then it asks all."""
+    home_wait_ms: int = 1_000
+    """Longest wait of a driver's first booking at a node for a home's confirmation; then it is acknowledged without."""
+    home_marks_max: int = 1_000_000
+    """Drivers' marks that a node keeps as a home, about 200 bytes each. An owner with more than its equal share is asked by
+    every list."""
 
     def wait_ms(self, timeout_ms: int | None) -> int:
         """Return how long to wait for a request with that timeout; None: the default."""

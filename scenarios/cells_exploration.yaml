@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
-# A network with tiny cells and all faults: recarga explore cells_exploration --seeds 1..100
+# A network with tiny cells and all faults, for exploring.
+# Meant for many short runs: recarga explore cells_exploration --seeds 1..100
 name: cells_exploration
 description: >-
   Nine nodes with few points each, so that every search crosses cells, and every death moves some. Operators move points

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# A network of 200 nodes in virtual time. It takes some minutes.
+# 200 nodes in virtual time, in about seven minutes.
 name: continent
 description: >-
   Two hundred companies' points lie among one another, and each node holds only a few cells of them. A node crashes while

@@ -22,9 +22,9 @@ def test_messages_depend_on_points_and_not_on_requests(busy: Figures) -> None:
 
 
 def test_everybody_hears_what_is_said(busy: Figures) -> None:
-    """The broker delivers each message to each node, give or take what is on its way."""
-    assert busy.traffic.received == pytest.approx(2 * busy.traffic.sent, rel=0.05)
-    assert busy.traffic.received_bytes == pytest.approx(2 * busy.traffic.sent_bytes, rel=0.05)
+    """The broker delivers each message to each node, except the third that is about reservations, which nobody watches."""
+    assert busy.traffic.received == pytest.approx(2 * busy.traffic.sent * 2 / 3, rel=0.05)
+    assert busy.traffic.sent_bytes < busy.traffic.received_bytes < 2 * busy.traffic.sent_bytes
 
 
 def test_the_same_seed_counts_the_same(busy: Figures) -> None:

@@ -17,8 +17,8 @@ class Kind(StrEnum):
     DEATH = "death"
     DIGEST = "digest"
     POINTS = "points"
-    VALIDITY = "validade"
     FEED = "feed"
+    VALIDITY = "validade"
 
 
 WATCHED_KINDS = (Kind.RESERVATION, Kind.CHARGING)

@@ -150,7 +150,7 @@ async def test_all_messages_of_a_node_match_the_document() -> None:
         said = DOCUMENT["operations"][f"send{names[0].title()}"]["bindings"]["mqtt"]["retain"]
         assert said is message.retain, message.topic
         seen.add(names[0])
-    assert seen == set(map(str, Kind))
+    assert seen == set(map(str, Kind)) - {"feed"}  # only in a large network
 
 
 def _fits(topic: str, address: str) -> bool:

@@ -149,5 +149,10 @@ async def test_a_gossiper_gets_its_server_when_it_starts():
     birth = await sent.get()
     await gossiper.stop()
     assert birth.topic == "recarga/recarga/server1/birth"
-    assert orjson.loads(birth.payload)["data"] == {"url": "http://server1", "points": 0, "life": 1}
+    assert orjson.loads(birth.payload)["data"] == {
+        "url": "http://server1",
+        "points": 0,
+        "life": 1,
+        "sample": {"points": 0, "cells": []},
+    }
     assert isinstance(GossipPublisher(server, "recarga", "http://server1", clock, Bus(), Limits()), Gossiper)

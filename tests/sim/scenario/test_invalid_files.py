@@ -84,7 +84,7 @@ def test_an_unreadable_file_is_reported_in_the_same_form(tmp_path: Path, name: s
         ("fleet: {arrivals: [{from_s: 9, weight: 1}, {from_s: 9, weight: 1}]}", "3:19: fleet.arrivals: expected steps in rising order"),
         ("fleet: {arrivals: [{from_s: -1, weight: 1}]}", "3:29: fleet.arrivals[0].from_s: expected at least 0, found -1"),
         ("network: {nodes: 0}", "3:18: network.nodes: expected at least 1, found 0"),
-        ("network: {nodes: 51}", "3:18: network.nodes: expected at most 50, found 51"),
+        ("network: {nodes: 501}", "3:18: network.nodes: expected at most 500, found 501"),
         ("network: {nodes: [a, a]}", "3:18: network.nodes: expected different ids"),
         ("network: {nodes: [A]}", "3:19: network.nodes[0]: "),
         ("network: {nodes: [no, off]}\nseed: yes", "4:7: seed: expected a whole number, found 'yes'"),
