@@ -3,6 +3,7 @@
 import sys
 from collections.abc import Iterator
 from pathlib import Path
+from platform import python_version
 from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
@@ -149,6 +150,8 @@ def _print(replayed: "ReplayResult") -> None:
         console().print(
             f"recarga {version} recorded it, this is {VERSION}: replay it with the version that recorded it"
         )
+    if (python := replayed.recorded.python) not in (None, python_version()):
+        console().print(f"Python {python} recorded it, this is {python_version()}: that may be the reason")
     if difference is None:
         console().print("the histories are the same, line by line")
         return

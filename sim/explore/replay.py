@@ -36,6 +36,8 @@ class RecordedRun:
     mistake: Mistake | None
     version: str | None = None
     """The version of Recarga that ran it."""
+    python: str | None = None
+    """The version of Python that ran it."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,8 +108,9 @@ def read_recorded(path: Path) -> RecordedRun:
         raise ReplayError(f"{folder.history}:{len(lines)}: the last line has no trace_hash")
     if end is not None:
         _check_databases(folder, loaded)
-    version = versions.get("recarga") if isinstance(versions := begin.get("versions"), dict) else None
-    return RecordedRun(folder, loaded, loaded.scenario.seed, planted, trace_hash, mistake, version)
+    versions = begin["versions"] if isinstance(begin.get("versions"), dict) else {}
+    version, python = versions.get("recarga"), versions.get("python")
+    return RecordedRun(folder, loaded, loaded.scenario.seed, planted, trace_hash, mistake, version, python)
 
 
 def replay(recorded: RecordedRun) -> ReplayResult:

@@ -37,11 +37,13 @@ def test_a_run_is_the_same_until_its_history_is_changed(played: Path) -> None:
     history = played / "history.jsonl"
     history.write_bytes(history.read_bytes().replace(b'"f":"reserve"', b'"f":"cancel"', 1))
     history.write_bytes(history.read_bytes().replace(f'"recarga":"{VERSION}"'.encode(), b'"recarga":"0.0.1"', 1))
+    history.write_bytes(history.read_bytes().replace(b'"python":"3.', b'"python":"2.', 1))
     said = recarga("replay", played)
     assert said.code == 99
     assert f"of {history}" in said.out
     assert 'recorded: {"index"' in said.out
     assert f"recarga 0.0.1 recorded it, this is {VERSION}" in said.out
+    assert "Python 2." in said.out
     (event,) = recarga("replay", played, "--json").events
     assert (event["event"], event["same"]) == ("result", False)
     assert '"f":"cancel"' in event["recorded"]
