@@ -12,8 +12,6 @@ from sim.wording import percent
 
 SATURATED = 0.85
 """Busy share from which a process counts as the limit: requests come in bursts, so queues grow before 100 %."""
-_LOADED = 0.5
-"""Busy share from which time that no other part explains is taken for waiting in the node's event loop."""
 _SLOWEST_SHARE = 0.05
 """The requests whose time is examined: the tail, which limits are about."""
 _MOST = 0.5
@@ -70,10 +68,8 @@ def _by_slowest(busy: Busy, recording: Recording, rows: Sequence[int], *, is_onl
         return Cause.DISK, f"{spent.format(percent(write_share, 2))} waiting for a commit"
     if queued_us / sent_us >= _MOST:
         return Cause.HOT_POINT, f"{spent.format(percent(queued_us / sent_us, 2))} in the queue of {point}"
-    if busy.node is not None and busy.node >= _LOADED:
-        return _node_cpu(busy)
     cpu = "the nodes' CPU time is not known" if busy.node is None else f"no node was over {percent(busy.node, 2)} busy"
-    return Cause.UNKNOWN, f"{cpu}, and neither disk nor a point's queue explains the time; the network may"
+    return Cause.UNKNOWN, f"{cpu}, and neither disk nor a point's queue explains the time; bursts or the network may"
 
 
 def _node_cpu(busy: Busy) -> Finding:

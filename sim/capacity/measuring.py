@@ -3,12 +3,13 @@
 from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from itertools import accumulate
 
 from sim.capacity.causes import SATURATED, cause_of
 from sim.capacity.model import Busy, Step
-from sim.capacity.plan import WARM_UP_S
+from sim.capacity.plan import COOL_DOWN_S, WARM_UP_S
 from sim.history import select_history
-from sim.measure.columns import Outcome
+from sim.measure.columns import Operations, Outcome
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS
@@ -22,7 +23,7 @@ _BACKLOG_SHARE = 0.05
 """Of the offered requests, by how many the backlog may grow. A queue that grows breaks every latency limit in the end, but
 not within a short step."""
 _BACKLOG_NOISE = 20
-"""Requests by which the number in flight differs between any two moments."""
+"""Requests by which the number in flight differs between two moments of a light load."""
 _DECIDED = (Outcome.ACCEPTED, Outcome.REFUSED)
 
 
@@ -53,7 +54,7 @@ def measure_step(
     verdicts = [judge_limit(limit, measured) for limit in limits]
     failed = [limit for limit, verdict in zip(limits, verdicts, strict=True) if verdict.verdict == FAIL]
     words = [failed_words(verdict) for verdict in verdicts if verdict.verdict == FAIL]
-    backlog = len(rows) - len(ended)
+    backlog = len(rows) - len(ended) - _drained(operations, to_ns)
     if backlog > max(_BACKLOG_SHARE * len(rows), _BACKLOG_NOISE):
         words.append(f"the backlog grew by {whole(backlog / step_s)} requests a second")
     if (busy.broker or 0.0) >= SATURATED:  # no response waits for it, but the nodes' views fall behind
@@ -81,6 +82,21 @@ def measure_step(
     is_only_late = all(judge_limit(limit, as_sent).verdict != FAIL for limit in failed)
     cause, evidence = cause_of(step, recording, rows, failed, is_only_late=is_only_late)
     return replace(step, limited_by=cause, evidence=evidence)
+
+
+def _drained(operations: Operations, to_ns: float) -> int:
+    """Return how far the number of requests in flight falls below that at the step's end, while the load goes on.
+
+    Requests come in bursts, so a node with time to spare can have 80 more in flight at one moment than at another. In a
+    short step that is over ``_BACKLOG_SHARE``. A burst's queue drains within the cool-down, and an overload's doesn't.
+    """
+    changes = sorted(
+        (at_ns, change)
+        for times_ns, change in ((operations.intended_ns, 1), (operations.done_ns, -1))
+        for at_ns in times_ns
+        if to_ns <= at_ns < to_ns + COOL_DOWN_S * 1e9
+    )
+    return -min(accumulate((change for _, change in changes), initial=0))
 
 
 def _unfinished_share(folder: RunFolder, recording: Recording, to_ns: float) -> float:
