@@ -11,7 +11,7 @@ from sim.report.economics_notes import economics_notes
 from sim.report.mode_notes import mode_notes
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
-from sim.report.stations import station_notes
+from sim.report.stations import shared_id_notes, station_notes
 from sim.report.wording import count, duration, listed
 from sim.scenario.plausibility import probable_mistakes
 from sim.scenario.power import Power
@@ -26,7 +26,9 @@ _IN_ORDER = ("first_come", "earliest_deadline", "least_laxity")
 def notes_of(files: RunFiles) -> list[Note]:
     """Return the notes about a run, warnings first."""
     mode = files.recording.begin.mode
-    of_stations = () if files.ocpp is None or mode == "virtual" else station_notes(files.ocpp.load)
+    of_stations = [] if files.ocpp is None or mode == "virtual" else list(station_notes(files.ocpp.load))
+    if files.ocpp is not None and mode == "ocpp":  # each of Recarga's nodes counts its own ids
+        of_stations += shared_id_notes(files.ocpp.load)
     if mode == "ocpp" or (files.ocpp is not None and not files.recording.begin.vehicles):
         return [*of_stations, *mode_notes(files)]
     return sorted(

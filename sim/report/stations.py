@@ -117,6 +117,27 @@ def station_notes(load: StationLoad | None) -> Iterator[Note]:
         yield Note(key="network.stations.delivery_s", text=f"{words}; network.stations.delivery_s gives them longer.")
 
 
+def shared_id_notes(load: StationLoad) -> Iterator[Note]:
+    """Yield a warning if a central system gave one id to transactions that ran at the same time.
+
+    In OCPP 2.0.1 stations choose the ids. A start that is refused needs an id too, and often gets 0.
+    """
+    ends: dict[str, str] = {}  # by id: its latest end so far. The times are all in UTC, so they sort as texts
+    shared = []
+    for each in load.transactions:  # in the order of their starts
+        if each.protocol == "ocpp1.6" and each.transaction is not None and each.reason != "DeAuthorized":
+            end = ends.get(each.transaction, "")
+            if each.started < end:
+                shared.append(each.transaction)
+            ends[each.transaction] = max(end, each.ended or "never")
+    if shared:
+        yield Note(
+            key="network.stations",
+            text=f"The central system gave {count(len(shared), 'transaction')} the same id as one that was still running, "
+            f"such as {shared[0]}. Readings and stops may be billed to the wrong charge; see tables/transactions.csv.",
+        )
+
+
 def chart(load: StationLoad) -> Markup:
     """Draw connections, calls and latency over time, one above the other."""
     return joined(_chart(load, size) for size in (WIDE, NARROW))

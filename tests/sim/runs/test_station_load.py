@@ -74,11 +74,22 @@ async def test_the_energy_of_transactions_equals_the_bills_of_another_central_sy
     assert set(system.paths) == {f"/csms/LOAD0000{number}" for number in range(1, 7)}
     assert (report.verdict, {each.verdict for each in report.promises.values()}) == ("PASS", {"NO DATA"})
     assert "transactions.csv" in (report.promises["P11"].note or "")
+    assert not any("the same id" in text for text in report.warnings)
     assert report.stations is not None
     assert (report.stations.connected_max, report.stations.lost, report.stations.timeline.connected[-1]) == (6, 0, 0)
     (storm,) = report.stations.storms
     assert storm.back == storm.stations > 0
     assert "Did the central system carry the stations?" in (tmp_path / "report.html").read_text()
+
+
+@pytest.mark.slow
+async def test_one_id_for_transactions_at_the_same_time_gets_a_warning(tmp_path: Path) -> None:
+    async def same_id(_station: Any, action: str) -> Any:
+        return v16.call_result.StartTransaction(1, {"status": "Accepted"}) if action == "StartTransaction" else None
+
+    async with central_system(hook=same_id) as system:
+        report = await play(tmp_path, system.url, short("ocpp201_share=0"))
+    assert any("the same id as one that was still running, such as 1." in text for text in report.warnings)
 
 
 @pytest.mark.long
