@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from nodes.documents import DocumentError
 from sim.errors import BadSweep
-from sim.scenario.limits import COUNTS, OF_REQUESTS, Limit
+from sim.scenario.limits import COUNTS, OF_REQUESTS, RATE, Limit
 from sim.scenario.load import LoadedScenario
 from sim.scenario.schema import Scenario
 from sim.wording import listed, numeral
@@ -133,12 +133,17 @@ def limits_of(scenario: Scenario) -> list[Limit]:
 
 
 def _is_used(limit: Limit) -> bool:
-    return limit.strict and all(each.name in COUNTS or each.name in OF_REQUESTS for each in limit.comparison.figures)
+    # The search sets the rate and the times itself.
+    return limit.strict and all(
+        each.name in (*COUNTS, *OF_REQUESTS) and each.function != RATE and each.window_s is None
+        for each in limit.comparison.figures
+    )
 
 
 def left_out(scenario: Scenario) -> Iterator[str]:
     """Yield warnings about what the scenario has, and steps don't."""
     if unused := [limit.limit for limit in scenario.slo if not _is_used(limit)]:
-        yield f"only strict limits about vehicles' requests decide the capacity, so these are left out: {listed(unused)}"
+        used = "only strict limits about vehicles' requests, without a rate or a window, decide the capacity"
+        yield f"{used}, so these are left out: {listed(unused)}"
     if scenario.faults or any(rate.per_hour for _, rate in scenario.random_faults.rates()):
         yield "the scenario's faults are left out: capacity is measured on a network without faults"

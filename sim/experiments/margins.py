@@ -4,7 +4,7 @@ A sweep's answer is made of them, so it agrees with the sweep's table.
 """
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass, replace
+from dataclasses import replace
 
 from sim.experiments.measuring import INVESTMENT, MARGIN, Records, measured_span
 from sim.history import Json
@@ -23,17 +23,6 @@ _WITHOUT_WARM_UP = ("staleness_ms", *OF_STATIONS)
 """Figures that are of the whole run."""
 _OF_POINTS = ("gini", "utilisation", "charging_share", "idle_share")
 """Figures that need those of each point."""
-
-
-@dataclass(slots=True)
-class _AfterWarmUp(Measured):
-    """Leaves out the requests that were due in the warm-up."""
-
-    from_ns: float = 0.0
-
-    def _rows(self, kind: str | None) -> Sequence[int]:
-        intended_ns = self.recording.operations.intended_ns
-        return [row for row in Measured._rows(self, kind) if intended_ns[row] >= self.from_ns]  # noqa: SLF001 - super() fails with slots
 
 
 def margins_of(
@@ -87,16 +76,11 @@ def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable
     power = sites_power(files.scenario, files.power, from_s) if is_of_sites else []
     is_of_money = any(figure.name in OF_ECONOMICS for figure in figures)
     economics = sites_economics(files.scenario, recording, files.databases, files.power, from_s) if is_of_money else []
+    measured = Measured(recording, points, power=power, economics=economics, load_s=files.scenario.time.duration_s)
     if not from_s:
-        return Measured(recording, points, power=power, economics=economics)
+        return measured
     vehicle_outcomes = VehicleOutcomes()
     for line in outcomes:
         if line["value"]["decided_ms"] >= span[0]:
             vehicle_outcomes.add(line["class"], line["value"], line["civil_ms"])
-    return _AfterWarmUp(
-        replace(recording, vehicle_outcomes=vehicle_outcomes),
-        points,
-        power=power,
-        economics=economics,
-        from_ns=from_s / recording.begin.scale * 1e9,
-    )
+    return replace(measured, recording=replace(recording, vehicle_outcomes=vehicle_outcomes), warm_up_s=from_s)

@@ -18,15 +18,16 @@ from sim.measure.vehicle_outcomes import NO_SHOW, ClassOutcomes
 from sim.scenario.economics import OF_ECONOMICS
 from sim.scenario.limits import (
     COUNTS,
-    FUNCTIONS,
     OF_REQUESTS,
     OF_STATIONS,
+    RATE,
     Comparison,
     Figure,
     Limit,
     Number,
     Term,
     Value,
+    quantile_of,
 )
 from sim.scenario.site_limits import OF_POWER, is_named
 from sim.statistics.samples import percentile
@@ -73,6 +74,10 @@ class Measured:
     ocpp: OcppMeasures | None = None
     power: Sequence[SitePower] = ()
     economics: Sequence[SiteEconomics] = ()
+    warm_up_s: float = 0.0
+    """Requests that were due earlier, in civil time, count only for a limit with a window of its own."""
+    load_s: float = inf
+    """``time.duration_s``, where a rate ends by default: the idle time after it would lower the rate."""
 
     def value(self, figure: Figure) -> float | None:
         """Return a figure; None if there is no data for it."""
@@ -80,10 +85,10 @@ class Measured:
             return None if self.ocpp is None else self.ocpp.value(figure)
         if figure.needs_nodes and not self.recording.begin.has_nodes:
             return None
+        if figure.name in COUNTS:
+            return self._of_count(figure)
         if figure.function is not None:
             return self._of_distribution(figure)
-        if figure.name in COUNTS:
-            return float(self._counted(figure))
         if figure.name in OF_POWER:
             return over_sites(figure.name, self._sites(figure))
         if figure.name in OF_ECONOMICS:
@@ -109,6 +114,14 @@ class Measured:
         part, whole = (sum(getattr(each, name) for each in groups) for name in _SHARES[figure.name])
         return part / whole if whole else None
 
+    def _of_count(self, figure: Figure) -> float | None:
+        """Return a count or its rate; None if the run hasn't reached the time that it is about."""
+        from_s, until_s = self._span_s(figure)
+        played_s = min(until_s, self.recording.duration_s) - from_s
+        if figure.function == RATE:
+            return self._counted(figure) / played_s if played_s > 0 else None
+        return float(self._counted(figure)) if played_s > 0 or figure.window_s is None else None
+
     def _of_distribution(self, figure: Figure) -> float | None:
         same = replace(figure, function=None)
         if same not in self._ordered:
@@ -117,7 +130,7 @@ class Measured:
         if not ordered:
             return None
         assert figure.function is not None
-        share = FUNCTIONS[figure.function]
+        share = quantile_of(figure.function)
         return sum(ordered) / len(ordered) if share is None else percentile(ordered, share)
 
     def _distribution(self, figure: Figure) -> Sequence[float]:
@@ -139,7 +152,7 @@ class Measured:
         begin = operations.intended_ns if is_from_intended else operations.sent_ns
         outcome = None if figure.outcome is None else Outcome[figure.outcome.upper()]
         times = array("d")
-        for row in self._rows(figure.kind):
+        for row in self._rows_in_span(figure):
             if operations.done_ns[row] < 0:
                 continue
             if outcome is not None and operations.outcome[row] != outcome:
@@ -151,12 +164,26 @@ class Measured:
                 times.append((operations.queue_us[row] if figure.name == "queue_ms" else served_us) / 1000)
         return times
 
+    def _span_s(self, figure: Figure) -> tuple[float, float]:
+        """Return from and until when requests count for a figure, by the history's clock."""
+        from_s, until_s = figure.window_s or (self.warm_up_s, inf)
+        if figure.function == RATE and until_s == inf:
+            until_s = self.load_s
+        return from_s / self.recording.begin.scale, until_s / self.recording.begin.scale
+
+    def _rows_in_span(self, figure: Figure) -> Sequence[int]:
+        rows, due_ns = self._rows(figure.kind), self.recording.operations.intended_ns
+        from_s, until_s = self._span_s(figure)
+        if (from_s, until_s) == (0, inf):
+            return rows
+        return [row for row in rows if from_s <= due_ns[row] / 1e9 < until_s]
+
     def _rows(self, kind: str | None) -> Sequence[int]:
         operations = self.recording.operations
         return range(len(operations)) if kind is None else array("I", operations.rows_of(kind))
 
     def _counted(self, figure: Figure) -> int:
-        operations, rows = self.recording.operations, self._rows(figure.kind)
+        operations, rows = self.recording.operations, self._rows_in_span(figure)
         match figure.name:
             case "offered":
                 return len(rows)
@@ -267,6 +294,15 @@ def judge_limit(
     tested = not (verdict == PASS and has_fixed_latency and is_about_latency(comparison))
     note = note if tested else NOT_TESTED
     return LimitVerdict(limit.limit, limit.strict, limit.abort_after_s, verdict, left, right, margin, note, tested)
+
+
+def is_undecided(measured: Measured) -> bool:
+    """Whether requests were due during the load, and none of them got a decision.
+
+    Later ones don't count: faults end with the load, so even a node that was down throughout answers the last retries.
+    """
+    offered, decided = (measured.value(Figure(name, window_s=(0, measured.load_s))) for name in ("offered", "goodput"))
+    return bool(offered) and decided == 0
 
 
 def failed_by_lateness(limits: Sequence[Limit], recording: Recording) -> list[str]:

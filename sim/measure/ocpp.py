@@ -12,7 +12,7 @@ import orjson
 from sim.charger.times import to_text
 from sim.errors import MeasureError
 from sim.history import Json
-from sim.scenario.limits import FUNCTIONS, Figure
+from sim.scenario.limits import Figure, quantile_of
 from sim.statistics.samples import percentile
 
 OCPP = "ocpp"
@@ -147,7 +147,7 @@ class OcppMeasures:
         ordered = sorted(ms for each in chosen for ms in self.latencies_ms[each.action])
         if not ordered:
             return None
-        share = FUNCTIONS[figure.function]
+        share = quantile_of(figure.function)
         return sum(ordered) / len(ordered) if share is None else percentile(ordered, share)
 
 

@@ -22,6 +22,7 @@ class LimitWatch:
     def __init__(self, scenario: Scenario, environment: Environment) -> None:
         self._limits = [limit for limit in scenario.slo if limit.abort_after_s is not None]
         self._environment = environment
+        self._load_s = scenario.time.duration_s
         self._every_s = max(1.0, scenario.time.duration_s / _CHECKS)
         self._recorder: Recorder | None = None
         self._ended = environment.event()
@@ -57,7 +58,7 @@ class LimitWatch:
     def _check(self) -> None:
         if self._recorder is None:
             return
-        measured = Measured(self._recorder.recording)
+        measured = Measured(self._recorder.recording, load_s=self._load_s)
         for limit in self._limits:
             assert limit.abort_after_s is not None
             if self._environment.now >= limit.abort_after_s and judge_limit(limit, measured).verdict == FAIL:

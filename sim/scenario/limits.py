@@ -3,12 +3,12 @@ parser.
 
 Examples: ``p99(reserve.latency_ms) < 50``, ``goodput >= 0.9 * offered``. The grammar::
 
-    limit    = sum ("<" | "<=" | ">" | ">=") sum
+    limit    = sum ("<" | "<=" | ">" | ">=") sum ["from" number "s"] ["until" number "s"]
     sum      = product {("+" | "-") product}
     product  = factor {("*" | "/") factor}
     factor   = number ["%"] | figure | function "(" figure ")" | "(" sum ")"
     figure   = [kind "."] [outcome "."] name | ["site." site "."] ["class." class "."] name
-    function = "p50" | "p90" | "p99" | "p99_9" | … | "mean" | "min" | "max"
+    function = "p0" | … | "p99_5" | … | "p100" | "mean" | "min" | "max" | "rate"
 
 ``NAME_FUNCTION`` is short for ``FUNCTION(NAME)``: ``staleness_ms_p99``. ``p99.9`` may be written for ``p99_9``.
 ``sim.measure.limits`` evaluates limits.
@@ -17,6 +17,7 @@ Examples: ``p99(reserve.latency_ms) < 50``, ``goodput >= 0.9 * offered``. The gr
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
+from math import inf
 from typing import Annotated, Any, Literal, cast
 
 from pydantic import Field, GetJsonSchemaHandler, model_validator
@@ -106,7 +107,17 @@ FUNCTIONS: dict[str, float | None] = {
     "min": 0.0,
     "max": 1.0,
 }
-"""Functions of a distribution: the quantile (0: minimum, 1: maximum), or None for the mean."""
+"""The usual functions of a distribution, with their ``quantile_of``."""
+RATE = "rate"
+"""The function of a count: so many a second."""
+_OF_DISTRIBUTION = r"mean|min|max|p100|p\d\d?(?:_\d+)?"
+_WINDOW = re.compile(r"(?:\sfrom\s+(\d+(?:\.\d+)?)\s*s)?(?:\s+until\s+(\d+(?:\.\d+)?)\s*s)?$")
+
+
+def quantile_of(function: str) -> float | None:
+    """Return the quantile that a function of a distribution takes (0: minimum, 1: maximum), or None for the mean."""
+    # Not a division: 99.9 / 100 is above 0.999, which can be one rank higher.
+    return FUNCTIONS[function] if function in FUNCTIONS else float(f"{function[1:].replace('_', '.')}e-2")
 
 
 def figure_names() -> Iterator[str]:
@@ -137,7 +148,7 @@ class Number:
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """A reference to a figure of the run. ``function`` is set for distributions only."""
+    """A reference to a figure of the run. ``function`` is set for distributions and rates only."""
 
     name: str
     kind: str | None = None
@@ -149,6 +160,8 @@ class Figure:
     """Name of a site, as the limit has it; None: all."""
     vehicle_class: str | None = None
     """The same of a class of vehicles."""
+    window_s: tuple[float, float] | None = None
+    """From and until when the requests were due, in seconds of civil time; None: the whole run."""
 
     @property
     def needs_nodes(self) -> bool:
@@ -226,7 +239,10 @@ class _Parser:
     """Recursive-descent parser. ``_at`` is the index of the next token."""
 
     def __init__(self, text: str) -> None:
-        self._text = text
+        window = _WINDOW.search(text.rstrip())
+        assert window is not None  # both of its parts are optional
+        self._text = text[: window.start()]
+        self._window_s = (float(window[1] or 0), float(window[2] or inf)) if window[0] else None
         self._tokens: list[tuple[str, int]] = []
         self._at = 0
         self._depth = 0
@@ -238,13 +254,17 @@ class _Parser:
             raise self._error("expected <, <=, > or >=")
         relation = cast("Relation", self._take())
         right = self._sum()
+        if self._next in ("from", "until"):
+            raise self._wrong("expected a window in seconds, such as from 60 s until 120 s")
         if self._next:
             raise self._error("expected the end of the limit")
+        if self._window_s is not None and self._window_s[0] >= self._window_s[1]:
+            raise self._error("expected a window that ends after it begins")
         return Comparison(relation, left, right)
 
     def _split(self) -> None:
         """Split the text into tokens, each with its position (from 1) for error messages."""
-        text = re.sub(r"\b(p\d+)\.(\d+)(?=\s*\()", r"\1_\2", self._text.rstrip())
+        text = re.sub(r"(p\d+)\.(\d+)\b(?!\.)", r"\1_\2", self._text.rstrip())
         place = 0
         while place < len(text):
             match = _TOKEN.match(text, place)
@@ -312,8 +332,8 @@ class _Parser:
         following = self._tokens[self._at + 1][0] if self._at + 1 < len(self._tokens) else ""
         if following != "(":
             return self._parse_name(None)
-        if self._next not in FUNCTIONS:
-            raise self._error(f"expected one of {', '.join(FUNCTIONS)} before a bracket")
+        if self._next != RATE and not re.fullmatch(_OF_DISTRIBUTION, self._next):
+            raise self._error("expected mean, min, max, rate or a percentile such as p99.5 before a bracket")
         function = self._take()
         return self._in_brackets(lambda: self._parse_name(function))
 
@@ -335,7 +355,7 @@ class _Parser:
             if group in groups and name not in known:
                 raise self._wrong(f"{name} doesn't exist by {group}; there are {', '.join(known)}")
         self._take()
-        return Figure(name, kind, outcome, function, groups.get("site"), groups.get("class"))
+        return Figure(name, kind, outcome, function, groups.get("site"), groups.get("class"), self._window_s)
 
     def _parse_ocpp(self, words: list[str], function: str | None) -> Figure:
         action = words.pop(1) if len(words) > 2 else None
@@ -346,10 +366,7 @@ class _Parser:
             raise self._wrong(f"there is no action {action!r}; there are {', '.join(ACTIONS)}")
         if action is not None and name not in _BY_ACTION:
             raise self._wrong(f"{name} exists for the whole run only, not by action")
-        if name == "ocpp.latency_ms" and function is None:
-            raise self._wrong(f"{name} is a distribution; expected a function of it, such as p99({self._next})")
-        if name != "ocpp.latency_ms" and function is not None:
-            raise self._wrong(f"{name} is a single value: it has no {function}")
+        self._check_measurement(name, function)
         self._take()
         return Figure(name, action, None, function)
 
@@ -364,10 +381,7 @@ class _Parser:
             raise self._wrong(
                 f"there is no figure {name!r}{suggestion(name, known) or '; there are ' + ', '.join(known)}"
             )
-        if name in DISTRIBUTIONS and function is None:
-            raise self._wrong(f"{name} is a distribution; expected a function of it, such as p99({self._next})")
-        if name not in DISTRIBUTIONS and function is not None:
-            raise self._wrong(f"{name} is a single value: it has no {function}")
+        self._check_measurement(name, function)
         if name in SCALARS and kind is not None:
             raise self._wrong(f"{name} exists for the whole run only, not for {kind} requests")
         if name in DISTRIBUTIONS and name not in OF_REQUESTS and (kind or outcome):
@@ -375,22 +389,31 @@ class _Parser:
         if outcome is not None and name not in OF_REQUESTS:
             raise self._wrong(f"{name} is not counted by outcome")
 
+    def _check_measurement(self, name: str, function: str | None) -> None:
+        """Check that the figure can be measured with this function, and in the limit's window."""
+        if name in DISTRIBUTIONS or name == "ocpp.latency_ms":
+            if function in (None, RATE):
+                raise self._wrong(f"{name} is a distribution; expected a function of it, such as p99({self._next})")
+        elif function is not None and not (function == RATE and name in COUNTS):
+            raise self._wrong(f"{name} is a single value: it has no {function}")
+        if self._window_s is not None and name not in (*COUNTS, *OF_REQUESTS):
+            raise self._wrong(
+                f"{name} exists for the whole run only; from and until need figures of vehicles' requests"
+            )
+
 
 def _short_form(name: str) -> tuple[str, str | None]:
     """Split ``staleness_ms_p99`` into a distribution and a function."""
-    for function in FUNCTIONS:
-        distribution = name.removesuffix(f"_{function}")
-        if distribution != name and distribution in DISTRIBUTIONS:
-            return distribution, function
-    return name, None
+    match = re.fullmatch(rf"(\w+)_({_OF_DISTRIBUTION})", name)
+    return (match[1], match[2]) if match and match[1] in DISTRIBUTIONS else (name, None)
 
 
 class Limit(ScenarioModel):
     """A limit on the run's figures (service-level objective). Plain text is short for ``limit``."""
 
     limit: Annotated[str, Field(min_length=3, max_length=300)]
-    """The condition that must hold: ``p99(reserve.latency_ms) < 50``, ``goodput >= 0.9 * offered`` (docs/reference/report.md,
-    *Limits*)."""
+    """The condition that must hold: ``p99(reserve.latency_ms) < 50``, ``rate(goodput) > 100 from 60 s until 120 s``
+    (docs/reference/report.md, *Limits*)."""
     strict: bool = True
     """Whether the run fails if the limit doesn't hold or can't be measured. Otherwise only the report shows it."""
     abort_after_s: Seconds | None = None

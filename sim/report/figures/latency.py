@@ -21,7 +21,7 @@ from sim.report.figures.canvas import (
     text,
 )
 from sim.report.wording import milliseconds
-from sim.scenario.limits import FUNCTIONS, Figure, Number, parse_limit
+from sim.scenario.limits import Figure, Number, parse_limit, quantile_of
 from sim.wording import numeral, percent
 
 _LATENCIES = frozenset({"latency_ms", "sent_latency_ms"})
@@ -46,8 +46,10 @@ def limit_marks(limits: Iterable[LimitVerdict], kind: str) -> list[LimitMark]:
         figure, bound = comparison.left, comparison.right
         if not isinstance(figure, Figure) or not isinstance(bound, Number) or comparison.relation not in ("<", "<="):
             continue
-        share = FUNCTIONS.get(figure.function or "mean")
-        if figure.name in _LATENCIES and figure.kind in (kind, None) and share is not None and bound.value > 0:
+        if figure.name not in _LATENCIES or figure.window_s is not None:  # the curve is of the whole run
+            continue
+        share = quantile_of(figure.function or "mean")
+        if figure.kind in (kind, None) and share is not None and bound.value > 0:
             found.append(LimitMark(verdict.limit, share, bound.value, verdict.verdict == "PASS"))
     return found
 

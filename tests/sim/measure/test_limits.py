@@ -166,3 +166,27 @@ def test_faults_and_slower_disks_can_break_a_latency_limit_in_virtual_time(
     scenario = scenario_from_data({"name": "any", "time": {"duration_s": 60}, **changes}, "test").scenario
     assert has_fixed_latency(scenario, has_cpu=False) == is_fixed
     assert not has_fixed_latency(scenario)
+
+
+@pytest.mark.parametrize(
+    ("text", "figure"),
+    [
+        ("p80(reserve.latency_ms) < 1", 80.0),
+        ("p80.5(reserve.latency_ms) < 1", 90.0),
+        ("max(reserve.latency_ms) < 1 until 300 s", 40.0),
+        ("min(reserve.latency_ms) < 1 from 300 s", 50.0),
+        ("offered < 1 from 120 s until 300 s", 3),
+        ("rate(goodput) < 1 from 120 s until 300 s", 1.0),
+        ("rate(offered) < 1", 12 / 60),
+        ("offered < 1 from 9000 s", None),
+    ],
+)
+def test_percentiles_rates_and_windows(measured: Measured, text: str, figure: float | None) -> None:
+    """The run's scale is 60: windows are in civil time, rates by the history's clock."""
+    assert _judge(measured, text).figure == figure
+
+
+def test_a_rate_is_of_the_load_after_the_warm_up_unless_it_has_a_window(measured: Measured) -> None:
+    trimmed = Measured(measured.recording, warm_up_s=300, load_s=1_200)
+    assert _judge(trimmed, "rate(offered) > 0").figure == 6 / 15
+    assert _judge(trimmed, "rate(offered) > 0 until 300 s").figure == 4 / 5

@@ -57,7 +57,14 @@ def test_figures_of_requests_can_be_restricted_to_a_kind_and_an_outcome() -> Non
             "latency_ms < 5",
             "at character 1: latency_ms is a distribution; expected a function of it, such as p99\\(latency_ms\\)",
         ),
-        ("p98(latency_ms) < 5", "at character 1: expected one of p1, .* before a bracket, found 'p98'"),
+        ("p999(latency_ms) < 5", "at character 1: expected mean, .* such as p99.5 before a bracket, found 'p999'"),
+        ("rate(latency_ms) < 5", "latency_ms is a distribution"),
+        ("rate(gini) < 5", "gini is a single value: it has no rate"),
+        ("p99(offered) < 5", "offered is a single value: it has no p99"),
+        ("gini < 1 from 5 s", "gini exists for the whole run only; from and until need figures of vehicles' requests"),
+        ("ocpp.errors < 1 until 5 s", "ocpp.errors exists for the whole run only"),
+        ("offered > 1 from 5 s until 5 s", "expected a window that ends after it begins"),
+        ("offered > 1 from 5 min", "at character 13: expected a window in seconds, such as from 60 s until 120 s"),
         ("p99(gini) < 5", "at character 5: gini is a single value: it has no p99"),
         ("reserve.gini < 5", "gini exists for the whole run only, not for reserve requests"),
         ("p99(reserve.waited_s) < 5", "waited_s exists for the whole run only"),
@@ -102,3 +109,8 @@ def test_kinds_are_those_of_histories() -> None:
 def test_every_name_is_documented() -> None:
     text = (Path(__file__).parents[3] / "docs/reference/report.md").read_text()
     assert all(re.search(rf"`{name}`", text) for name in [*COUNTS, *DISTRIBUTIONS, *SCALARS])
+
+
+@pytest.mark.parametrize("text", ["p99.5(latency_ms)", "p99_5(latency_ms)", "latency_ms_p99.5", "latency_ms_p99_5"])
+def test_a_percentile_has_several_spellings(text: str) -> None:
+    assert parse_limit(f"{text} < 1.5") == Comparison("<", Figure("latency_ms", function="p99_5"), Number(1.5))
