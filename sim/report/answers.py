@@ -12,7 +12,7 @@ from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUA
 from sim.measure.vehicle_outcomes import GOT_ONE
 from sim.report.model import Report
 from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
-from sim.report.verdict import PROMISES, failed_words, limit_value
+from sim.report.verdict import NOTHING_DECIDED, PROMISES, failed_words, limit_value
 from sim.report.wording import (
     count,
     duration,
@@ -182,10 +182,13 @@ class Figure:
 
 
 def server_figures(report: Report) -> list[Figure]:
-    """Return the figures about the servers: requests answered, latency, recovery."""
+    """Return the figures about the servers: broken promises, requests answered, latency, recovery."""
     total = all_requests(report)
     decided = total.accepted + total.refused
     found = [Figure(share(decided, total.offered), "of the requests answered", f"{decided:,} of {total.offered:,}")]
+    if broken := {name: each.violation_count for name, each in report.promises.items() if each.verdict == FAIL}:
+        violations = count(sum(broken.values()), "violation")
+        found.insert(0, Figure("No", f"{count(len(broken), 'promise')} broken", f"{violations} of {listed(broken)}"))
     pair = report.latency_ms.get(report.main_booking, {}).get(ALL)
     if pair is None and report.latency_ms:
         pair = max((pairs[ALL] for pairs in report.latency_ms.values()), key=lambda pair: pair.count)
@@ -271,6 +274,9 @@ def _about_promises(report: Report) -> Iterator[Reason]:
     for name, promise in report.promises.items():
         if promise.verdict == FAIL:
             yield Reason(FAIL, f"{name} “{PROMISES[name].title}” was broken {times(promise.violation_count)}.")
+    if report.explanation == NOTHING_DECIDED:
+        yield Reason(INVALID, NOTHING_DECIDED)
+        return
     kept = [name for name, promise in report.promises.items() if promise.verdict == PASS]
     if kept:
         examples = listed(PROMISES[name].kept for name in kept[:2])

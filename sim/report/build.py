@@ -16,7 +16,7 @@ from sim.measure.economics import sites_economics
 from sim.measure.intervals import Interval
 from sim.measure.latency import latencies
 from sim.measure.latency_breakdown import latency_breakdown, queues, slowest
-from sim.measure.limits import Measured, failed_by_lateness, judge_limit
+from sim.measure.limits import Measured, failed_by_lateness, is_undecided, judge_limit
 from sim.measure.nodes import node_figures
 from sim.measure.ocpp import OCPP
 from sim.measure.operation_table import main_booking, operation_table
@@ -29,7 +29,7 @@ from sim.measure.points import (
 )
 from sim.measure.power import sites_power
 from sim.measure.recording import OnLines, Recording
-from sim.measure.run_metadata import INVALID, VIRTUAL, generator_health
+from sim.measure.run_metadata import INVALID, PASS, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
@@ -40,7 +40,7 @@ from sim.report.random_day import sweep_command, vehicles_expected
 from sim.report.run_files import RunFiles, read_run_files
 from sim.report.sequences import diagrams
 from sim.report.stations import judge_central_system
-from sim.report.verdict import explain, explain_model, judge, promises_from
+from sim.report.verdict import NOTHING_DECIDED, explain, explain_model, judge, promises_from
 from sim.scenario.schema import Scenario
 
 
@@ -94,7 +94,13 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
     power = sites_power(scenario, files.power, optimum=optimum, charts=True)
     economics = sites_economics(scenario, recording, databases, files.power)
     measured = Measured(
-        recording, points, sorted(view_staleness.behind_ms), ocpp=files.ocpp, power=power, economics=economics
+        recording,
+        points,
+        sorted(view_staleness.behind_ms),
+        ocpp=files.ocpp,
+        power=power,
+        economics=economics,
+        load_s=scenario.time.duration_s,
     )
     is_valid = generator.verdict != INVALID
     is_fixed = recording.begin.mode == VIRTUAL and has_fixed_latency(scenario, has_cpu=recording.begin.cpu is not None)
@@ -107,6 +113,8 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
     verdict = judge(promises, generator, limits, has_nodes=run.has_nodes)
     if run.mode == OCPP:
         verdict, explanation = judge_central_system(stations, generator, limits)
+    elif verdict == PASS and is_undecided(measured):
+        verdict, explanation = INVALID, NOTHING_DECIDED
     elif run.has_nodes:
         explanation = explain(promises, generator, reserve, len(use), trips, limits, run.aborted_by, service)
     else:

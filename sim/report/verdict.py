@@ -193,6 +193,7 @@ def _promise(found: Any) -> Promise:
     )
 
 
+NOTHING_DECIDED = "The run proves nothing: no request got a decision during time.duration_s. Were the nodes down?"
 _NO_TRIPS = Tally()
 _LIMITS_NAMED = 3
 

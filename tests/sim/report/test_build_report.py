@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from sim.errors import ReportError
+from sim.report.answers import Figure, reasons, server_figures
 from sim.report.build import build_report
 from sim.report.html import render
 from sim.report.model import Report
@@ -40,6 +41,26 @@ def test_several_broken_promises_are_all_named(tmp_path: Path) -> None:
     report = _report(one_second(), tmp_path, BROKEN)
     assert report.verdict == "FAIL"
     assert report.explanation.startswith("3 promises were broken: P1 “No double booking” 137 times, P2")
+
+
+def test_broken_promises_come_before_the_share_of_answers(tmp_path: Path) -> None:
+    first = server_figures(_report(one_second(), tmp_path, KEPT | {"P1": BROKEN["P1"]}))[0]
+    assert first == Figure("No", "1 promise broken", "137 violations of P1")
+
+
+def test_a_run_without_a_decision_proves_nothing(tmp_path: Path) -> None:
+    """Also if the node answers a last retry after the load, when faults have ended."""
+    run = MadeRun()
+    run.request(1.0, kind="fail", error="unreachable")
+    run.request(run.duration_s + 1)
+    report = _report(run, tmp_path, KEPT)
+    assert report.verdict == "INVALID"
+    assert "no request got a decision" in reasons(report)[0].words
+
+
+@pytest.mark.parametrize("made", [nothing_asked, none_accepted])
+def test_no_requests_or_only_refusals_leave_a_run_valid(tmp_path: Path, made: Callable[[], MadeRun]) -> None:
+    assert _report(made(), tmp_path, KEPT).verdict == "PASS"
 
 
 def test_a_broken_promise_outweighs_an_invalid_generator(tmp_path: Path) -> None:
