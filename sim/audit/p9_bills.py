@@ -236,6 +236,8 @@ class _Node:
 
     def _is_excused(self, held: ReservationRow) -> bool:
         """Whether a point or its station may have kept a driver from using a reservation until it ended."""
+        if held.point_id not in self._audit_input.logs:  # its journal is lost, which P2 reports
+            return True
         state, events = PointState(held.point_id), self._audit_input.logs[held.point_id].events
         for event in events[: held.seq]:
             state.apply(event)

@@ -118,3 +118,8 @@ def test_a_booking_after_a_new_version_must_have_it(run: Path):
     lines = [orjson.loads(line) for line in (run / "bills.jsonl").read_bytes().splitlines()]
     (run / "bills.jsonl").write_bytes(b"".join(orjson.dumps(line | {"ver": 0}) + b"\n" for line in lines))
     assert broken(run) == {"tariff-outdated"}
+
+
+def test_a_lost_journal_is_a_violation_and_no_exception(run: Path):
+    execute(run, "DELETE FROM journal")
+    assert audit(run).promises["P2"].violation_count
