@@ -9,16 +9,16 @@ description: >-
   two minutes.
 seed: 1
 time:
-  start: 2026-05-31T23:52:00Z
+  start: 2026-05-31T23:56:00Z
   time_zone: UTC
-  duration_s: 900
-  drain_s: 240
+  duration_s: 450
+  drain_s: 120
 tariffs:
   public:
     energy: 0.589
     start_fee: 0.49
     times:
-      - {from: "23:55", until: "00:05", energy: 0.289}
+      - {from: "23:58", until: "00:02", energy: 0.289}
     idle: {after_min: 2, per_min: 0.10}
     reservation: {fee: 0.30, no_show_fee: 2}
     vat: 19
@@ -68,5 +68,5 @@ fleet:
       move_share: 0.3
 client: {timeout_ms: 3000, retries_max: 4}
 random_faults:
-  takeover: {per_hour: 40, for_s: {lognormal: [20, 0.8]}}
-  failover: {per_hour: 1, for_s: {uniform: [1, 30]}}
+  takeover: {per_hour: 80, for_s: {lognormal: [20, 0.8]}}
+  failover: {per_hour: 2, for_s: {uniform: [1, 30]}}
