@@ -16,6 +16,7 @@
     ├── MeasureError     a run cannot be measured                           sim.measure
     ├── PlantingError    a bug cannot be planted                            sim.planted_bugs
     ├── ReportError      a run cannot be reported                           sim.report
+    ├── TargetError      another's server, or its adapter, cannot be used   sim.outside
     └── WorkerError      a worker process cannot be used                    sim.processes
 
 An invalid scenario is a ``nodes.documents.DocumentError``, like every invalid document. A broken promise is a result
@@ -37,6 +38,10 @@ class MeasureError(LaboratoryError):
 
 class ReportError(LaboratoryError):
     """A run cannot be reported: which file, where, what is wrong; one line."""
+
+
+class TargetError(LaboratoryError):
+    """A server that is tested from outside, or its adapter, cannot be used: which request or line, and why."""
 
 
 class WorkerError(LaboratoryError):

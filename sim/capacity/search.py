@@ -3,15 +3,16 @@
 import gc
 import platform
 import time
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from math import sqrt
+from pathlib import Path
 
 from nodes.version import VERSION
 from sim.audit import audit
 from sim.audit.verdicts import Verdict
-from sim.capacity.answer import answer_of, bracket, broken_answer, rounded, step_warnings
+from sim.capacity.answer import Answer, answer_of, bracket, broken_answer, rounded, step_warnings
 from sim.capacity.causes import SATURATED
 from sim.capacity.measuring import BACKLOG_LIMIT, measure_step
 from sim.capacity.model import CapacityReport, Step
@@ -93,70 +94,95 @@ def next_rate(steps: Sequence[Step], rates: Range) -> float | None:
     return None if high <= low * (1 + rates.precision) else rounded(sqrt(low * high))
 
 
+class Search:
+    """What all searches share, whatever plays their steps. Raises ``FileExistsError`` for the folder."""
+
+    def __init__(self, plan: CapacityPlan, scenario: Scenario, listener: Listener) -> None:
+        self.folder = RunFolder.unused(plan.out, f"{scenario.name}-capacity").path
+        self._plan = plan
+        self._name = scenario.name
+        self._listener = listener
+        self._stated = [*(limit.limit for limit in limits_of(scenario)), BACKLOG_LIMIT]
+        self._steps: list[Step] = []
+        self._warnings: list[str] = []
+        self._started = datetime.now(UTC)
+        self._started_s = time.monotonic()
+
+    def warn(self, messages: Iterable[str]) -> None:
+        """Pass on the warnings that are new."""
+        for message in messages:
+            if message not in self._warnings:
+                self._warnings.append(message)
+                self._listener.warn(message)
+
+    def play(self, rates: Range, play_step: Callable[[float, Path], Step | None]) -> list[Step]:
+        """Play steps until the search is over. ``play_step`` gets a rate and a folder; None from it ends the search."""
+        steps = self._steps
+        self._listener.begin(self._stated)
+        while (rate := next_rate(steps, rates)) is not None:
+            step_began_s = time.monotonic()
+            step = play_step(rate, self.folder / f"step-{len(steps) + 1:02d}")
+            if step is None:
+                break
+            steps.append(step)
+            self._listener.step(step)
+            if step.audit == FAIL:
+                break
+            next_ends_s = 2 * time.monotonic() - step_began_s - self._started_s
+            is_late = _is_hurried(self._plan) and next_ends_s > _NARROWING_UNTIL_S
+            held, failed = bracket(steps)
+            if is_late and held and failed and next_rate(steps, rates):
+                self.warn([_ended_early(held.vehicles_per_s, failed.vehicles_per_s)])
+                break
+        return steps
+
+    def report(self, answer: Answer, nodes: list[str], cpu: str | None = None) -> CapacityReport:
+        """Write the result into the folder, and return it."""
+        report = CapacityReport(
+            **answer,
+            limits=self._stated,
+            steps=self._steps,
+            warnings=self._warnings,
+            name=self._name,
+            mode=self._plan.mode,
+            nodes=nodes,
+            cpu=cpu,
+            step_s=self._plan.step_s,
+            command=self._plan.command,
+            started=self._started.isoformat(timespec="seconds"),
+            duration_s=round(time.monotonic() - self._started_s, 1),
+            versions={"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()},
+            folder=str(self.folder),
+        )
+        write_capacity(report, self.folder)
+        return report
+
+
 def find_capacity(plan: CapacityPlan, listener: Listener | None = None) -> CapacityReport:
     """Search for the capacity, and write the result into the plan's folder.
 
     Raises ``DocumentError`` for the scenario, ``RemoteError`` for the targets and ``FileExistsError`` for the folder,
     before any load; ``LaboratoryError`` if a step cannot be played.
     """
-    listener, warnings = listener or Listener(), list[str]()
-    started, started_s = datetime.now(UTC), time.monotonic()
-
-    def warn(messages: Iterable[str]) -> None:
-        for message in messages:
-            if message not in warnings:
-                warnings.append(message)
-                listener.warn(message)
-
+    listener = listener or Listener()
     loaded = load_scenario(plan.scenario, plan.changes)
     check_has_rate(loaded)
     scenario, limits = loaded.scenario, limits_of(loaded.scenario)
-    folder = RunFolder.unused(plan.out, f"{scenario.name}-capacity").path
-    player = _player(plan, scenario, warn)
+    search = Search(plan, scenario, listener)
+    player = _player(plan, scenario, search.warn)
     has_cpu = plan.mode != "virtual" or player.cpu is not None
-    warn([*loaded.notes, *left_out(scenario), *([] if has_cpu else [_NO_CPU])])
+    search.warn([*loaded.notes, *left_out(scenario), *([] if has_cpu else [_NO_CPU])])
     rates = _range(plan, len(player.nodes), has_cpu=has_cpu)
-    stated = [*(limit.limit for limit in limits), BACKLOG_LIMIT]
-    listener.begin(stated)
+    steps = search.play(rates, lambda rate, path: _step(plan, player, rate, RunFolder(path), limits, listener))
 
-    steps: list[Step] = []
-    while (rate := next_rate(steps, rates)) is not None:
-        step_began_s, run = time.monotonic(), RunFolder(folder / f"step-{len(steps) + 1:02d}")
-        steps.append(_step(plan, player, rate, run, limits, listener))
-        listener.step(steps[-1])
-        if steps[-1].audit == FAIL:
-            break
-        next_ends_s = 2 * time.monotonic() - step_began_s - started_s
-        held, failed = bracket(steps)
-        if _is_hurried(plan) and next_ends_s > _NARROWING_UNTIL_S and held and failed and next_rate(steps, rates):
-            warn([_ended_early(held.vehicles_per_s, failed.vehicles_per_s)])
-            break
-
-    is_broken, run = steps[-1].audit == FAIL, RunFolder(folder / steps[-1].folder)
+    is_broken, run = steps[-1].audit == FAIL, RunFolder(search.folder / steps[-1].folder)
     answer = (
         broken_answer(steps[-1], audit_and_report(run.path), run)
         if is_broken
         else answer_of(steps, player.nodes, player.cpu)
     )
-    warn([] if is_broken else step_warnings(steps, plan))
-    report = CapacityReport(
-        **answer,
-        limits=stated,
-        steps=steps,
-        warnings=warnings,
-        name=scenario.name,
-        mode=plan.mode,
-        nodes=player.nodes,
-        cpu=player.cpu,
-        step_s=plan.step_s,
-        command=plan.command,
-        started=started.isoformat(timespec="seconds"),
-        duration_s=round(time.monotonic() - started_s, 1),
-        versions={"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()},
-        folder=str(folder),
-    )
-    write_capacity(report, folder)
-    return report
+    search.warn([] if is_broken else step_warnings(steps, plan))
+    return search.report(answer, player.nodes, player.cpu)
 
 
 def _player(plan: CapacityPlan, scenario: Scenario, warn: Warn) -> Player:

@@ -2,20 +2,25 @@
 
 from dataclasses import replace
 from pathlib import Path
-from typing import Annotated, Literal
+from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
 from sim.cli.run import CLUSTER, Mode, RemoteOptions, _mode
-from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, stopping_in_order, warn
+from sim.cli.terminal import BadOption, CommandError, ExitCode, JsonOption, foreseen, stopping_in_order, warn
 from sim.cli.workers import EngineOption, Spread, WorkersOption
 from sim.processes.dask import LOCAL
+
+if TYPE_CHECKING:
+    from sim.capacity import CapacityPlan, CapacityReport, Listener
+
+_DEFAULT = Path("short_visits")
 
 
 def capacity(
     scenario: Annotated[
         Path, typer.Argument(help="A scenario file or name: what vehicles do, and the limits (`slo`).")
-    ] = Path("short_visits"),
+    ] = _DEFAULT,
     mode: Annotated[
         Literal["virtual", "local", "remote"],
         typer.Option(
@@ -24,7 +29,10 @@ def capacity(
         ),
     ] = "virtual",
     target: Annotated[
-        list[str] | None, typer.Option(metavar="URL", help="A running node; may be repeated. Implies --mode remote.")
+        list[str] | None,
+        typer.Option(
+            metavar="URL", help="A running node, or a server with the seed API; may be repeated. Implies --mode remote."
+        ),
     ] = None,
     change: Annotated[
         list[str] | None, typer.Option("--set", metavar="PATH=VALUE", help="Change the scenario; may be repeated.")
@@ -55,9 +63,10 @@ def capacity(
     """Raise the arrival rate until a limit fails, audit every step, and say how much the nodes take and what runs out.
 
     Exit code: 0 a capacity was found, 1 error, 2 bad scenario or option, 3 the load generator failed at the lowest rate,
-    99 a promise was broken, or the limits hold at no rate.
+    99 a promise was broken, or the limits hold at no rate. At servers that are tested from outside (`seed_race`), a broken
+    promise is 1, and a wrong target or adapter is 2.
     """
-    from sim.capacity import CapacityPlan, find_capacity
+    from sim.capacity import CapacityPlan
     from sim.cli.capacity_display import CapacityDisplay, print_result
     from sim.errors import BadSweep
     from sim.worlds.credentials import Credentials
@@ -85,9 +94,33 @@ def capacity(
                 precision=precision,
             )
             with stopping_in_order(), CapacityDisplay(json=json) as display, spread.workers() as started:
-                report = find_capacity(replace(plan, workers=started), display)
+                report, is_outside = _find(replace(plan, workers=started), display)
         except BadSweep as error:
             raise BadOption(str(error)) from error
         except KeyboardInterrupt:
             raise CommandError("interrupted before the capacity was found") from None
-        raise typer.Exit(int(print_result(report, json=json)))
+        code = print_result(report, json=json)
+        raise typer.Exit(int(ExitCode.ERROR if is_outside and report.limited_by is None else code))
+
+
+def _find(plan: "CapacityPlan", listener: "Listener") -> tuple["CapacityReport", bool]:
+    """Search for the capacity. Also returns whether the servers were tested from outside."""
+    from sim.capacity import find_capacity
+    from sim.cli.outside import are_seed_servers, check_race_options, use_seed_race
+    from sim.outside.capacity import find_outside_capacity
+    from sim.scenario.load import load_scenario
+    from sim.worlds.remote import RemoteError
+
+    scenario = load_scenario(plan.scenario, plan.changes).scenario
+    if scenario.race is None:
+        try:
+            return find_capacity(plan, listener), False
+        except RemoteError as error:
+            if not are_seed_servers(plan.targets):
+                raise
+            if plan.scenario != _DEFAULT:
+                raise use_seed_race("capacity", plan.targets) from error
+        plan = replace(plan, scenario=Path("seed_race"))
+        scenario = load_scenario(plan.scenario, plan.changes).scenario
+    check_race_options(scenario.name, plan.targets, plan.where_words)
+    return find_outside_capacity(plan, scenario, listener), True

@@ -3,6 +3,7 @@
 import re
 import shlex
 import unicodedata
+from importlib.resources import files
 from pathlib import Path
 from typing import Annotated
 
@@ -12,12 +13,28 @@ from sim.cli.terminal import BadOption, CommandError, JsonOption, console, fores
 
 _SUFFIX = re.compile(r"\.ya?ml$", re.IGNORECASE)
 _NAME_CHARS = 64
+_ADAPTER_SCENARIO = """\
+# yaml-language-server: $schema=scenario.schema.json
+# Finds double bookings in a server with routes of its own.
+name: {name}
+time:
+  duration_s: 40
+race:
+  adapter: {name}_adapter.py
+  points: 20  # races, each for a fresh point
+  crowd: 8    # drivers in each
+"""
 
 
 def init(
     name: Annotated[str, typer.Argument(help="The scenario's name, or the file to write.")] = "my_site",
     source: Annotated[
-        str, typer.Option("--from", metavar="NAME", help="The scenario to copy; `recarga scenarios` lists them.")
+        str,
+        typer.Option(
+            "--from",
+            metavar="NAME",
+            help="The scenario to copy; `recarga scenarios` lists them. `adapter`: an adapter for a server with routes of its own.",
+        ),
     ] = "supermarket",
     json: JsonOption = False,
 ) -> None:
@@ -28,11 +45,14 @@ def init(
     from sim.scenario.shipped import not_found, shipped_scenarios, summary_of
 
     with foreseen(json=json):
+        file = Path(name if _SUFFIX.search(name) else f"{name}.yaml")
+        scenario_name = _scenario_name(_SUFFIX.sub("", file.name))
+        if source == "adapter":
+            _write_adapter(file, scenario_name, json=json)
+            return
         copied = shipped_scenarios().get(source)
         if copied is None:
             raise BadOption(f"--from {source}: {not_found(source)}")
-        file = Path(name if _SUFFIX.search(name) else f"{name}.yaml")
-        scenario_name = _scenario_name(_SUFFIX.sub("", file.name))
         text = re.sub(r"(?m)^name: .*", f"name: {scenario_name}", copied.read_text(encoding="utf-8"), count=1)
         if not _write(file, text):
             raise CommandError(f"{file} exists already; write another one with: recarga init NAME")
@@ -42,6 +62,7 @@ def init(
             return
         quoted = shlex.quote(str(file))
         mode = " --mode model" if re.search(r"(?m)^ +power:", text) else ""  # with nodes, sharing power takes a minute
+        mode += " --target URL" if re.search(r"(?m)^race:", text) else ""
         commands = {f"recarga run {quoted}{mode}": "simulate it, and write a report"}
         if re.search(r"(?m)^sweep:", text):
             commands[f"recarga sweep {quoted} --mode model"] = "compare the settings listed at its end"
@@ -54,6 +75,22 @@ def init(
             console().print(
                 f"{outdated} is of another version of Recarga: delete it, and the next init writes a new one."
             )
+
+
+def _write_adapter(file: Path, name: str, *, json: bool) -> None:
+    """Write an adapter, and the scenario that names it."""
+    adapter = file.with_name(f"{name}_adapter.py")
+    for each in (file, adapter):
+        if each.exists():
+            raise CommandError(f"{each} exists already; write another one with: recarga init NAME --from adapter")
+    _write(adapter, (files("sim.outside") / "assets" / "adapter.py.txt").read_text(encoding="utf-8"))
+    _write(file, _ADAPTER_SCENARIO.format(name=name))
+    _write_schema(file.parent)
+    if json:
+        say(event="written", path=str(file), name=name, adapter=str(adapter))
+    else:
+        command = f"recarga run {shlex.quote(str(file))} --target http://127.0.0.1:8000"
+        console().print(f"Wrote {file} and {adapter}. Put your server's routes into {adapter}, then:\n  {command}")
 
 
 def _scenario_name(stem: str) -> str:

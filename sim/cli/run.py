@@ -152,7 +152,8 @@ def run(
     """Run a scenario, audit every response, and write a report.
 
     Exit code: 0 pass, 1 error, 2 bad scenario or option, 3 the run proves nothing (for example because the load
-    generator was late), 99 a promise was broken or a limit failed.
+    generator was late), 99 a promise was broken or a limit failed. With `seed_race` and other scenarios that have `race`,
+    a broken promise is 1, and a wrong target or adapter is 2.
     """
     from sim.runs.run_folder import RunFolder
     from sim.scenario.load import load_scenario
@@ -174,6 +175,10 @@ def run(
         changes = [*(change or ()), *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
         loaded = load_scenario(scenario, changes)
+        if loaded.scenario.race is not None:
+            from sim.cli.outside import check_race_options
+
+            check_race_options(loaded.scenario.name, remote.targets, [*remote.words(), *spread.words()])
         if mode is Mode.LOCAL:
             check_local(loaded)
         try:
@@ -187,6 +192,10 @@ def run(
             scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
         )
         command = " ".join([command, *map(shlex.quote, spread.words())])
+        if loaded.scenario.race is not None:
+            from sim.cli.outside import race
+
+            raise typer.Exit(int(race(loaded.scenario, remote.targets, folder, command, json=json)))
         if remote.is_central_system:
             if list(spread.words()):
                 raise BadOption(
@@ -256,6 +265,7 @@ def _play_remote(
     json: bool,
 ) -> None:
     from sim.runs.remote_run import RemoteRun
+    from sim.worlds.remote import RemoteError
 
     credentials = remote.credentials()
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:
@@ -274,6 +284,12 @@ def _play_remote(
                     workers=workers,
                 )
                 run_loop(remote_run.play())
+        except RemoteError as error:
+            from sim.cli.outside import are_seed_servers, use_seed_race
+
+            if are_seed_servers(remote.targets):
+                raise use_seed_race("run", remote.targets) from error
+            raise
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 

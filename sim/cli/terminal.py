@@ -14,7 +14,7 @@ import typer
 
 from nodes.errors import RecargaError
 from nodes.redaction import redacted
-from sim.errors import LaboratoryError
+from sim.errors import LaboratoryError, TargetError
 
 if TYPE_CHECKING:
     from rich.console import Console
@@ -105,7 +105,7 @@ def foreseen(*, json: bool) -> Iterator[None]:
     except (LaboratoryError, RecargaError) as error:
         from nodes.documents import DocumentError
 
-        is_input = isinstance(error, (DocumentError, BadOption))
+        is_input = isinstance(error, (DocumentError, BadOption, TargetError))
         _fail(error, ExitCode.BAD_SCENARIO if is_input else ExitCode.ERROR, json=json)
     except OSError as error:
         _fail(error, ExitCode.ERROR, json=json, message=_of_the_system(error))

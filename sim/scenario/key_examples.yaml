@@ -187,3 +187,6 @@
   fleet:
     classes: [{group: staff, accepted_price_per_kwh: {uniform: [0.5, 0.9]}, avoids_idle_fee_share: 0.7, idle_fee_delay_s: 300}]
     replay: {path: sessions.csv, uses_done_charging: true, columns: {done_charging: Charge End, charging_duration: Charging Time}}
+- name: my_server
+  extends: seed_race
+  race: {adapter: my_server_adapter.py}

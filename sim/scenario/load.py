@@ -310,6 +310,8 @@ def with_absolute_paths(data: dict[str, Plain], folder: Path) -> dict[str, Plain
         if isinstance(sites := network.get("sites"), list):
             network = network | {"sites": [with_files_in(site, folder) for site in sites]}
         data = data | {"network": with_files_in(network, folder)}
+    if isinstance(race := data.get("race"), dict) and isinstance(adapter := race.get("adapter"), str) and adapter:
+        data = data | {"race": race | {"adapter": str(folder / adapter)}}
     virtual = data.get("virtual")
     if isinstance(virtual, dict) and isinstance(cpu := virtual.get("cpu"), str) and cpu not in ("", *NAMED_PROFILES):
         data = data | {"virtual": virtual | {"cpu": str(folder / cpu)}}

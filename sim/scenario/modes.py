@@ -71,6 +71,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("fleet", "ramp classes replay only", _ALL),
     **_each("", "faults", _WITH_NODES - {"remote"}),
     **_each("", "random_faults", _VIRTUAL),
+    **_each("", "race", frozenset()),  # ``sim.outside`` plays it, instead of any mode
     **_each("virtual", "crowds_per_hour crowd_size through_api", _WITH_NODES),
     **_each("virtual", "latency_ms links fsync_ms read_ms boot_s clock_skew_ms shuffle buggify limits", _VIRTUAL),
     **_each("virtual", "crash_at_commit_share repeat_share operator_acts_per_hour nuisance_per_hour", _VIRTUAL),

@@ -16,6 +16,7 @@ from sim.scenario.limits import Figure, Limit
 from sim.scenario.network import POINTS_MAX, Area, Network, PointKind, TermsModel
 from sim.scenario.power import Power
 from sim.scenario.quantities import NOT_NODES, Name, ScenarioModel, Share, Slug
+from sim.scenario.race import RaceSettings
 from sim.scenario.ramp import steps_of_ramp
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.replay import ColumnName, ColumnNames, Replay, ReplayColumns
@@ -125,6 +126,8 @@ class Scenario(ScenarioModel):
     generator: Generator = Generator()
     slo: Annotated[list[Limit], Field(max_length=100)] = []
     """Limits on the run's figures: the run fails if one doesn't hold."""
+    race: RaceSettings | None = None
+    """Instead of playing vehicles, test any reservation server for double bookings."""
     sweep: Sweep | None = None
     """Settings that ``recarga sweep`` varies. Other commands ignore it."""
 

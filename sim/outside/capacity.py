@@ -1,0 +1,174 @@
+"""The capacity of other servers. Each vehicle of a step creates a point, and two drivers race for it."""
+
+import asyncio
+import time
+from collections import Counter
+from contextlib import AsyncExitStack
+from itertools import cycle
+from pathlib import Path
+
+from sim.capacity.answer import Answer, answer_of
+from sim.capacity.causes import SATURATED
+from sim.capacity.model import Busy, CapacityReport, Cause, Rates, Step
+from sim.capacity.plan import WARM_UP_S, CapacityPlan, limits_of
+from sim.capacity.search import Listener, Range, Search
+from sim.errors import TargetError
+from sim.measure.columns import Outcome
+from sim.measure.limits import Measured, judge_limit
+from sim.measure.recording import Recording
+from sim.measure.run_metadata import FAIL, PASS, RunBegin
+from sim.outside.races import Race, Reading
+from sim.outside.report import RaceReport, build_report, left_behind, write_report
+from sim.outside.servers import Call, Servers
+from sim.outside.trial import Abilities, together, tried_servers
+from sim.report.verdict import failed_words
+from sim.scenario.limits import Figure
+from sim.scenario.schema import Scenario
+
+POINTS_MAX = 18_000
+"""Points that a search leaves behind. A node of Recarga owns at most 20,000."""
+_START_RATE = 10.0
+_BACKLOG_SHARE = 0.05
+_BACKLOG_NOISE = 20
+_RELEASE_S = 20.0
+_LIST_TRIES = 3
+
+
+def find_outside_capacity(plan: CapacityPlan, scenario: Scenario, listener: Listener) -> CapacityReport:
+    """Search for the capacity, and write the result into the plan's folder. Raises ``TargetError`` before any load."""
+    assert scenario.race is not None
+    search, stack = Search(plan, scenario, listener), AsyncExitStack()
+    with asyncio.Runner() as runner:
+        try:
+            servers, abilities = runner.run(stack.enter_async_context(tried_servers(plan.targets, scenario.race)))
+            if abilities.failure:
+                raise TargetError(abilities.failure)
+            search.warn([f"each vehicle creates a point, which stays on the server: at most {POINTS_MAX:,} in all"])
+            player = _Player(plan, scenario, servers, abilities)
+
+            def play(rate: float, folder: Path) -> Step | None:
+                if servers.created + rate * plan.load_s > POINTS_MAX:
+                    search.warn(["the search ended at its bound of points; a shorter --step-s needs fewer"])
+                    return None
+                return runner.run(player.play(rate, folder))
+
+            # A third of the points for the highest step leaves some for narrowing down.
+            highest = max(1, min(plan.max_rate or POINTS_MAX, POINTS_MAX / 3 // plan.load_s))
+            start = min(plan.start_rate or _START_RATE, highest)
+            steps = search.play(Range(start, highest, plan.precision or 0.1, is_noisy=True), play)
+        finally:
+            runner.run(stack.aclose())
+    assert player.report is not None
+    search.warn([*player.report.warnings, left_behind(servers)])
+    if steps[-1].audit != FAIL:
+        return search.report(answer_of(steps, servers.targets), servers.targets)
+    answer = Answer(
+        verdict=FAIL,
+        sentence="No capacity: a promise was broken.",
+        capacity=Rates(),
+        limited_by=None,
+        is_lower_bound=False,
+        explanation=f"{player.report.sentence} See {search.folder / steps[-1].folder / 'report.html'}.",
+    )
+    return search.report(answer, servers.targets)
+
+
+class _Player:
+    """Plays, checks and measures steps."""
+
+    def __init__(self, plan: CapacityPlan, scenario: Scenario, servers: Servers, abilities: Abilities) -> None:
+        self.report: RaceReport | None = None
+        """Of the last step."""
+        self._plan = plan
+        self._scenario = scenario
+        self._servers = servers
+        self._abilities = abilities
+
+    async def play(self, rate: float, folder: Path) -> Step:
+        """Play a step. Vehicles start on schedule, however slow the servers are."""
+        owners = cycle(self._servers.targets)
+        races = [Race(owner := next(owners), [owner, owner]) for _ in range(int(rate * self._plan.load_s))]
+        began_s, cpu_s = time.perf_counter() + 0.1, time.process_time()
+        calls: list[tuple[float, Call]] = []
+        await together(self._drive(race, began_s + number / rate, calls) for number, race in enumerate(races))
+        busy = Busy(generator=min(1, (time.process_time() - cpu_s) / self._plan.load_s))
+        for target in self._servers.targets:
+            await self._read_list(target, races)
+        await self._servers.release_all(_RELEASE_S)
+        self.report = build_report(self._scenario.name, self._plan.command, self._servers, self._abilities, races)
+        write_report(self.report, folder)
+        return self._measure(rate, folder, calls, began_s + WARM_UP_S, busy, is_broken=self.report.verdict == FAIL)
+
+    async def _drive(self, race: Race, due_s: float, calls: list[tuple[float, Call]]) -> None:
+        """Play a vehicle, and add its calls with the times at which they were due."""
+        await asyncio.sleep(due_s - time.perf_counter())
+        point = await self._servers.create(race.owner)
+        calls.append((due_s, point.creation))
+        if point.creation.is_accepted:
+            race.points.append(point)
+            race.add_attempts()
+            calls += [(point.creation.done_s, call) for call in await together(map(self._servers.book, race.attempts))]
+        else:  # a refusal to create is no decision about a point, and must not count as goodput
+            point.creation.outcome = Outcome.UNKNOWN
+        race.is_finished = True
+
+    async def _read_list(self, target: str, races: list[Race]) -> None:
+        """Check all points of an owner with one list. Waiting for it also lets an overloaded server catch up."""
+        call = await self._servers.read_list(target)
+        for _ in range(_LIST_TRIES):
+            if not call.is_accepted:
+                call = await self._servers.read_list(target)
+        for race in races:
+            if race.owner == target:
+                race.at_once += [Reading(call, race.points[0], won) for won in race.winners[:1]]
+
+    def _measure(
+        self, rate: float, folder: Path, calls: list[tuple[float, Call]], from_s: float, busy: Busy, *, is_broken: bool
+    ) -> Step:
+        step_s = self._plan.step_s
+        due = [(due_s, call) for due_s, call in calls if 0 <= due_s - from_s < step_s]
+        ended = [call for _, call in calls if 0 <= call.done_s - from_s < step_s]
+        measured = Measured(_recording(due))
+        verdicts = [judge_limit(limit, measured) for limit in limits_of(self._scenario)]
+        failed = [failed_words(each) for each in verdicts if each.verdict == FAIL]
+        if len(due) - len(ended) > max(_BACKLOG_SHARE * len(due), _BACKLOG_NOISE):
+            failed.append("the responses fell behind the requests")
+        is_generator = busy.highest >= SATURATED
+        evidence = "the load generator's CPU was busy" if is_generator else "what ran out can't be seen from outside"
+        outcomes, offered = Counter(call.outcome for _, call in due), max(1, len(due))
+        return Step(
+            folder=folder.name,
+            vehicles_per_s=rate,
+            offered_per_s=round(len(due) / step_s, 1),
+            goodput_per_s=round(sum(call.outcome is not Outcome.UNKNOWN for call in ended) / step_s, 1),
+            refused_share=outcomes[Outcome.REFUSED] / offered,
+            error_share=outcomes[Outcome.UNKNOWN] / offered,
+            p50_ms=measured.value(Figure("latency_ms", function="p50")),
+            p99_ms=measured.value(Figure("latency_ms", function="p99")),
+            requests=dict(Counter(_kind(call) for _, call in due)),
+            unfinished_share=0,
+            busy=busy,
+            limits=verdicts,
+            failed=failed,
+            held=not failed and not is_broken,
+            limited_by=(Cause.GENERATOR if is_generator else Cause.UNKNOWN) if failed else None,
+            evidence=evidence if failed else "",
+            audit=FAIL if is_broken else PASS,
+        )
+
+
+def _kind(call: Call) -> str:
+    """Return the kind of request, as limits name it."""
+    return "operate" if call.function == "create" else call.function
+
+
+def _recording(calls: list[tuple[float, Call]]) -> Recording:
+    """Return calls in the form over which limits are judged."""
+    recording = Recording(RunBegin())
+    operations = recording.operations
+    for due_s, call in calls:
+        row = operations.send(_kind(call), call.target, "", int(due_s * 1e9), int(call.sent_s * 1e9))
+        operations.done_ns[row] = int(call.done_s * 1e9)
+        operations.outcome[row] = call.outcome
+        operations.error[row] = operations.errors["" if call.last.status else "timeout"]
+    return recording

@@ -1,0 +1,112 @@
+"""The built-in adapter, for the seed API: ``POST /``, ``GET /`` and ``POST /reservar``.
+
+Its description leaves open where parameters go and what ``server_id`` is. The trial tries the guesses that are made here.
+"""
+
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from typing import Any
+
+from sim.errors import TargetError
+from sim.outside.adapter import Adapter
+from sim.outside.http import Exchange, Http, NoDecision, open_session
+
+ADVICE = "for other routes or fields, write an adapter: recarga init --from adapter"
+_PLACES = ("json", "params")
+_POINT = {"localizacao": "Recarga", "potencia_maxima": 22, "tipo_conector": "CCS2", "preco_kwh": 2}
+_ERROR_KEYS = ("erro", "error")
+_SUCCESS_KEYS = ("ok", "sucesso", "success", "reservado")
+_MESSAGE_KEYS = ("status", "message", "mensagem", "msg", "detail")
+_REFUSAL = re.compile(
+    r"\b(erro|error|falh|fail|n[aã]o |j[aá] |not |already|ocupad|indispon|unavail|conflit|conflict|recusad|negad|inv[aá]lid)",
+    re.IGNORECASE,
+)
+_SUCCESS = re.compile(r"com sucesso|successfully", re.IGNORECASE)
+_NUMBERS_MAX = 5
+"""Servers are guessed to have numbers up to this, unless their place among the targets is higher."""
+
+
+class Seed:
+    """The adapter's functions, and the guesses that they use."""
+
+    def __init__(self, targets: list[str]) -> None:
+        self.adapter = Adapter("the seed API", self.create, self.reserve, self.taken)
+        self._targets = targets
+        self._create_place: dict[str, str] = {}
+        self._owners: dict[str, str] = {}
+        self._stated_ids: dict[str, list[Any]] = {}
+        """What each target's last created point says about the id of its server."""
+        self.reserve_forms: dict[tuple[str, str], tuple[str, Any]] = {}
+        """By owner and asked server: where the parameters go, and the ``server_id``."""
+
+    def create_guesses(self, target: str) -> Iterator[None]:
+        """Make ``create`` use one guess after the other."""
+        for place in _PLACES:
+            self._create_place[target] = place
+            yield
+
+    def reserve_guesses(self, owner: str) -> list[tuple[str, Any]]:
+        """Return the values that ``reserve_forms`` may need for an owner's points, the most likely first."""
+        numbers = [self._targets.index(owner) + 1, *range(_NUMBERS_MAX + 1)]
+        prefixes = ("", "server", "server_", "Server_", "servidor", "servidor_")
+        names = [f"{prefix}{number}" for prefix in prefixes for number in numbers]
+        ids = dict.fromkeys([*self._stated_ids[owner], *numbers, *names, "A", "B", "C"])
+        return [(place, server_id) for server_id in ids for place in _PLACES]
+
+    async def create(self, http: Http, name: str) -> None:
+        """See ``Adapter.create``."""
+        fields: dict[str, Any] = {self._create_place[http.target]: {"nome": name, **_POINT}}
+        response = await http.post("/", **fields)
+        self._owners[name] = http.target
+        # Recarga's ids of points begin with that of the node.
+        found = re.findall(r'"(?:server|servidor)(?:_id)?": ?(?:(\d+)|"([^"]+)")|"id": ?"([^".]+)\.', response.text)
+        self._stated_ids[http.target] = [int(number) if number else word or node for number, word, node in found[:3]]
+
+    async def reserve(self, http: Http, point: str, driver: str) -> bool:
+        """See ``Adapter.reserve``."""
+        place, server_id = self.reserve_forms[self._owners[point], http.target]
+        fields: dict[str, Any] = {place: {"server_id": server_id, "nome_posto": point, "nome_cliente": driver}}
+        return not _says_error(await http.post("/reservar", **fields))
+
+    async def taken(self, http: Http) -> dict[str, bool]:
+        """See ``Adapter.taken``."""
+        response = await http.get("/")
+        try:
+            return {point["nome"]: not int(point["disponivel"]) for point in _points_in(response.json())}
+        except (ValueError, KeyError, TypeError):
+            raise TargetError(f"{response}\nexpected a list of points with nome and disponivel; {ADVICE}") from None
+
+
+def _points_in(body: Any) -> list[Any]:
+    """Return the items of a list, or of all lists in an object. Raises ``ValueError`` if there is none."""
+    lists = [each for each in (body.values() if isinstance(body, dict) else [body]) if isinstance(each, list)]
+    if not lists:
+        raise ValueError
+    return [point for each in lists for point in each]
+
+
+def _says_error(response: Exchange) -> bool:
+    """Whether the body is that of a refusal, as some servers send with status 200."""
+    try:
+        body = response.json()
+    except ValueError:
+        body = response.text
+    if isinstance(body, list) and body:  # FastAPI's answer to Flask's ``return {…}, 409``
+        body = body[0]
+    if not isinstance(body, dict):
+        body = {"ok": body, "message": body}
+    if any(body.get(key) for key in _ERROR_KEYS) or any(body.get(key) is False for key in _SUCCESS_KEYS):
+        return True
+    message = " ".join(str(body.get(key, "")) for key in _MESSAGE_KEYS)
+    return bool(_REFUSAL.search(message)) and not _SUCCESS.search(message)
+
+
+async def is_seed_server(target: str) -> bool:
+    """Whether a target lists points as the seed API does, and is no node of Recarga. It only reads."""
+    async with open_session(2) as session:
+        http = Http(session, target.rstrip("/"))
+        with suppress(NoDecision, TargetError):
+            await Seed([]).taken(http)
+            return (await http.get("/v1/export")).status in (404, 405)
+    return False
