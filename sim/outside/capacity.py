@@ -10,7 +10,7 @@ from pathlib import Path
 from sim.capacity.answer import Answer, answer_of
 from sim.capacity.causes import SATURATED
 from sim.capacity.model import Busy, CapacityReport, Cause, Rates, Step
-from sim.capacity.plan import WARM_UP_S, CapacityPlan, limits_of
+from sim.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, limits_of
 from sim.capacity.search import Listener, Range, Search
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
@@ -30,6 +30,7 @@ POINTS_MAX = 18_000
 _START_RATE = 10.0
 _BACKLOG_SHARE = 0.05
 _BACKLOG_NOISE = 20
+"""Both as in ``sim.capacity.measuring``."""
 _RELEASE_S = 20.0
 _LIST_TRIES = 3
 
@@ -55,7 +56,7 @@ def find_outside_capacity(plan: CapacityPlan, scenario: Scenario, listener: List
             # A third of the points for the highest step leaves some for narrowing down.
             highest = max(1, min(plan.max_rate or POINTS_MAX, POINTS_MAX / 3 // plan.load_s))
             start = min(plan.start_rate or _START_RATE, highest)
-            steps = search.play(Range(start, highest, plan.precision or 0.1, is_noisy=True), play)
+            steps = search.play(Range(start, highest, plan.precision or PRECISION, is_noisy=True), play)
         finally:
             runner.run(stack.aclose())
     assert player.report is not None
@@ -164,7 +165,7 @@ def _kind(call: Call) -> str:
 
 def _recording(calls: list[tuple[float, Call]]) -> Recording:
     """Return calls in the form over which limits are judged."""
-    recording = Recording(RunBegin())
+    recording = Recording(RunBegin("", 0, "remote", "", "", 0, 0, scale=1, vehicles=0, points=0))
     operations = recording.operations
     for due_s, call in calls:
         row = operations.send(_kind(call), call.target, "", int(due_s * 1e9), int(call.sent_s * 1e9))

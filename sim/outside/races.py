@@ -3,6 +3,7 @@
 import asyncio
 from dataclasses import dataclass, field
 
+from sim.measure.columns import Outcome
 from sim.outside.servers import Call, Point, Servers
 from sim.outside.trial import Abilities, together
 
@@ -95,11 +96,13 @@ class Racer:
         """Watch the lists: for the points that were won, those of refused trips, and the point that is cancelled."""
         if len(race.winners) > 1:
             return
+        are_all_refused = all(call.outcome is Outcome.REFUSED for call in race.attempts)
+        must_be_free = race.points if race.function == "trip" and are_all_refused else race.points[1:]
         await together(
             self._watch(race, target, point, call)
             for call in race.attempts
             for point in call.points
-            if call.is_accepted or point is not race.points[0]
+            if call.is_accepted or (call.outcome is Outcome.REFUSED and point in must_be_free)
             for target in (self._listing(race) if call.is_accepted else [race.owner])
         )
         if race.winners and race.function == "reserve" and self._servers.adapter.cancel is not None:

@@ -39,6 +39,13 @@ class Seed:
         """What each target's last created point says about the id of its server."""
         self.reserve_forms: dict[tuple[str, str], tuple[str, Any]] = {}
         """By owner and asked server: where the parameters go, and the ``server_id``."""
+        self._grants: dict[str, bool] = {}
+        """By the wording of a 2xx response, whether the trial saw that it grants a point."""
+
+    def learn(self, response: Exchange, *, is_grant: bool) -> None:
+        """Remember what a 2xx response has turned out to mean. The first meaning of a wording counts."""
+        if response.ok:
+            self._grants.setdefault(_wording(response), is_grant)
 
     def create_guesses(self, target: str) -> Iterator[None]:
         """Make ``create`` use one guess after the other."""
@@ -67,7 +74,8 @@ class Seed:
         """See ``Adapter.reserve``."""
         place, server_id = self.reserve_forms[self._owners[point], http.target]
         fields: dict[str, Any] = {place: {"server_id": server_id, "nome_posto": point, "nome_cliente": driver}}
-        return not _says_error(await http.post("/reservar", **fields))
+        response = await http.post("/reservar", **fields)
+        return self._grants.get(_wording(response), not _says_error(response))
 
     async def taken(self, http: Http) -> dict[str, bool]:
         """See ``Adapter.taken``."""
@@ -84,6 +92,11 @@ def _points_in(body: Any) -> list[Any]:
     if not lists:
         raise ValueError
     return [point for each in lists for point in each]
+
+
+def _wording(response: Exchange) -> str:
+    """Return a body without the words that have digits: names of points and drivers, ids and times."""
+    return " ".join(word for word in re.findall(r"[\w-]+", response.text) if not re.search(r"\d", word))
 
 
 def _says_error(response: Exchange) -> bool:

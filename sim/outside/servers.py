@@ -20,7 +20,7 @@ _REQUESTS_PER_CALL = 3
 """A call may take as long as so many timeouts: an adapter may wait for something other than a response."""
 
 
-@dataclass(slots=True)
+@dataclass(slots=True, eq=False)
 class Point:
     """A point that this run has asked a server to create."""
 

@@ -119,15 +119,19 @@ class _Trial:
         for form in seed.reserve_guesses(point.owner):
             seed.reserve_forms[pair] = form
             call = await servers.book(Call("reserve", asked, [point], "trial"))
-            calls[call] = form
             if not _is_answered(call):
                 return call
-            if call.is_accepted:
-                # A wrong server_id may get a 200, too, from a server that passes requests on without waiting.
+            # Only the lists prove a grant: a 200 may hold an error, or come from a server that passes requests on blindly.
+            # After an unconfirmed grant, though, a list may show that one late.
+            if call.is_accepted or (call.last.ok and not any(each.is_accepted for each in calls)):
                 lists = await together(map(servers.read_list, set(pair)))
                 if any(each.shows_taken(point) for each in lists):
+                    call.outcome = Outcome.ACCEPTED
+                    seed.learn(call.last, is_grant=True)
+                    second = await servers.book(Call("reserve", asked, [point], "second"))
+                    seed.learn(second.last, is_grant=False)
                     return call
-                servers.held.remove(call)
+            calls[call] = form
         call = _telling(calls)
         seed.reserve_forms[pair] = calls[call]
         return call

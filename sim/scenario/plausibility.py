@@ -101,6 +101,8 @@ def _schedulers(scenario: Scenario) -> Iterator[Finding]:
 
 def _durations(scenario: Scenario) -> Iterator[Finding]:
     time, fleet = scenario.time, scenario.fleet
+    if scenario.race is not None:
+        return  # races take seconds
     if scenario.network.stations.per_node and not fleet.mean_vehicles(time.duration_s) and not scenario.visited_sites:
         return  # a load test of stations may be short
     if time.duration_s < _SHORT_S:
