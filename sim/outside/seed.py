@@ -59,7 +59,9 @@ class Seed:
         prefixes = ("", "server", "server_", "Server_", "servidor", "servidor_")
         names = [f"{prefix}{number}" for prefix in prefixes for number in numbers]
         ids = dict.fromkeys([*self._stated_ids[owner], *numbers, *names, "A", "B", "C"])
-        return [(place, server_id) for server_id in ids for place in _PLACES]
+        forms = [(place, server_id) for server_id in ids for place in _PLACES]
+        # With another id than the owner's own, a server might grant its copy of the point.
+        return sorted(forms, key=lambda form: form != self.reserve_forms.get((owner, owner)))
 
     async def create(self, http: Http, name: str) -> None:
         """See ``Adapter.create``."""

@@ -16,6 +16,7 @@ from sim.scenario.race import RaceSettings
 
 T = TypeVar("T")
 _TRIAL_S = 30.0
+_SPARE_POINTS = 4
 
 
 @dataclass(slots=True)
@@ -132,6 +133,8 @@ class _Trial:
                     seed.learn(second.last, is_grant=False)
                     return call
             calls[call] = form
+            if call.is_accepted and asked == point.owner and sum(each.is_accepted for each in calls) < _SPARE_POINTS:
+                point = await servers.create(asked)  # the grant may have been of another server's copy
         call = _telling(calls)
         seed.reserve_forms[pair] = calls[call]
         return call

@@ -26,6 +26,7 @@ class SeedServer:
     server_id: int | str | None = None
     """None: ignored."""
     is_racy: bool = False
+    race_window_s: float = 0.03
     delay_s: float = 0.0
     hangs_after: int | None = None
     """Reservations after which it answers none."""
@@ -81,7 +82,7 @@ class SeedServer:
         if not owner.free[name] or (self.refuses_after is not None and self.asked > self.refuses_after):
             return web.json_response(self.conflict[1], status=self.conflict[0])
         if self.is_racy:
-            await asyncio.sleep(0.002)
+            await asyncio.sleep(self.race_window_s)
         owner.change(name, is_free=False)
         return web.json_response({"message": self.grant, "cliente": given["nome_cliente"]})
 

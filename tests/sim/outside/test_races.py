@@ -87,7 +87,8 @@ def test_a_wrong_server_fails(options: dict, check: Check) -> None:
 def test_a_pair_that_asks_the_owner_passes(options: dict) -> None:
     assert race(*pair(**options)).code == 0
     assert not any("races through" in each for each in report()["untested"])
-    assert len(report()["listed_within_s"]) == (0 if "sync_s" in options else 2)
+    assert len(report()["listed_within_s"]) == 2
+    assert sum("the list of" in each for each in report()["untested"]) == (2 if "sync_s" in options else 0)
 
 
 def test_a_pair_that_decides_by_late_copies_fails() -> None:
