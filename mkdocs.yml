@@ -41,6 +41,7 @@ nav:
   - Tutorials:
       - tutorials/find_a_race.md
       - tutorials/encontre_uma_corrida.md
+      - tutorials/test_your_server.md
       - tutorials/plan_a_site.md
       - tutorials/run_a_company.md
   - Guides:
@@ -56,6 +57,7 @@ nav:
           - guides/inspect_a_race.md
           - guides/measure_capacity.md
           - guides/load_test_running_nodes.md
+          - guides/write_an_adapter.md
           - guides/load_test_with_stations.md
           - guides/simulate_companies.md
           - guides/find_bugs.md
