@@ -8,7 +8,7 @@ time:
   # Races that are not over by then are left out.
   duration_s: 40
 race:
-  points: 20
+  points: 80
   crowd: 8
   timeout_ms: 5000
   sync_s: 5

@@ -21,7 +21,7 @@ time:
   duration_s: 40
 race:
   adapter: {name}_adapter.py
-  points: 20  # races, each for a fresh point
+  points: 80  # races, each for a fresh point
   crowd: 8    # drivers in each
 """
 

@@ -97,7 +97,7 @@ def build_report(name: str, command: str, servers: Servers, abilities: Abilities
         verdict, sentence = INVALID, f"This run proves nothing: {abilities.failure or 'no race was decided'}."
     warnings = list(warnings_of(races))
     if unplayed := sum(not (race.is_finished and race.attempts) for race in races):
-        warnings.append(f"{unplayed} of {len(races)} races were not completed: time ran out, or a point didn't appear")
+        warnings.append(f"races that were not completed, because time ran out or their point didn't appear: {unplayed}")
     missing = {
         "races through several servers: there is one --target": len(servers.targets) == 1,
         "cancellations: the adapter has no cancel": servers.adapter.cancel is None,

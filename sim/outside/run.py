@@ -29,12 +29,15 @@ async def run_races(scenario: Scenario, targets: Sequence[str], command: str) ->
     began_s = time.monotonic()
     async with tried_servers(targets, scenario.race) as (servers, abilities):
         racer = Racer(servers, abilities)
-        races = [] if abilities.failure else list(_planned(servers, abilities))
-        waiting = iter(races)
+        waiting = iter(() if abilities.failure else _planned(servers, abilities))
+        races: list[Race] = []
 
         async def play_waiting() -> None:
             for race in waiting:
+                races.append(race)
                 await racer.play(race)
+                if any(len(each.winners) > 1 for each in races):  # more races would only leave more points behind
+                    return
 
         try:
             with suppress(TimeoutError):

@@ -15,8 +15,8 @@ class RaceSettings(ScenarioModel):
     adapter: Annotated[str, Field(min_length=1, max_length=1_000)] | None = None
     """Python file that knows the server's routes, relative to the scenario (docs/guides/write_an_adapter.md). It is run as
     a program. Default: the seed API, ``POST /``, ``GET /`` and ``POST /reservar``."""
-    points: Annotated[int, Field(ge=1, le=500)] = 20
-    """Races, each for a fresh point, which stays on the server."""
+    points: Annotated[int, Field(ge=1, le=500)] = 80
+    """Races, each for a fresh point, which stays on the server. A double booking ends them early."""
     crowd: Annotated[int, Field(ge=2, le=100)] = 8
     """Drivers who ask for a point at the same moment."""
     timeout_ms: Annotated[int, Field(ge=10, le=20_000)] = 5_000
