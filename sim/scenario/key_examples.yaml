@@ -189,4 +189,4 @@
     replay: {path: sessions.csv, uses_done_charging: true, columns: {done_charging: Charge End, charging_duration: Charging Time}}
 - name: my_server
   extends: seed_race
-  race: {adapter: my_server_adapter.py}
+  race: {adapter: adapter.py}
