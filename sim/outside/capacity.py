@@ -17,6 +17,7 @@ from sim.measure.columns import Outcome
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, PASS, RunBegin
+from sim.outside.checks import Check
 from sim.outside.races import Race, Reading
 from sim.outside.report import RaceReport, build_report, left_behind, write_report
 from sim.outside.servers import Call, Servers
@@ -98,7 +99,9 @@ class _Player:
         await self._servers.release_all(_RELEASE_S)
         self.report = build_report(self._scenario.name, self._plan.command, self._servers, self._abilities, races)
         write_report(self.report, folder)
-        return self._measure(rate, folder, calls, began_s + WARM_UP_S, busy, is_broken=self.report.verdict == FAIL)
+        # An overloaded server answers 500 to anybody, as when its database's lock times out. That counts among the errors.
+        is_broken = any(each.verdict == FAIL and each.promise != Check.NO_CRASH for each in self.report.checks)
+        return self._measure(rate, folder, calls, began_s + WARM_UP_S, busy, is_broken=is_broken)
 
     async def _drive(self, race: Race, due_s: float, calls: list[tuple[float, Call]]) -> None:
         """Play a vehicle, and add its calls with the times at which they were due."""

@@ -5,6 +5,7 @@ points, so that the caller knows whether something is still missing.
 """
 
 from bisect import bisect_right
+from collections import defaultdict
 from collections.abc import Callable, Sequence
 
 import orjson
@@ -15,6 +16,7 @@ from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.cluster.gossip.view import View
 from nodes.config import Limits
 from nodes.domain.cells import Area
+from nodes.domain.events import PointChanged, PointCreated
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import FindPoints, ReadConfirmedPosition, ReadJournal, ReadSnapshot
 from nodes.responses.answer import Answer, Witness
@@ -51,9 +53,15 @@ class ReplicationEndpoint:
         """The hash has the points as of this event, except for ``_changed``."""
         self._changed: dict[str, None] = {}
         self._first_ver: int | None = None
+        self._named: defaultdict[str, set[str]] | None = None
+        """The ids of the points that have had each name; None until somebody asks."""
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Note which points have changed, so that the next response hashes only these."""
+        if self._named is not None:
+            for each in events:
+                if isinstance(each.event, (PointCreated, PointChanged)):
+                    self._named[each.event.spec.name].add(each.point_id)
         if events and events[0].ver <= self._hashed_ver + 1:
             self._hashed_ver = max(self._hashed_ver, events[-1].ver)
             points = self._node_actor.actors
@@ -65,7 +73,12 @@ class ReplicationEndpoint:
 
     async def find(self, query: FindPoints) -> Answer:
         """Return the points with that name, without retired ones."""
-        named = (point for point in self._node_actor.points() if point.spec.name == query.name)
+        if self._named is None:
+            self._named = defaultdict(set)
+            for point in self._node_actor.points():
+                self._named[point.spec.name].add(point.id)
+        candidates = filter(None, map(self._node_actor.point, sorted(self._named.get(query.name, ()))))
+        named = (point for point in candidates if point.spec.name == query.name)
         found = [{"id": point.id} for point in named if point.spec.retired_ms is None]
         await self._node_actor.flushed()
         return Answer(200, orjson.dumps({"items": found, "next_cursor": None}))
