@@ -61,7 +61,8 @@ def race(scenario: Scenario, targets: Sequence[str], folder: RunFolder, command:
 def _print(report: RaceReport, folder: RunFolder) -> None:
     lines = []
     for check in report.checks:
-        races = f": broken in {check.broken} of {check.tested} races" if check.tested else ""
+        kept = f"broken in {check.broken} of" if check.broken else "kept in"
+        races = f": {kept} {check.tested} races" if check.tested else ""
         lines.append(f"{check.verdict:8} {check.promise}{races}")
     lines += (f"{url} listed what others had granted within {s} s" for url, s in report.listed_within_s.items())
     for example in report.violations:

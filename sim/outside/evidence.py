@@ -59,8 +59,13 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
     attempts = [call for call in violation.calls if call in race.attempts]
     if any(call.target != race.owner for call in attempts):
         lines.append(f"sleep {wait_s:g}")
-    lines += [f"{_command(call, variables)} &" for call in attempts]
-    lines.append("wait")
+    commands = [_command(call, variables) for call in attempts]
+    if len(commands) > 1 and all(len(call.exchanges) == 1 for call in attempts):
+        # One process sends them within microseconds. Two would start milliseconds apart, and mostly miss the race.
+        requests = " \\\n  --next ".join(each.removeprefix("curl ") for each in commands)
+        lines.append(f"curl --parallel --parallel-immediate --no-progress-meter {requests}")
+    else:
+        lines += [*(f"{each} &" for each in commands), "wait"]
     for call in violation.calls:
         if call not in attempts:
             if any(call is reading.call for reading in race.in_the_end):

@@ -92,16 +92,24 @@ def build_report(name: str, command: str, servers: Servers, abilities: Abilities
     if violations:
         verdict, sentence = FAIL, violations[0].summary
     elif decided:
-        verdict, sentence = PASS, f"No violation in {count(decided, 'race')}. A rare one may need more: race.points."
+        verdict, sentence = (
+            PASS,
+            f"No violation in {count(decided, 'race')}. A rare one may need more: --set race.points=500.",
+        )
     else:
         verdict, sentence = INVALID, f"This run proves nothing: {abilities.failure or 'no race was decided'}."
     warnings = list(warnings_of(races))
     if unplayed := sum(not (race.is_finished and race.attempts) for race in races):
         warnings.append(f"races that were not completed, because time ran out or their point didn't appear: {unplayed}")
+    if refused := servers.refused_cancellations:
+        warnings.append(
+            f"{count(len(refused), 'cancellation')} failed, so check the adapter's cancel: {refused[0].last}"
+        )
+    lacks = "the three routes have none" if servers.settings.adapter is None else "the adapter has none"
     missing = {
         "races through several servers: there is one --target": len(servers.targets) == 1,
-        "cancellations: the adapter has no cancel": servers.adapter.cancel is None,
-        "trips: the adapter has no trip": servers.adapter.trip is None,
+        f"cancellations: {lacks}": servers.adapter.cancel is None,
+        f"trips: {lacks}": servers.adapter.trip is None,
     }
     return RaceReport(
         name=name,
@@ -123,7 +131,7 @@ def left_behind(servers: Servers) -> str:
     """Return what stays on the servers."""
     reserved = len({point.name for call in servers.held for point in call.points})
     points = f"{count(servers.created, 'point')} named {servers.prefix}-…"
-    return f"left on the servers: {points}, of which at least {reserved:,} are reserved"
+    return f"left on the servers: {points}, and {count(reserved, 'known reservation')}"
 
 
 def _checks_of(race: Race) -> list[Check]:

@@ -75,6 +75,7 @@ class Servers:
         """Points that were created, or may have been."""
         self.held: list[Call] = []
         """Reservations and trips that were won, and not cancelled."""
+        self.refused_cancellations: list[Call] = []
         self._session = session
         self._numbers = count(1)
 
@@ -101,6 +102,8 @@ class Servers:
         call = await self._call(Call("cancel", won.target, won.points, won.driver), won.points[0].id, won.result)
         if call.is_accepted:
             self.held.remove(won)
+        elif call.outcome is Outcome.REFUSED:
+            self.refused_cancellations.append(call)
         return call
 
     async def release_all(self, within_s: float) -> None:
@@ -165,4 +168,5 @@ class Servers:
             return TargetError(f"{call.last}\nthis is a web page; expected the address of the API, which answers JSON")
         if self.settings.adapter is None:
             return TargetError(str(error))
-        return adapter_error(self.adapter.file, error, f"\nafter {call.last}" if call.exchanges else "")
+        more = f"\nafter {call.last}" if call.exchanges else "\nno request was sent; is an await missing?"
+        return adapter_error(self.adapter.file, error, more)

@@ -86,10 +86,15 @@ class _Trial:
                     break
             calls.append(call)
         else:
-            raise self._error(_telling(calls), "that a new point is created, and then listed as free under its id")
+            call = _telling(calls)
+            found = "lists it as taken" if call.shows_taken(point) else "lacks it"
+            expected = f"the new point {point.id!r} as free in the list, which {found}"
+            raise self._error(call, expected if call.function == "taken" else "that a point is created")
         call = await self._reserve(point, target)
         if not _decided(call).is_accepted:
             raise self._error(call, "the reservation of a free point")
+        if servers.adapter.cancel is not None and not _decided(call := await servers.cancel(call)).is_accepted:
+            raise self._error(call, "the cancellation of a new reservation")
         if servers.adapter.trip is not None:
             stops = [await servers.create(target), await servers.create(target)]
             call = await servers.book(Call("trip", target, stops, "trial"))
@@ -144,7 +149,7 @@ class _Trial:
         if not status:
             reason = "is the server running, and is this its port?"
         elif 300 <= status < 400:
-            reason = "redirects are not followed; give the final address as --target"
+            reason = "redirects are not followed; give the address of the API itself as --target, without a page such as /docs"
         elif status in (401, 403):
             reason = "the server wants a login; turn that off, or send it from an adapter: recarga init --from adapter"
         else:

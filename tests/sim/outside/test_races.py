@@ -192,7 +192,7 @@ def test_an_adapter_finds_half_trips_and_lost_cancellations(option: str, check: 
         (("async def taken", "async def listed"), "async def taken"),
         (('/reservations", json', '/book", json'), "404.*\nexpected the reservation of a free point"),
         (('http.get("/points")', 'http.get("points")'), "begins with /"),
-        (('not point["available"]', 'point["available"]'), "listed as free"),
+        (('not point["available"]', 'point["available"]'), "point 0 as free in the list, which lists it as taken"),
     ],
 )
 def test_a_wrong_adapter_is_shown_before_any_load(change: tuple[str, str], words: str) -> None:
@@ -220,3 +220,9 @@ def test_capacity_recognises_the_seed_api_and_checks_every_step() -> None:
 def test_the_examples_do_what_the_lesson_says(tmp_path: Path, name: str, workers: int, code: int) -> None:
     with example(name, tmp_path, workers) as urls:
         assert recarga("run", "seed_race", *targets(urls)).code == code
+
+
+def test_the_trial_shows_a_cancel_with_a_wrong_path() -> None:
+    write_adapter(("/reservations/{reservation}", "/reservation/{reservation}"))
+    said = race(RestServer(), scenario="mine")
+    assert said.code == 2 and "DELETE" in said.err and "expected the cancellation of a new reservation" in said.err
