@@ -76,7 +76,7 @@ class _Trial:
 
     async def _try_owner(self, target: str) -> None:
         """Create a point, find it in the list, and reserve it; then the same with a trip."""
-        servers, calls = self._servers, []
+        servers, expected = self._servers, dict[Call, str]()
         for _ in self._seed.create_guesses(target) if self._seed else [None]:
             point = await servers.create(target)
             call = _decided(point.creation)
@@ -84,12 +84,11 @@ class _Trial:
                 call = _decided(await servers.watch(target, point, is_taken=False))
                 if call.shows_taken(point) is False:
                     break
-            calls.append(call)
+            found = "lists it as taken" if call.function == "taken" and call.shows_taken(point) else "lacks it"
+            listed = f"the new point {point.id!r} as free in the list, which {found}"
+            expected[call] = listed if call.function == "taken" else "that a point is created"
         else:
-            call = _telling(calls)
-            found = "lists it as taken" if call.shows_taken(point) else "lacks it"
-            expected = f"the new point {point.id!r} as free in the list, which {found}"
-            raise self._error(call, expected if call.function == "taken" else "that a point is created")
+            raise self._error(call := _telling(expected), expected[call])
         call = await self._reserve(point, target)
         if not _decided(call).is_accepted:
             raise self._error(call, "the reservation of a free point")
