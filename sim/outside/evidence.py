@@ -9,6 +9,7 @@ from sim.outside.checks import Violation
 from sim.outside.http import Exchange
 from sim.outside.servers import Call, Point
 from sim.report.diagram import Diagram, Draft, Lane, Step
+from sim.wording import numeral
 
 _SECRET_HEADER = re.compile("auth|api|token|cookie|secret", re.IGNORECASE)
 _READER = "?"
@@ -58,7 +59,7 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
             lines.append(_reading_id(creation, point.creation, point.id, f"ID{number}"))
     attempts = [call for call in violation.calls if call in race.attempts]
     if any(call.target != race.owner for call in attempts):
-        lines.append(f"sleep {wait_s:g}")
+        lines.append(f"sleep {numeral(wait_s, grouped=False)}")
     commands = [_command(call, variables) for call in attempts]
     if len(commands) > 1 and all(len(call.exchanges) == 1 for call in attempts):
         # One process sends them within microseconds. Two would start milliseconds apart, and mostly miss the race.
@@ -69,7 +70,7 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
     for call in violation.calls:
         if call not in attempts:
             if any(call is reading.call for reading in race.in_the_end):
-                lines.append(f"sleep {wait_s:g}")
+                lines.append(f"sleep {numeral(wait_s, grouped=False)}")
             remark = "  # with the id of the new reservation, if it has one" if call.function == "cancel" else ""
             lines.append(_command(call, variables) + remark)
     return lines
