@@ -45,7 +45,7 @@ def test_every_scenario_of_the_project_is_valid_and_names_its_schema(path: Path,
 def test_editors_find_nothing_wrong_with_the_scenarios_of_the_project(path: Path) -> None:
     """They check formats, too."""
     data: Any = parse_document(path.read_bytes(), str(path)).data
-    if "replay" in data["fleet"]:
+    if "replay" in data.get("fleet", ()):
         data["fleet"]["replay"]["path"] = "day.csv"  # given on the command line
     validator = jsonschema_rs.validator_for(scenario_json_schema(), validate_formats=True)
     assert [error.message for error in validator.iter_errors(data)] == []
