@@ -331,6 +331,9 @@ def _partners(client: Client) -> None:
     client.ask("takePartnerMessage with a month's bill", "POST", "/v1/partner-messages/Sync", {"message": state})
     card = {"message": {"bucket": 1, "blinded": "9" * 64}}
     client.ask("takePartnerMessage, the first card", "POST", "/v1/partner-messages/FindCard", card)
+    client.ask("searchHeldPoints", "POST", "/v1/held-points", {"filters": {}, "after": "", "limit": 1_000})
+    marks = {"kind": "register", "sender": "server2", "marks": list(range(1_000))}
+    client.ask("takeHomeMessage", "POST", "/v1/home-messages", marks)
     month = client.ask("getStatement", "GET", "/v1/statements?partner=server2")["month"]
     bills = f"/v1/statements/bills?partner=server2&month={month}&side=receivable&format=ocpi"
     for label, read in (("listStatementBills", bills), ("listPartners", "/v1/partners"), ("getPartner", path)):
