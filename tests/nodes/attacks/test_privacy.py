@@ -37,6 +37,8 @@ class Story:
     trip_id: str
     live: dict[str, list[Any]]
     """The events that each reader got meanwhile."""
+    following: dict[str, list[Any]]
+    """The same for readers who asked for changes of her bookings."""
 
     def caller(self, who: str, at: str = "server1") -> Caller:
         return self.net.caller(**READERS[who], at=at)
@@ -67,6 +69,7 @@ async def story(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Story
     async with network(tmp_path_factory.mktemp("privacy"), "server1", "server2") as net:
         node, her = net.nodes["server1"], net.caller("driver", NAME)
         streams = {who: await stream(net, who) for who in READERS}
+        asking = {who: await stream(net, who, f"&driver_id={NAME}") for who in READERS if who != "driver"}
         trip = await her.trip("server1.a", "server2.a")
         started = await her.send("POST", "/v1/points/server1.a/start", {})
         now_ms = node.clock.now_ms()
@@ -79,7 +82,15 @@ async def story(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Story
         ):
             assert (await node.handle(Request("server1.a", command))).status < 300
         live = {who: await events_of(response) for who, response in streams.items()}
-        yield Story(net, started.body["id"], trip.body["id"], live)
+        following = {who: await events_of(response) for who, response in asking.items()}
+        yield Story(net, started.body["id"], trip.body["id"], live, following)
+
+
+async def test_only_she_and_the_operator_are_told_that_her_bookings_have_changed(story: Story) -> None:
+    told = [who for who, events in story.following.items() if "bookings.changed" in {each["type"] for each in events}]
+    assert told == ["her", "operator"]
+    async with await stream(story.net, "driver", f"&driver_id={NAME}") as response:
+        assert response.status == 403
 
 
 @STRANGERS
