@@ -341,11 +341,11 @@ class Limits:
     # Large networks
 
     small_network_nodes: int = 8
-    """Most nodes of a *small* network, in which every node holds all points and a driver's list asks all nodes. Up to here
-    that costs less than forwarding searches and asking drivers' homes."""
+    """Most nodes of a *small* network, in which every node holds all points and a driver's list asks all nodes. A larger
+    network forwards searches and asks drivers' homes."""
     feed_ms: int = 500
-    """Shortest interval between two messages of an owner to a holder of its points. With half of it, one broker would be the
-    limit of 50 busy nodes."""
+    """Shortest interval between two messages of an owner to a holder of its points. A shorter one makes searches more current,
+    and gives the broker more messages."""
     cell_overlap_ms: int = 300_000
     """How long a node goes on holding a cell that has passed to another. By then all nodes have learnt why."""
     home_find_ms: int = 500

@@ -157,7 +157,7 @@ class Holding:
 
 
 def _is_up(node: NodeView) -> bool:
-    """Until the first ping has ended, the broker's word counts. So a node that starts has the others' layout at once."""
+    """Before its first ping has ended, a node is up if its status says so. A node that starts needs no pings for its layout."""
     if node.state is NodeState.UNKNOWN:
         return node.reason.code is ReasonCode.NEVER_MET and node.url is not None and not node.is_over
     return node.shown[0] in (NodeState.ALIVE, NodeState.SUSPECT)

@@ -99,7 +99,7 @@ class Area:
     def covers(self, cell: int) -> bool:
         """Whether all of a cell is in it."""
         bits = cell.bit_length()
-        for outer in self.cells:  # noqa: SIM110 - ``any`` takes three times as long, and owners ask this for all their points
+        for outer in self.cells:  # noqa: SIM110 - a loop needs no generator, and owners ask this for all their points
             if cell >= outer and cell >> bits - outer.bit_length() == outer:
                 return True
         return False

@@ -62,7 +62,7 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
         lines.append(f"sleep {numeral(wait_s, grouped=False)}")
     commands = [_command(call, variables) for call in attempts]
     if len(commands) > 1 and all(len(call.exchanges) == 1 for call in attempts):
-        # One process sends them within microseconds. Two would start milliseconds apart, and mostly miss the race.
+        # One process sends them together. Two processes start at different times, and may miss the race.
         requests = " \\\n  --next ".join(each.removeprefix("curl ") for each in commands)
         lines.append(f"curl --parallel --parallel-immediate --no-progress-meter {requests}")
     else:

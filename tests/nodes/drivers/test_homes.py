@@ -51,7 +51,7 @@ class Watched:
                 self.received.append((owner, action))
             return await send(request, owner)
 
-        dispatcher.send = watched  # type: ignore[method-assign]
+        dispatcher.send = watched
 
     def messages(self, kind: str) -> list[tuple[str, AskHome]]:
         return [(node_id, each) for node_id, each in self.received if getattr(each, "kind", None) == kind]
