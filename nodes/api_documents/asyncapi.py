@@ -147,7 +147,7 @@ CHANNELS: tuple[Channel, ...] = (
         Event[ChangedPoints],
         "recarga.node.points",
         False,
-        "Points of a node that change often",
+        "Points of a node that change often (only in a small network)",
         "For other nodes: the state of points that have changed again within a second of their last `disponibilidade` message, "
         "at most four times a second. Other subscribers don't need it, because the next such message follows. Nodes of earlier "
         "versions don't send it. `points_hash` is as in `digest`.",

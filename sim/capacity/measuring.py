@@ -55,7 +55,7 @@ def measure_step(
     failed = [limit for limit, verdict in zip(limits, verdicts, strict=True) if verdict.verdict == FAIL]
     words = [failed_words(verdict) for verdict in verdicts if verdict.verdict == FAIL]
     backlog = len(rows) - len(ended) - _drained(operations, to_ns)
-    if backlog > max(_BACKLOG_SHARE * len(rows), _BACKLOG_NOISE):
+    if is_falling_behind(backlog, len(rows)):
         words.append(f"the backlog grew by {whole(backlog / step_s)} requests a second")
     if (busy.broker or 0.0) >= SATURATED:  # no response waits for it, but the nodes' views fall behind
         words.append("the broker didn't keep up with the gossip")
@@ -82,6 +82,11 @@ def measure_step(
     is_only_late = all(judge_limit(limit, as_sent).verdict != FAIL for limit in failed)
     cause, evidence = cause_of(step, recording, rows, failed, is_only_late=is_only_late)
     return replace(step, limited_by=cause, evidence=evidence)
+
+
+def is_falling_behind(backlog: int, offered: int) -> bool:
+    """Whether a backlog that has grown by so many of a step's offered requests shows an overload."""
+    return backlog > max(_BACKLOG_SHARE * offered, _BACKLOG_NOISE)
 
 
 def _drained(operations: Operations, to_ns: float) -> int:

@@ -9,6 +9,7 @@ from pathlib import Path
 
 from sim.capacity.answer import Answer, answer_of
 from sim.capacity.causes import SATURATED
+from sim.capacity.measuring import is_falling_behind
 from sim.capacity.model import Busy, CapacityReport, Cause, Rates, Step
 from sim.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, limits_of
 from sim.capacity.search import Listener, Range, Search
@@ -29,9 +30,6 @@ from sim.scenario.schema import Scenario
 POINTS_MAX = 18_000
 """Points that a search leaves behind. A node of Recarga owns at most 20,000."""
 _START_RATE = 10.0
-_BACKLOG_SHARE = 0.05
-_BACKLOG_NOISE = 20
-"""Both as in ``sim.capacity.measuring``."""
 _RELEASE_S = 20.0
 _LIST_TRIES = 3
 
@@ -135,7 +133,7 @@ class _Player:
         measured = Measured(_recording(due))
         verdicts = [judge_limit(limit, measured) for limit in limits_of(self._scenario)]
         failed = [failed_words(each) for each in verdicts if each.verdict == FAIL]
-        if len(due) - len(ended) > max(_BACKLOG_SHARE * len(due), _BACKLOG_NOISE):
+        if is_falling_behind(len(due) - len(ended), len(due)):
             failed.append("the responses fell behind the requests")
         is_generator = busy.highest >= SATURATED
         evidence = "the load generator's CPU was busy" if is_generator else "what ran out can't be seen from outside"
