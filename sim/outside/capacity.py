@@ -11,7 +11,7 @@ from sim.capacity.answer import Answer, answer_of
 from sim.capacity.causes import SATURATED
 from sim.capacity.measuring import is_falling_behind
 from sim.capacity.model import Busy, CapacityReport, Cause, Rates, Step
-from sim.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, limits_of
+from sim.capacity.plan import PRECISION, WARM_UP_S, CapacityPlan, left_out, limits_of
 from sim.capacity.search import Listener, Range, Search
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
@@ -44,6 +44,7 @@ def find_outside_capacity(plan: CapacityPlan, scenario: Scenario, listener: List
             if abilities.failure:
                 raise TargetError(abilities.failure)
             search.warn([f"each vehicle creates a point, which stays on the server: at most {POINTS_MAX:,} in all"])
+            search.warn(left_out(scenario))
             player = _Player(plan, scenario, servers, abilities)
 
             def play(rate: float, folder: Path) -> Step | None:

@@ -212,6 +212,13 @@ def test_capacity_recognises_the_seed_api_and_checks_every_step() -> None:
     assert failed.code == 1 and "Double booking" in failed.events[-1]["explanation"]
 
 
+def test_capacity_names_a_limit_that_it_leaves_out() -> None:
+    Path("mine.yaml").write_text("name: mine\nextends: seed_race\nslo: ['rate(goodput) > 1000']\n")
+    with serving(SeedServer()) as (url,):
+        said = recarga("capacity", "mine.yaml", "--target", url, "--step-s", "0.5", "--max-rate", "10")
+    assert "left out: rate(goodput) > 1000" in " ".join(said.out.split())
+
+
 @pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "workers", "code"),
