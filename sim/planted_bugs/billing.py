@@ -52,11 +52,21 @@ def pause_billed_as_parking(original: Callable[..., Usage], session: Session, un
     return usage._replace(idle=sorted([*usage.idle, *usage.paused]), paused=())
 
 
-@planted_bug("nodes.stations.clock:StationClock.adjusted", "P9", budget_seeds=110, needs_tariffs=True)
+@planted_bug(
+    "nodes.stations.clock:StationClock.adjusted",
+    "P9",
+    budget_seeds=20,
+    needs_tariffs=True,
+    settings={
+        "virtual": {"clock_skew_ms": 0},
+        "random_faults": {"clock_jump": {"per_hour": 0}, "clock_drift": {"per_hour": 0}},
+    },
+    stations={"quirks": ["clock-set-late"], "quirk_share": 1, "connectors": 1, "offline_per_hour": 0},
+)
 async def clock_step_billed(_original: Any, _clock: Any, session: Session, report: Any) -> Any:
     """The step of a station's clock that is set during a charge is billed as time. Reported as ``time-untrue``.
 
-    That needs a seed with the quirk, and without a fault of the node's own clock.
+    That needs stations with the quirk, no fault of the node's own clock, and a car that isn't paused for others.
     """
     del session
     return report

@@ -6,6 +6,8 @@ from collections.abc import Callable, Coroutine, Sequence
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from sim.history import Json
+from sim.planted_bugs.durability import CRASHES_AT_SLOW_COMMITS
 from sim.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
@@ -30,6 +32,13 @@ if TYPE_CHECKING:
     from nodes.requests.request import Claim, Request
     from nodes.responses.answer import Answer, Witness
     from nodes.store.database import Database
+
+_LOSSY_GOSSIP: Json = {"gossip_loss": {"per_hour": 30, "for_s": 600, "share": 0.5}}
+_MOVES_DURING_REQUESTS: dict[str, Json] = {
+    "virtual": {"boot_s": 0.05, "fsync_ms": {"uniform": [300, 1_500]}, "latency_ms": 2},
+    "random_faults": {"move": {"per_hour": 100, "for_s": {"uniform": [0.5, 2]}, "paused_share": 1}},
+}
+"""Slow requests are in flight when their node moves, and the new process is up before they end."""
 
 
 @planted_bug("nodes.dispatcher:Dispatcher._forward", "P6", budget_seeds=20, scenario=("crash",))
@@ -85,6 +94,7 @@ class _NodeActorWithoutBarrier:
     "P6",
     budget_seeds=100,
     scenario=("crash_at_commit_share", "disk_slow"),
+    settings=CRASHES_AT_SLOW_COMMITS,
 )
 def gossip_before_fsync(
     original: Callable[..., None], publisher: GossipPublisher, node: NodeActor, *others: Any
@@ -108,6 +118,7 @@ def gossip_before_fsync(
     "P8",
     budget_seeds=300,
     scenario=("crash_at_commit_share", "gossip_loss"),
+    settings=CRASHES_AT_SLOW_COMMITS | {"random_faults": _LOSSY_GOSSIP},
 )
 def asked_before_fsync(
     original: Callable[..., None], endpoint: ReplicationEndpoint, node: NodeActor, *others: Any
@@ -137,7 +148,13 @@ def older_view_believed(
     return original(view, data, witness, epoch, node)
 
 
-@planted_bug("nodes.cluster.gossip.view:View.compare", "P7", budget_seeds=100, scenario=("gossip_loss",))
+@planted_bug(
+    "nodes.cluster.gossip.view:View.compare",
+    "P7",
+    budget_seeds=100,
+    scenario=("gossip_loss",),
+    settings={"virtual": {"crash_at_commit_share": 0}, "random_faults": _LOSSY_GOSSIP},
+)
 def gap_not_noticed(original: Callable[..., None], view: View, node: NodeView) -> None:
     """A digest that differs from the view triggers no anti-entropy, so that what gossip lost stays lost until the point
     changes again. Reported as ``view-late``.
@@ -187,7 +204,20 @@ def suspicion_never_refuted(
         original(members, claim, teller, now)
 
 
-@planted_bug("nodes.cluster.membership.prober:Prober.doubt", "P7", budget_seeds=200, scenario=("partition",))
+@planted_bug(
+    "nodes.cluster.membership.prober:Prober.doubt",
+    "P7",
+    budget_seeds=200,
+    scenario=("partition",),
+    settings={
+        "virtual": {"crash_at_commit_share": 0},
+        "random_faults": {
+            "partition": {"per_hour": 20, "for_s": 120},
+            "crash": {"per_hour": 0},
+            "move": {"per_hour": 0},
+        },
+    },
+)
 def dead_never_asked_again(original: Callable[..., None], prober: Prober, node_id: str) -> None:
     """Dead nodes are not probed any more. After a partition in which each side declared the other dead, nobody probes
     anybody. Reported as ``members-differ``.
@@ -216,10 +246,7 @@ class _PeersWithoutEpoch:
     "P2",
     budget_seeds=100,
     scenario=("move",),
-    settings={  # slow requests that are in flight when their node moves, and a new process that is up before they end
-        "virtual": {"boot_s": 0.05, "fsync_ms": {"uniform": [300, 1_500]}, "latency_ms": 2},
-        "random_faults": {"move": {"per_hour": 100, "for_s": {"uniform": [0.5, 2]}, "paused_share": 1}},
-    },
+    settings=_MOVES_DURING_REQUESTS,
 )
 def superseded_answer_believed(
     original: Callable[..., None], fenced: FencedPeers, peers: Peers, fence: Callable[[], Fence]
@@ -237,6 +264,7 @@ def superseded_answer_believed(
     budget_seeds=100,
     scenario=("move",),
     also={change.address: change.replacement for change in superseded_answer_believed.changes},
+    settings=_MOVES_DURING_REQUESTS,
 )
 def past_answers(original: Callable[..., None], membership: Membership, node_id: str, request: Request) -> None:
     """Requests and answers between nodes aren't fenced by epoch. After a move, the old process accepts requests for the new

@@ -7,6 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
 
+from sim.history import Json
 from sim.planted_bugs.planting import planted_bug
 
 if TYPE_CHECKING:
@@ -19,6 +20,27 @@ if TYPE_CHECKING:
     from nodes.responses.answer import Answer
     from nodes.store.database import Database
     from nodes.store.journal import Journal, Reply
+
+CRASHES_AT_SLOW_COMMITS: dict[str, Json] = {
+    "virtual": {
+        "crash_at_commit_share": 0.03,
+        "fsync_ms": {"uniform": [100, 600]},
+        "latency_ms": 2,
+        "crowds_per_hour": 30,
+        "crowd_size": 6,
+    }
+}
+"""Settings for bugs that show what isn't on disk yet: much happens during a commit, and the node often dies in it."""
+_REPEATS_IN_CROWDS: dict[str, Json] = {
+    "virtual": {
+        "repeat_share": 0.3,
+        "crowds_per_hour": 15,
+        "crowd_size": 10,
+        "fsync_ms": {"uniform": [20, 100]},
+        "limits": {"answers_recent": 1, "segment_records": 1},
+    }
+}
+"""A repetition waits behind a crowd while slow batches of one record make the first response durable."""
 
 
 @planted_bug("nodes.store.journal:Journal.reply_when_durable", "P2", budget_seeds=20, scenario=("crash",))
@@ -60,7 +82,13 @@ class _StoreWithoutErrors:
             await self._store.append(batch)
 
 
-@planted_bug("nodes.store.journal:Journal.__init__", "P2", budget_seeds=20, scenario=("disk_full",))
+@planted_bug(
+    "nodes.store.journal:Journal.__init__",
+    "P2",
+    budget_seeds=20,
+    scenario=("disk_full",),
+    settings={"random_faults": {"disk_full": {"per_hour": 10}}},
+)
 def failed_batch_acknowledged(original: Callable[..., None], journal: Journal, store: Store, **options: Any) -> None:
     """A batch that the store rejected counts as written, and its requests are answered with success. Reported as
     ``reservation-lost`` and ``ver-gap``.
@@ -92,23 +120,37 @@ def just_ended_forgotten(
     return None
 
 
-@planted_bug("nodes.store.batch:_last_states", "P2", budget_seeds=20)
+@planted_bug(
+    "nodes.store.batch:_last_states",
+    "P2",
+    budget_seeds=20,
+    settings={
+        "virtual": {"crash_at_commit_share": 0, "crowds_per_hour": 15, "fsync_ms": {"uniform": [100, 600]}},
+        "random_faults": {kind: {"per_hour": 0} for kind in ("crash", "move", "disk_full")},
+    },
+)
 def first_change_of_a_row_wins(
     original: Callable[..., list[Snapshot]], events: Iterable[JournalEvent]
 ) -> list[Snapshot]:
     """Of several changes of one row in a batch the first is written instead of the last, so that tables and journal
-    differ. Reported as ``row-differs``.
+    differ. Reported as ``row-differs``. A node refuses to start from such tables, so none may crash.
     """
     return original(reversed(list(events)))
 
 
-@planted_bug("nodes.store.database:Database.append", "P4", budget_seeds=50, scenario=("crash_at_commit_share",))
+@planted_bug(
+    "nodes.store.database:Database.append",
+    "P4",
+    budget_seeds=50,
+    scenario=("crash_at_commit_share",),
+    settings={"virtual": {"crash_at_commit_share": 0.03}},
+)
 def batch_in_two_transactions(original: Callable[..., None], database: Database, batch: Batch) -> None:
     """The store writes a batch's events and its idempotency keys in two transactions. When a crash falls between them,
     the retry is refused although the first attempt took effect. Reported as ``refused-and-done``.
     """
     original(database, replace(batch, answers=[]))
-    original(database, replace(batch, events=[]))
+    original(database, type(batch)(answers=batch.answers))
 
 
 def _never_stored(original: Callable[..., bool], cache: IdempotencyCache, key: str, now_ms: int) -> bool:
@@ -145,6 +187,7 @@ def keys_not_recovered(
     "P4",
     budget_seeds=100,
     scenario=("repeat_share", "answers_recent"),
+    settings=_REPEATS_IN_CROWDS,
 )
 def evicted_before_durable(
     original: Callable[..., None],
@@ -164,15 +207,7 @@ def evicted_before_durable(
     "P4",
     budget_seeds=20,
     scenario=("repeat_share", "answers_recent"),
-    settings={  # a repetition waits behind a crowd while slow batches of one record make the first response durable
-        "virtual": {
-            "repeat_share": 0.3,
-            "crowds_per_hour": 15,
-            "crowd_size": 10,
-            "fsync_ms": {"uniform": [20, 100]},
-            "limits": {"answers_recent": 1, "segment_records": 1},
-        }
-    },
+    settings=_REPEATS_IN_CROWDS,
 )
 def evicted_while_it_waited(original: Callable[..., bool], cache: IdempotencyCache, key: str, since: int) -> bool:
     """A repeated request whose key was evicted while the request waited in the mailbox is executed as a new one.
@@ -182,7 +217,11 @@ def evicted_while_it_waited(original: Callable[..., bool], cache: IdempotencyCac
 
 
 @planted_bug(
-    "nodes.store.journal:Journal.reply_when_durable", "P5", budget_seeds=100, scenario=("crash_at_commit_share",)
+    "nodes.store.journal:Journal.reply_when_durable",
+    "P5",
+    budget_seeds=100,
+    scenario=("crash_at_commit_share",),
+    settings=CRASHES_AT_SLOW_COMMITS,
 )
 def refusal_from_memory(
     original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer

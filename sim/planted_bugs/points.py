@@ -210,7 +210,13 @@ def billed_at_todays_price(original: Callable[..., Decision], point: Point, comm
     ]
 
 
-@planted_bug("nodes.actors.mailbox:Mailbox.__init__", "P10", budget_seeds=50, scenario=("mailbox_capacity",))
+@planted_bug(
+    "nodes.actors.mailbox:Mailbox.__init__",
+    "P10",
+    budget_seeds=50,
+    scenario=("mailbox_capacity",),
+    settings={"virtual": {"limits": {"mailbox_capacity": 1}, "crowds_per_hour": 15, "crowd_size": 10, "fsync_ms": 50}},
+)
 def mailbox_unbounded(
     original: Callable[..., None],
     mailbox: Mailbox[Any],

@@ -60,6 +60,7 @@ def _plan_without_idle_points(
     budget_seeds=30,
     needs_stations=True,
     also={"nodes.sites.planning:Plan.__init__": _plan_without_idle_points},
+    stations={"quirk_share": 0, "offline_per_hour": 0},
 )
 def default_not_counted(original: Callable[..., int], allotment: Allotment, max_w: int) -> int:
     """A point's reserved share is given to others while no car is there. Reported as ``overload``."""
@@ -74,7 +75,13 @@ def offline_counted_as_zero(original: Callable[..., Count], controller: SiteCont
     return counted if slot.is_online else counted._replace(lasting_w=0, lent=())
 
 
-@planted_bug(f"{_SAFETY}:after_call", "P13", budget_seeds=100, needs_stations=True)
+@planted_bug(
+    f"{_SAFETY}:after_call",
+    "P13",
+    budget_seeds=100,
+    needs_stations=True,
+    stations={"quirks": ["profile-times-out"], "quirk_share": 0.5},
+)
 def timeout_taken_as_not_applied(
     original: Callable[..., Allotment], allotment: Allotment, grant: Grant, outcome: Outcome
 ) -> Allotment:

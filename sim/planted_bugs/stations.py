@@ -96,6 +96,7 @@ def _idle_time_counts(original: Callable[..., Session], session: Session, at_ms:
     budget_seeds=100,
     needs_stations=True,
     also={"nodes.domain.stations.meter:with_register": _idle_time_counts},
+    stations={"quirks": ["samples-from-zero"], "quirk_share": 1, "idle_share": 0.8},
 )
 def samples_from_zero_override_stop(
     original: Callable[..., Session], session: Session, at_ms: int, stop_wh: int
