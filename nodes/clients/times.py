@@ -7,6 +7,7 @@ from functools import lru_cache
 from zoneinfo import ZoneInfo
 
 from nodes.clients.errors import BadInput
+from nodes.util.iso_time import iso_time
 
 _TIME_OF_DAY = re.compile(r"(\d{1,2})(?:[:h](\d{2})|h)(?: ?([+-])(\d{2}):(\d{2}))?", re.ASCII)
 """Hour and minute, and the offset from UTC: its sign, hours and minutes."""
@@ -97,7 +98,7 @@ def parse_time_ms(text: str, from_ms: int) -> int:
         zone = None if found[3] is None else timezone(-offset if found[3] == "-" else offset)
         return _next_time_of_day(time(hour, minute), from_ms, zone)
     try:
-        when = datetime.fromisoformat(typed)
+        when = iso_time(typed)
     except ValueError:
         raise _invalid_time(text) from None
     if len(typed) <= 10:  # a date without a time

@@ -11,6 +11,7 @@ from typing import Literal, TypeAlias
 from zoneinfo import ZoneInfo
 
 from nodes.documents.problems import found
+from nodes.util.iso_time import iso_time
 
 DecimalMark: TypeAlias = Literal[".", ","]
 DateOrder: TypeAlias = Literal["dmy", "mdy"]
@@ -25,7 +26,7 @@ _CLOCK = (
     r"(?: ?(?P<half>[AaPp])\.?[Mm]\.?)?(?: ?(?P<zone>(?:GMT|UTC)?[-+]\d{2}(?::?\d{2})?|[A-Za-z]{3,4}|Z)(?: \([^)]*\))?)?)?"
 )
 _DATE = re.compile(r"(\d{1,4})([-/.])(\d{1,2})\2(\d{4}|\d{1,2})" + _CLOCK)
-_EPOCH = re.compile(r"1\d{9}|1\d{12}")
+_EPOCH = re.compile(r"(1\d{9})(\d{3})?(\.\d+)?")
 """Seconds or milliseconds since 1970, from 2001 to 2033."""
 _SERIAL = re.compile(r"([345]\d{4})(\.\d+)?" + _CLOCK)
 """A date as spreadsheets count them, in days, from 1982 to 2064."""
@@ -141,12 +142,12 @@ def moment(text: str, zone: tzinfo | None = None, order: DateOrder | None = None
 
 def written_time(text: str, order: DateOrder | None = None) -> datetime:
     """Return the time as ``moment`` reads it, but without a zone if the text has none."""
+    if epoch := _EPOCH.fullmatch(text):
+        return datetime.fromtimestamp(float(text) / (1000 if epoch[2] else 1), UTC)
     try:
-        return datetime.fromisoformat(text)
+        return iso_time(text)
     except ValueError:
         text = " ".join(text.split())  # macOS and browsers write a narrow no-break space before PM
-    if _EPOCH.fullmatch(text):
-        return datetime.fromtimestamp(int(text) / (1000 if len(text) == 13 else 1), UTC)
     if parts := _SERIAL.fullmatch(text):
         day = _SERIAL_START + timedelta(days=int(parts[1]), seconds=round(float(parts[2] or 0) * 86_400))
         return day if parts["hour"] is None else _with_clock(text, parts, day.year, day.month, day.day)

@@ -4,6 +4,7 @@ import re
 from datetime import UTC, datetime, timedelta
 
 from nodes.ocpp.schemas import CallFailed, ErrorCode
+from nodes.util.iso_time import iso_time
 
 _BEHIND_MS = 366 * 86_400_000
 """A clock that is further behind was never set: it starts at 1970 or 2000."""
@@ -41,12 +42,12 @@ def _moment(text: str) -> datetime:
     if len(text) > _CHARS_MAX:
         raise ValueError("too long")
     try:
-        return datetime.fromisoformat(text)
+        return iso_time(text)
     except ValueError:
         text = _UTC.sub("Z", _ZONE.sub(r"\1", text.upper()))
     text, leap_seconds = _LEAP_SECOND.subn("59", text)
     text, days = _END_OF_DAY.subn("00", text)
-    return datetime.fromisoformat(text) + timedelta(days=days, seconds=leap_seconds)
+    return iso_time(text) + timedelta(days=days, seconds=leap_seconds)
 
 
 def time_text(ms: int) -> str:

@@ -9,6 +9,7 @@ from nodes.documents.problems import found
 from nodes.domain.tariffs.pricing import TariffReading, read_tariff
 from nodes.points.context import Context, Notes
 from nodes.points.draft import Draft, exact, minor_units, rounded_minor_units
+from nodes.util.iso_time import iso_time
 
 TARIFFS_KEY = "tariffs"
 EXPLICIT = "; give price_per_kwh_minor at the EVSE or its Location instead"
@@ -141,7 +142,7 @@ def is_valid(tariff: dict[str, Plain], at: datetime) -> bool:
 
 def _moment(text: Plain) -> datetime | None:
     try:
-        moment = datetime.fromisoformat(text) if isinstance(text, str) else None
+        moment = iso_time(text) if isinstance(text, str) else None
     except ValueError:
         return None
     return moment.replace(tzinfo=UTC) if moment is not None and moment.tzinfo is None else moment

@@ -21,6 +21,7 @@ from nodes.clients.output import json_line, plain
 from nodes.clients.times import find_zone, local_zone, midnight_ms
 from nodes.domain.ids import is_session_id
 from nodes.domain.stations.ocmf import SIGNED_TOLERANCE_WH
+from nodes.util.iso_time import iso_time
 
 if TYPE_CHECKING:
     from nodes.clients.bill_api import Bill, BillPage, Bills, Review
@@ -299,7 +300,7 @@ def _span(
             return midnight_ms(context.now_ms, later - _DAYS_AGO[text.lower()], zone)
         try:
             if (day := _DAY.fullmatch(text)) is None:
-                when = datetime.fromisoformat(text if len(text) > 10 else "")
+                when = iso_time(text if len(text) > 10 else "")
                 return int(when.replace(tzinfo=when.tzinfo or zone).timestamp() * 1000)
             first = datetime(int(day[1]), int(day[2]), int(day[3] or 1), tzinfo=zone)
             if day[3] is None:
