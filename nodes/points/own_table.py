@@ -63,6 +63,9 @@ def read_own_table(
                 "rows without a place and a connector, such as totals, are left out", table.place(row.line)
             )
             continue
+        if reader.is_household_socket(row):
+            context.notes.add("rows with only a household or industrial socket are left out", table.place(row.line))
+            continue
         station = reader.station(row)
         if "id" not in columns:  # several points of a site mostly have its name
             slug = slug_from(str(station.id))
@@ -80,6 +83,10 @@ _NATIVE = {
 }
 
 
+_SOCKET = re.compile(
+    r"schuko|schutzkontakt|haushalt|steckdose|household|domesti|tomada|wall (outlet|socket)|3.pin|nema|\bcee|60309|bs.?1363|typ[eo]? ?[e-gj-n]\b",
+    re.IGNORECASE,
+)
 _AMOUNT = re.compile(r"[\d.,' ]+")
 _DEGREES = re.compile(r"-?[0-9]+\.[0-9]+|-?[0-9]+")
 
@@ -125,6 +132,11 @@ class _Reader:
         if re.search(r"\d", place):  # a spreadsheet sums up degrees, too
             return self._needs_connector and is_total(name)
         return not simplified(name) or any(map(is_total, row.cells))
+
+    def is_household_socket(self, row: Row) -> bool:
+        """Whether a row names such a socket, and no connector that points can have."""
+        text = self._text(row, "connector")
+        return _SOCKET.search(text) is not None and not connectors_in(text)
 
     def station(self, row: Row) -> Station:
         self._faulty = set[str]()

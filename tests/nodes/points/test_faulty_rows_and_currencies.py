@@ -102,3 +102,14 @@ def test_rows_with_units_or_sums_of_all_columns_are_no_points(tmp_path: Path) ->
     file = read(tmp_path, f"{header}\n,deg,deg,kW,,\n{row}\nTotal,43.6,-79.4,7,,0.39\n")
     assert [entry.slug for entry in file.entries] == ["a"]
     assert file.warnings[0].endswith("are left out (line 2, line 4)")
+
+
+@pytest.mark.parametrize("socket", ["Schuko", "Household socket", "Type F", "CEE blau", "Tomada doméstica"])
+def test_a_household_socket_in_an_own_table_is_left_out_with_a_warning(tmp_path: Path, socket: str) -> None:
+    rows = "".join(
+        f"{name},48.1,11.5,{kw},{plug},0.39 €\n"
+        for name, kw, plug in (("a", 22, "Type 2"), ("b", 2.3, socket), ("c", 11, f"Type 2 + {socket}"))
+    )
+    file = read(tmp_path, f"id,lat,lon,power_kw,connector,price\n{rows}")
+    assert [entry.slug for entry in file.entries] == ["a", "c"]
+    assert any("household" in said and "line 3" in said for said in file.warnings)
