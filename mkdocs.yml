@@ -48,6 +48,8 @@ nav:
       - Plan sites:
           - guides/write_a_scenario.md
           - guides/size_a_grid_connection.md
+          - guides/add_solar_and_a_battery.md
+          - guides/charge_a_fleet_by_timetable.md
           - Choose a scheduler: guides/choose_a_scheduler.md
           - guides/estimate_payback.md
           - guides/replay_sessions.md
@@ -110,6 +112,7 @@ nav:
           - reference/report.md
           - reference/tables.md
           - reference/sweeps.md
+          - reference/series_files.md
           - reference/session_files.md
           - reference/simulated_station.md
           - reference/audit_export.md

@@ -30,6 +30,7 @@ network:
       power:
         limit_w: 600000              # the grid connection, which the chargers share
         demand_charge_per_kw: 8      # for the highest quarter of an hour
+        # battery: {capacity_wh: 400000, max_power_w: 300000, efficiency: 0.9, price_per_kwh: 450, life_years: 12}
       economics:                     # in EUR, without tax
         investment:
           fixed: 120000              # planning, civil works, transformer
@@ -42,6 +43,7 @@ network:
         energy_price_per_kwh: 0.20   # or by the hour, from a file: power.prices
         loss_share: 0.06             # of the bought energy
         demand_charge_period: month  # or year
+        # interest_rate: 0.06        # on what isn't paid back yet
 
 fleet:
   meter_every_s: 300

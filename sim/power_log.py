@@ -5,11 +5,15 @@ Times are seconds since the scenario's start. Every line has ``type`` and ``site
 ``site``     ``id``; ``node`` (null: several); ``definition``, its entry in the node's points file (null: it has no limit);
              ``points``, the highest power by point; ``loads``, by point the pairs of an index in ``limits_w`` and the watts
              there per watt; ``prices``, pairs of a time and the price per kWh from then on; ``demand_charge_per_kw``;
-             ``ends_s``, when its files of ``prices``, ``load`` and ``solar`` end, if that may be within the run
+             ``ends_s``, when its files of ``prices``, ``load`` and ``solar`` end, if that may be within the run;
+             ``curves``, pairs of a time and the watts of ``load`` and ``solar``; ``rated_w``, of the grid connection;
+             ``connection``, pairs of a time and what the grid may give by its schedule
 ``limit``    ``from_s``; ``limit_w``, what the connection leaves for the chargers; ``limits_w``, of every circuit and phase
 ``charge``   one visit: ``point`` (null: it found no charger); ``vehicle``; ``class``; ``arrival_s``, when it came;
              ``plugged_s`` (null: never); ``departure_s``, as planned; ``unplugged_s``, or when it gave up; ``wanted_wh``;
-             ``max_w``; ``phases`` (null: all of its charger); ``obeys``; ``segments``
+             ``max_w``; ``phases`` (null: all of its charger); ``obeys``; ``segments``; ``loads`` (null: those of its
+             point); ``battery``, the vehicle's as ``sim.battery`` has it (null: unknown)
+``duty``     one that an own vehicle had too little energy for: ``vehicle``; ``at_s``, when that showed; ``missing_wh``
 ``problem``  ``at_s`` (null: unknown); ``text``, why a scheduler's result was not used
 
 A segment is ``[from_s, until_s, first_w, last_w, energy_wh]``: the power is constant, or falls exponentially.
@@ -57,6 +61,8 @@ class PowerLog:
         segments: Sequence[Segment] = (),
         phases: int | None = None,
         obeys: bool = True,
+        loads: Sequence[tuple[int, float]] | None = None,
+        battery: Sequence[object] | None = None,
     ) -> None:
         """Record a visit that has ended."""
         self.write(
@@ -75,8 +81,14 @@ class PowerLog:
                 "phases": phases,
                 "obeys": obeys,
                 "segments": segments,
+                "loads": loads,
+                "battery": battery,
             }
         )
+
+    def missed_duty(self, site: str, vehicle: str, at_s: float, missing_wh: float) -> None:
+        """Record that one of a site's own vehicles had too little energy for a duty."""
+        self.write({"type": "duty", "site": site, "vehicle": vehicle, "at_s": at_s, "missing_wh": missing_wh})
 
     def problem(self, site: str, at_s: float | None, text: str) -> None:
         """Record why a scheduler's result was not used."""

@@ -90,18 +90,23 @@ def is_json(content: bytes) -> bool:
     return content[:1000].replace(b"\0", b"").lstrip(b"\xef\xbb\xbf\xff\xfe \t\r\n")[:1] in (b"{", b"[")
 
 
-def parse_json_table(content: bytes, name: str) -> Table:
-    """Parse a list of objects, or an object that holds one. Raises ``DocumentError``."""
+def parse_json(content: bytes, name: str) -> tuple[str, Any]:
+    """Return the text of a JSON file, and its data. Raises ``DocumentError``."""
     encoding = encoding_of(content, name)
     if encoding == "cp1252":
         fail(name, "expected JSON in UTF-8; save the file as UTF-8")
     text = content.decode(encoding).removeprefix("\ufeff")
     try:
-        data = json.loads(text)
+        return text, json.loads(text)
     except json.JSONDecodeError as error:
         fail(name, *json_flaw(error, text))
     except RecursionError:
         fail(name, f"expected at most {MAX_DEPTH} levels of nesting")
+
+
+def parse_json_table(content: bytes, name: str) -> Table:
+    """Parse a list of objects, or an object that holds one. Raises ``DocumentError``."""
+    text, data = parse_json(content, name)
     at: Path = ()
     if isinstance(data, dict) and not _is_single(data):
         key = next((key for key in _LIST_KEYS if isinstance(data.get(key), list) or _is_single(data.get(key))), None)

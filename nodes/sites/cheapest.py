@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from itertools import compress
 
 from nodes.sites.fair import by_priority, fair, is_planned, latest_start_s
-from nodes.sites.optimum import Stay, changes, solve, value_at
+from nodes.sites.optimum import Stay, Tiers, changes, solve, value_at
 from nodes.sites.situation import Car, Headroom, Situation, Visit
 
 _HOUR_S = 3_600.0
@@ -82,7 +82,13 @@ def _cheaper_later_wh(situation: Situation, cars: list[Car], left_w: list[float]
     """Return what each car can leave for cheaper hours. ``left_w`` is what the other cars leave of the limits."""
     now_s, prices = situation.now_s, situation.prices
     last_s = max(_deadline_s(car, now_s) for car in cars)
-    if all(value_at(prices, time_s) >= value_at(prices, now_s) for time_s in changes(prices, now_s, last_s)):
+    surplus, price = situation.surplus or [(now_s, 0.0)], value_at(prices, now_s)
+
+    def tiers_at(time_s: float, taken_w: float = 0.0) -> Tiers:
+        return Tiers.of(value_at(prices, time_s), value_at(surplus, time_s) - taken_w, situation.surplus_price)
+
+    ahead_s = (now_s + situation.period_s, *changes(surplus, now_s, last_s)) if situation.surplus else ()
+    if all(tiers_at(time_s).cost >= price for time_s in (*changes(prices, now_s, last_s), *ahead_s)):
         return {}
     next_s = now_s + situation.period_s
     stays = []
@@ -105,21 +111,23 @@ def _cheaper_later_wh(situation: Situation, cars: list[Car], left_w: list[float]
     limits = [(now_s, situation.limits_w), *(step for step in situation.limits_ahead if step[0] > now_s)]
     ends = {time_s for stay in stays + expected for time_s in (stay.arrival_s, stay.departure_s)}
     until_s = max(ends)
-    times_s = sorted(ends.union([next_s], changes(prices, now_s, until_s), changes(limits, now_s, until_s)))
+    times_s = sorted(ends.union([next_s], *(changes(steps, now_s, until_s) for steps in (prices, limits, surplus))))
     taken_w = [limit - left if left < limit else 0.0 for limit, left in zip(situation.limits_w, left_w, strict=True)]
     limits_w = [[a - b for a, b in zip(value_at(limits, time_s), taken_w, strict=True)] for time_s in times_s[:-1]]
-    costs = [value_at(prices, time_s) for time_s in times_s[:-1]]
-    per_s = (max(costs) - min(costs)) * _IMPATIENCE / _HOUR_S
-    costs = [cost + per_s * (time_s - now_s) for cost, time_s in zip(costs, times_s, strict=False)]
+    tiers = [tiers_at(time_s, taken_w[0]) for time_s in times_s[:-1]]
+    spread = max(each.cost + each.premium for each in tiers) - min(each.cost for each in tiers)
+    per_s = spread * _IMPATIENCE / _HOUR_S
+    costs = [tier.cost + per_s * (time_s - now_s) for tier, time_s in zip(tiers, times_s, strict=False)]
 
-    def later_wh(coming: list[Stay], costs: list[float]) -> list[float]:
+    def later_wh(coming: list[Stay], costs: list[float], tiers: Sequence[Tiers] = ()) -> list[float]:
         certainties = [1.0] * len(stays) + [_CERTAINTY] * len(coming)
-        plan = solve(stays + coming, times_s, limits_w, costs, _TIME_LIMIT_S, certainties)
-        is_cheaper = [cost < costs[0] for cost in costs]
+        plan = solve(stays + coming, times_s, limits_w, costs, _TIME_LIMIT_S, certainties, tiers)
+        bought_now = costs[0] + (tiers[0].premium if tiers else 0.0)
+        is_cheaper = [False, *(cost < bought_now for cost in costs[1:])]
         return [round(sum(compress(wh, is_cheaper)), 3) for wh in plan[: len(stays)]]
 
     # The expected day says what is worth waiting for. A busy day says what can wait at all, whatever it would cost then.
-    cheap_wh = safe_wh = later_wh(expected, costs)
+    cheap_wh = safe_wh = later_wh(expected, costs, tiers)
     if busy and any(cheap_wh):
         safe_wh = later_wh(busy, [1.0] + [0.0] * (len(costs) - 1))
     return {car.id: min(cheap, safe) for car, cheap, safe in zip(cars, cheap_wh, safe_wh, strict=True)}

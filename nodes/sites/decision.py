@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from decimal import Decimal
 from math import inf, isfinite
 from numbers import Real
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from nodes.sites.optimum import NoOptimum
 from nodes.sites.own_schedulers import describe_error
@@ -131,8 +131,10 @@ def _fall_back(situation: Situation, reason: str) -> Decision:
 def _copy(situation: Situation) -> Situation:
     """Return the situation with lists of its own, so that a scheduler can't change what it is checked against."""
     ahead = [(from_s, tuple(limits_w)) for from_s, limits_w in situation.limits_ahead]
-    now_s, period_s, cars, limits_w, _, prices, past, free_points = situation
-    return Situation(now_s, period_s, list(cars), list(limits_w), ahead, list(prices), list(past), free_points)
+    lists: dict[str, Any] = {
+        name: list(getattr(situation, name)) for name in ("cars", "limits_w", "prices", "past", "surplus")
+    }
+    return situation._replace(limits_ahead=ahead, **lists)
 
 
 def _checked(result: object, situation: Situation) -> dict[str, float]:

@@ -5,6 +5,7 @@ it gives the best that any scheduler could do.
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from importlib.util import find_spec
+from itertools import pairwise
 from math import inf
 from operator import itemgetter
 from typing import NamedTuple, TypeVar
@@ -47,6 +48,20 @@ def changes(steps: Sequence[tuple[float, object]], from_s: float, until_s: float
     return [steps[at][0] for at in range(first, end) if steps[at][1] != steps[at - 1][1]]
 
 
+class Tiers(NamedTuple):
+    """What energy costs in an interval: ``cost`` up to ``surplus_w``, and ``premium`` more for the rest."""
+
+    cost: float
+    surplus_w: float = 0.0
+    premium: float = 0.0
+
+    @classmethod
+    def of(cls, price: float, surplus_w: float, surplus_price: float) -> "Tiers":
+        """Return the tiers of a price, and of solar power where that is cheaper."""
+        is_cheaper = surplus_w > 0 and surplus_price < price
+        return cls(surplus_price, surplus_w, price - surplus_price) if is_cheaper else cls(price)
+
+
 def solve(
     stays: Sequence[Stay],
     times_s: Sequence[float],
@@ -54,21 +69,18 @@ def solve(
     costs: Sequence[float],
     time_limit_s: float,
     certainties: Sequence[float] = (),
+    tiers: Sequence[Tiers] = (),
 ) -> list[list[float]]:
     """Return the watt-hours of each stay in each interval, from that of its arrival. Raises ``NoOptimum``.
 
     ``times_s`` bound the intervals, and include all arrivals and departures. Each interval has limits and a cost.
     ``certainties`` says for each stay how much its savings count, from 0 (it only needs room) to 1, the default.
+    ``tiers`` has for each interval what the energy beyond its solar power costs in addition.
     """
-    try:
-        import highspy
-    except ImportError:
-        raise NoOptimum(f"it {INSTALL_SOLVER}") from None
-
     # A column is the kWh of one stay in one interval. The first rows are the stays, then come the intervals' limits.
     hours = [(times_s[slot + 1] - times_s[slot]) / 3600 for slot in range(len(costs))]
     least = min(costs)
-    spread = max(costs) - least or 1.0
+    spread = max(costs) + max((each.premium for each in tiers), default=0.0) - least or 1.0
     savings = [1 - (cost - least) / spread for cost in costs]
     width = len(limits_w[0])
     row_upper = [stay.wanted_wh / 1000 for stay in stays]
@@ -90,11 +102,41 @@ def solve(
             starts.append(len(rows))
         bounds.append(len(upper))
 
+    # Where there is solar power, the connection's row has only that, and one more column buys the rest.
+    for slot, tier in enumerate(tiers):
+        row, surplus_kwh = len(stays) + slot * width, tier.surplus_w * hours[slot] / 1000
+        if tier.premium and surplus_kwh < row_upper[row]:
+            objective.append(tier.premium / spread)
+            upper.append(row_upper[row] - surplus_kwh)
+            row_upper[row] = surplus_kwh
+            rows.append(row)
+            values.append(-1.0)
+            starts.append(len(rows))
+    energies = [kwh * 1000 for kwh in minimize(objective, upper, row_upper, (starts, rows, values), time_limit_s)]
+    return [energies[bounds[number] : bounds[number + 1]] for number in range(len(stays))]
+
+
+def minimize(
+    objective: list[float],
+    upper: list[float],
+    row_upper: list[float],
+    matrix: tuple[list[int], list[int], list[float]],
+    time_limit_s: float,
+) -> list[float]:
+    """Return the columns' values, from 0 to ``upper``, with the least objective. Raises ``NoOptimum``.
+
+    ``matrix`` has the coefficients by column: where each column starts, their rows, and their values.
+    """
+    try:
+        import highspy
+    except ImportError:
+        raise NoOptimum(f"it {INSTALL_SOLVER}") from None
+
     program = highspy.HighsLp()
     program.num_col_, program.num_row_ = len(upper), len(row_upper)
     program.col_cost_, program.col_lower_, program.col_upper_ = objective, [0.0] * len(upper), upper
     program.row_lower_, program.row_upper_ = [-inf] * len(row_upper), row_upper
-    program.a_matrix_.start_, program.a_matrix_.index_, program.a_matrix_.value_ = starts, rows, values
+    program.a_matrix_.start_, program.a_matrix_.index_, program.a_matrix_.value_ = matrix
     solver = highspy.Highs()  # type: ignore[no-untyped-call] # highspy has no annotations here
     solver.setOptionValue("output_flag", False)
     solver.setOptionValue("threads", 1)
@@ -109,8 +151,7 @@ def solve(
         solver.run()
     if (status := solver.getModelStatus()) != highspy.HighsModelStatus.kOptimal:
         raise NoOptimum(f"the solver ended with: {solver.modelStatusToString(status)}")
-    energies = [energy * 1000 for energy in solver.getSolution().col_value]
-    return [energies[bounds[number] : bounds[number + 1]] for number in range(len(stays))]
+    return list(solver.getSolution().col_value)
 
 
 _GROUP_COLUMNS_MAX = 300_000
@@ -131,17 +172,19 @@ def optimum(
     stays: Iterable[Stay],
     limits: Sequence[tuple[float, Sequence[float]]],
     prices: Sequence[tuple[float, float]] = (),
+    surplus: Sequence[tuple[float, float]] = (),
+    surplus_price: float = 0.0,
 ) -> Optimum:
     """Return the optimum under ``limits`` and ``prices``, each a list of times with the value from then on.
 
-    Raises ``NoOptimum`` if highspy is missing or the problem is too large.
+    ``surplus`` and ``surplus_price`` are as in ``Situation``. Raises ``NoOptimum`` if highspy is missing or the problem is too large.
     """
     programs = []
     columns = 0
     for group in _overlapping(stay for stay in stays if stay.departure_s > stay.arrival_s and stay.wanted_wh > 0):
         ends = {time_s for stay in group for time_s in (stay.arrival_s, stay.departure_s)}
         span = min(ends), max(ends)
-        times_s = sorted(ends.union(changes(limits, *span), changes(prices, *span)))
+        times_s = sorted(ends.union(changes(limits, *span), changes(prices, *span), changes(surplus, *span)))
         size = sum(bisect_left(times_s, stay.departure_s) - bisect_left(times_s, stay.arrival_s) for stay in group)
         columns += size
         if size > _GROUP_COLUMNS_MAX or columns > _COLUMNS_MAX:
@@ -150,11 +193,19 @@ def optimum(
 
     energy_wh = cost = 0.0
     for group, times_s in programs:
-        costs = [value_at(prices, time_s) if prices else 0.0 for time_s in times_s[:-1]]
-        plan = solve(group, times_s, [value_at(limits, time_s) for time_s in times_s[:-1]], costs, _TIME_LIMIT_S)
+        tiers = [
+            Tiers.of(value_at(prices or [(0, 0.0)], time_s), value_at(surplus or [(0, 0.0)], time_s), surplus_price)
+            for time_s in times_s[:-1]
+        ]
+        limits_w = [value_at(limits, time_s) for time_s in times_s[:-1]]
+        plan = solve(group, times_s, limits_w, [each.cost for each in tiers], _TIME_LIMIT_S, tiers=tiers)
+        slots_wh = [0.0] * len(tiers)
         for stay, energies in zip(group, plan, strict=True):
-            energy_wh += sum(energies)
-            cost += sum(wh * costs[slot] for slot, wh in enumerate(energies, bisect_left(times_s, stay.arrival_s)))
+            for slot, wh in enumerate(energies, bisect_left(times_s, stay.arrival_s)):
+                slots_wh[slot] += wh
+        for wh, tier, (from_s, until_s) in zip(slots_wh, tiers, pairwise(times_s), strict=True):
+            energy_wh += wh
+            cost += wh * tier.cost + max(0.0, wh - tier.surplus_w * (until_s - from_s) / 3600) * tier.premium
     return Optimum(round(energy_wh, 3), round(cost / 1000, 6) if prices else None)
 
 

@@ -56,6 +56,10 @@ class Situation(NamedTuple):
     """The visits of the last eight days, by departure."""
     free_points: int | None = None
     """How many of the site's points have no vehicle; ``None`` if that is not known."""
+    surplus: Sequence[tuple[float, float]] = ()
+    """Pairs of a time and the solar power that the building leaves from then on. Only runs without nodes know it."""
+    surplus_price: float = 0.0
+    """What a kWh of that costs, to compare with ``prices``: the site would get this for feeding it in."""
 
 
 Scheduler = Callable[[Situation], Mapping[str, float]]

@@ -54,8 +54,17 @@ def init(
         if copied is None:
             raise BadOption(f"--from {source}: {not_found(source)}")
         text = re.sub(r"(?m)^name: .*", f"name: {scenario_name}", copied.read_text(encoding="utf-8"), count=1)
-        if not _write(file, text):
-            raise CommandError(f"{file} exists already; write another one with: recarga init NAME")
+        # Its tables get the new name too, so that two scenarios in a folder don't share them.
+        tables = {
+            each: file.with_name(each.name.replace(source, scenario_name, 1))
+            for each in copied.parent.glob(f"{source}.*.csv")
+        }
+        if taken := next((each for each in (file, *tables.values()) if each.exists()), None):
+            raise CommandError(f"{taken} exists already; write another one with: recarga init NAME")
+        for table, target in tables.items():
+            text = text.replace(table.name, target.name)
+            _write(target, table.read_text(encoding="utf-8"))
+        _write(file, text)
         outdated = _write_schema(file.parent)
         if json:
             say(event="written", path=str(file), name=scenario_name)
@@ -68,7 +77,10 @@ def init(
             commands[f"recarga sweep {quoted} --mode model"] = "compare the settings listed at its end"
         commands["recarga show --keys WORD"] = "search the keys that a scenario can have"
         width = max(map(len, commands))
-        console().print(f"{file}: {summary_of(copied)}\nEdit it, then:")
+        console().print(f"{file}: {summary_of(copied)}")
+        for target in tables.values():
+            console().print(f"{target}: an example; replace it by your own file")
+        console().print("Edit it, then:")
         for command, effect in commands.items():
             console().print(f"  {command:{width}}  {effect}")
         if outdated is not None:

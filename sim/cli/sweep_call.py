@@ -27,6 +27,7 @@ _OF_SITES = (
     "peak_w", "peak_15min_w", "longest_queue", "vehicles_without_energy", "energy_cost_minor", "demand_charge_minor",
     "optimum_share",
 )  # fmt: skip
+_OF_BALANCE = ("missed_duties", "delay_mean_s", "grid_peak_w", "overload_w", "saving_per_year_minor")
 _EXIT_CODES = {
     "PASS": ExitCode.PASS,
     "INVALID": ExitCode.INVALID,
@@ -80,7 +81,9 @@ class Sweeping(SweepPlan):
                 report=str(page),
             )
             return
-        for names in (_OF_DRIVERS, _OF_SITES, OF_BOOKINGS):
+        is_nonzero = {name for cell in report.cells for name, each in cell.estimates.items() if each.value}
+        of_balance = [name for name in _OF_BALANCE if name in is_nonzero]
+        for names in (_OF_DRIVERS, _OF_SITES, of_balance, OF_BOOKINGS):
             if shown := report.measured(names):
                 console().print(_table(report, shown))
         if (ranked := ranking(report.cells)) is not None:
@@ -95,7 +98,12 @@ class Sweeping(SweepPlan):
             console().print(Text(f"WARNING: {message}", style="bold yellow"))
         if report.answer:
             console().print(report.answer, markup=False)
-        console().print(f"{report.verdict}: {f'{report.scope} ' if report.scope else ''}{report.explanation}")
+        verdict = (
+            f"{report.scope} That makes the exit code 99."
+            if report.scope
+            else f"{report.verdict}: {report.explanation}"
+        )
+        console().print(verdict)
         if played.reused:
             console().print(
                 f"{played.reused:,} of the results {'is' if played.reused == 1 else 'are'} from earlier sweeps"

@@ -6,22 +6,26 @@ from itertools import pairwise
 from typing import Any
 
 from sim.experiments.model import AxisRow, CellRow
-from sim.experiments.setting_names import is_connection, is_scheduler, value_words
-from sim.report.wording import listed
+from sim.experiments.setting_names import has_unit, is_connection, is_scheduler, value_words, without_unit
+from sim.report.wording import listed, money
 from sim.scenario.limits import parse_limit
 from sim.scenario.schema import Scenario
 from sim.wording import flow_text, numeral, power, share
 
-_COUNTED = ("chargers", "nodes", "points", "vehicles")
+_COUNTED = ("chargers", "nodes", "points", "vehicles", "own vehicles")
 """First words of settings that are numbers of things: ``7 chargers``, but ``rate per h 7``."""
 _RANKINGS_MAX = 3
 """Values of a second setting for each of which the schedulers are ranked."""
+_DELAYS_MAX = 5
 _SHARE = re.compile(r"(\w+) *>= *([\d.]+) *%")
 _SHARE_WORDS = {
     "served_share": "of the drivers charge",
     "satisfied_share": "of the drivers leave with the energy they wanted",
     "energy_share": "of the wanted energy is delivered",
 }
+IMPLIED = {"missed_duties <= 0": "every duty is driven", "overload_w <= 0": "the connection is not overloaded"}
+"""Limits that a run has only where they can fail (``sim.measure.power.limits_of_run``), with their words."""
+_UNSEEN_CONFIDENCE = 0.05
 _SATISFIED = f" {_SHARE_WORDS['satisfied_share']} on average"
 
 
@@ -40,7 +44,8 @@ def axis_title(path: str, scenario: Scenario) -> str:
         return f"connection{where}"
     if of_tariff := re.fullmatch(r"tariffs\.([^.]+)\.(.+)", path):
         return f"{re.sub('[._]', ' ', of_tariff[2])} in the tariff {of_tariff[1]}"
-    return setting_name(path).replace("_", " ") + _kind_of(path, scenario) + where
+    name = without_unit(setting_name(path)).replace("_", " ")
+    return "battery " * (".battery." in path and has_unit(path)) + name + _kind_of(path, scenario) + where
 
 
 def titled(axes: Sequence[AxisRow], settings: Mapping[str, Any]) -> str:
@@ -51,6 +56,11 @@ def titled(axes: Sequence[AxisRow], settings: Mapping[str, Any]) -> str:
 def have_one_name(paths: Sequence[str]) -> bool:
     """Whether some settings can be told apart only by their titles, such as the counts of two kinds of chargers."""
     return len(set(map(setting_name, paths))) < len(paths)
+
+
+def needs_titles(paths: Sequence[str]) -> bool:
+    """Whether keys and plain numbers would not say what some settings are."""
+    return have_one_name(paths) or any(has_unit(path) or ".own_vehicles." in path for path in paths)
 
 
 def _kind_of(path: str, scenario: Scenario) -> str:
@@ -107,7 +117,42 @@ def _ranking(path: str, cells: Sequence[CellRow], words: str) -> str:
     empty = {cell.settings[path]: cell.estimates.get("vehicles_without_energy") for cell in cells}
     spare_all = [name for name, each in empty.items() if each is not None and each.value == 0]
     nobody = f"; only with {listed(spare_all)} everybody gets some" if 0 < len(spare_all) < len(cells) else ""
-    return f"{most}{words} with {which}{nobody}."
+    return f"{most}{words} with {which}{nobody}.{_costs(path, cells)}"
+
+
+def _costs(path: str, cells: Sequence[CellRow]) -> str:
+    """Return a sentence, after a space, on what a run costs with each scheduler; empty if the sites pay nothing."""
+    names = [
+        name for name in ("energy_cost_minor", "demand_charge_minor") if all(name in cell.estimates for cell in cells)
+    ]
+    if not names or cells[0].currency is None:
+        return ""
+    by_cost: dict[int, list[str]] = {}
+    for cell in cells:
+        by_cost.setdefault(round(sum(cell.estimates[name].value for name in names)), []).append(cell.settings[path])
+    costs = (f"{money({cells[0].currency: minor})} with {listed(by_cost[minor])}" for minor in sorted(by_cost))
+    return f" Charging costs, in a run, {'; '.join(costs)}."
+
+
+def delay_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
+    """Return what the smallest and the largest connection cost drivers in time; empty if nobody stands waiting for that."""
+    if len(axes) != 1 or not is_connection(path := axes[0].path):
+        return ""
+    measured = [
+        cell
+        for cell in cells
+        if {"delay_mean_s", "waiting_mean_s"} <= cell.estimates.keys() and "missed_duties" not in cell.estimates
+    ]
+    parts = [
+        f"{(cell.estimates['delay_mean_s'].value + cell.estimates['waiting_mean_s'].value) / 60:,.1f} min with {value_words(path, cell.settings[path])}"
+        for cell in sorted(measured, key=lambda cell: cell.settings[path])
+    ]
+    shown = parts if len(parts) <= _DELAYS_MAX else [parts[0], parts[len(parts) // 2], parts[-1]]
+    return (
+        f"By waiting for a charger and by charging more slowly, a driver loses on average {listed(shown)}."
+        if parts
+        else ""
+    )
 
 
 def _rankings(path: str, other: AxisRow, cells: Sequence[CellRow]) -> Iterator[str]:
@@ -152,7 +197,9 @@ def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], s
     path, title = axis.path, axis.title or axis.path
     ordered = sorted(cells, key=lambda cell: cell.settings[path])
     numbers = [cell.settings[path] for cell in ordered]
-    values = [value_words(path, each, scenario) if ".power." in path else numeral(each) for each in numbers]
+    values = [
+        value_words(path, each, scenario) if ".power." in path or has_unit(path) else numeral(each) for each in numbers
+    ]
     on_average = [hold_all(cell, limits) for cell in ordered]
     at_worst = [hold_all(cell, limits, is_whole=True) for cell in ordered]
     average, whole = _where(values, on_average, title), _where(values, at_worst, title)
@@ -163,10 +210,19 @@ def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], s
     if average is None:
         every = _named(_span(values), title)
         return f"None of the tested settings ({every}) is enough: {what} with none of them on average."
-    first = f"{average} {what} on average"
+    first = f"{average} {what}{' on average' * any(each not in IMPLIED for each in limits)}"
     if all(each is None or each.low is None for cell in cells for each in cell.margins.values()):
         return f"{first}.{untried}"
     end = "at the worse end of the 95 % interval"
+    # Where every run meets a limit just so, as 100 % do, the interval has no width and says nothing about rare shortfalls.
+    is_border = [holds and not all(on_average[max(0, at - 1) : at + 2]) for at, holds in enumerate(on_average)]
+    border = [cell for cell, holds in zip(ordered, is_border if any(is_border) else on_average, strict=True) if holds]
+    if whole == average and all(each and not each.half_width for cell in border for each in cell.margins.values()):
+        runs = min(len(cell.runs) for cell in border)
+        if all(run.figures == cell.runs[0].figures for cell in border for run in cell.runs):
+            return f"{first}. All runs are alike, as nothing in them is random.{untried}"
+        unseen = share(1 - _UNSEEN_CONFIDENCE ** (1 / runs), 1)
+        return f"{first}. None of {runs:,} runs fell short there, but a shortfall in up to {unseen} of all runs can go unseen with so few.{untried}"
     if whole == average:
         return f"{first}, and even {end}.{untried}"
     return f"{first}. {'At no tested setting does this hold' if whole is None else f'{whole} this holds even'} {end}.{untried}"
@@ -190,6 +246,9 @@ def _holds(limit: str, margin: float) -> bool:
 
 
 def _what(limits: Sequence[str]) -> str:
+    if implied := [IMPLIED[each] for each in limits if each in IMPLIED]:
+        others = [each for each in limits if each not in IMPLIED]
+        return listed([*implied, _what(others) if others else ""])
     least = _SHARE.fullmatch(limits[0].strip())
     if len(limits) > 1:
         return "both limits hold" if len(limits) == 2 else f"all {len(limits)} limits hold"

@@ -6,13 +6,13 @@ A sweep's answer is made of them, so it agrees with the sweep's table.
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
-from sim.experiments.measuring import INVESTMENT, MARGIN, Records, measured_span
+from sim.experiments.measuring import INTEREST, INVESTMENT, MARGIN, Records, measured_span
 from sim.history import Json
-from sim.measure.economics import sites_economics
+from sim.measure.economics import annuity, sites_economics
 from sim.measure.intervals import Interval
 from sim.measure.limits import LimitVerdict, Measured, judge_limit
 from sim.measure.points import demand_by_point, point_figures, use_by_point
-from sim.measure.power import sites_power
+from sim.measure.power import limits_of_run, sites_power
 from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.report.run_files import RunFiles
 from sim.scenario.economics import OF_ECONOMICS
@@ -33,7 +33,7 @@ def margins_of(
     ``verdicts``: of the limits over the whole run. ``from_s``: the end of the warm-up. ``outcomes``: the history's lines
     about the vehicles' outcomes.
     """
-    judged = list(zip(files.scenario.slo, verdicts, strict=True))
+    judged = list(zip(limits_of_run(files.scenario, files.power), verdicts, strict=True))
     judged = [(limit, verdict) for limit, verdict in judged if limit.strict] or judged
     if not judged:
         return {}
@@ -52,23 +52,25 @@ def _margin(limit: Limit, measured: Measured) -> float | None:
     if (payback := limit.comparison.payback) is None:
         return judge_limit(limit, measured).margin
     figure, years = payback
-    margin, investment = (measured.value(replace(figure, name=name)) for name in (MARGIN, INVESTMENT))
-    return None if margin is None or investment is None else margin - investment / years
+    margin, investment, interest = (
+        measured.value(replace(figure, name=name)) for name in (MARGIN, INVESTMENT, INTEREST)
+    )
+    return None if margin is None or investment is None else margin - annuity(investment, years, interest or 0)
 
 
 def limits_of(files: RunFiles) -> list[LimitVerdict]:
     """Return the results of the limits over a whole run without nodes, as its report has them."""
-    if not files.scenario.slo:
+    if not (limits := limits_of_run(files.scenario, files.power)):
         return []
     recording = files.recording
     start_ms = recording.begin.civil_start_ms
     measured = _measured(files, (start_ms, start_ms + max(1, round(recording.civil_duration_s * 1000))), 0.0, ())
-    return [judge_limit(limit, measured) for limit in files.scenario.slo]
+    return [judge_limit(limit, measured) for limit in limits]
 
 
 def _measured(files: RunFiles, span: Interval, from_s: float, outcomes: Iterable[Json]) -> Measured:
     recording, points = files.recording, []
-    figures = [figure for limit in files.scenario.slo for figure in limit.comparison.figures]
+    figures = [figure for limit in limits_of_run(files.scenario, files.power) for figure in limit.comparison.figures]
     if any(figure.name in _OF_POINTS for figure in figures):
         use = use_by_point(files.databases, span, recording.vehicle_outcomes.full_ms)
         points = point_figures(files.databases, demand_by_point(recording.operations), use, span)

@@ -17,6 +17,7 @@ from sim.measure.power import SitePower, over_sites, sites_power
 from sim.measure.recording import Recording
 from sim.measure.revenue import sales_of, share_within
 from sim.measure.vehicle_outcomes import SERVED, TOO_EXPENSIVE
+from sim.report.balance import is_shared
 from sim.report.run_files import RunFiles, read_run_files
 from sim.scenario.schema import Scenario
 from sim.scenario.site_limits import OF_POWER
@@ -31,10 +32,11 @@ REVENUE = "revenue_minor_per_h"
 WATTS, _NUMBER, _MINOR = "w", "number", "minor"
 ESTIMATED_MINOR = "estimated_minor"
 """Money that is shown in whole units."""
-YEARLY_REVENUE, MARGIN, INVESTMENT = OF_A_YEAR = (
+YEARLY_REVENUE, MARGIN, INVESTMENT, INTEREST = OF_A_YEAR = (
     "revenue_per_year_minor",
     "margin_per_year_minor",
     "investment_minor",
+    "interest_per_year_minor",
 )
 
 
@@ -143,12 +145,20 @@ _ALL = (
     Measure("simultaneity", "simultaneity factor", _NUMBER, 0, "The peak, divided by the installed power."),
     Measure("longest_queue", "longest queue", _NUMBER, 0, "Most vehicles that waited at once for a site's chargers."),
     Measure("vehicles_without_energy", "vehicles without energy", _NUMBER, -1, "Of a run: they came and got nothing."),
-    Measure("energy_cost_minor", "cost of energy", _MINOR, 0, "What the sites paid for the energy of a run."),
-    Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What the sites paid for their peaks of 15 minutes."),
+    Measure(
+        "energy_cost_minor", "cost of energy", _MINOR, 0, "What the chargers added to the bill for energy, in a run."
+    ),
+    Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What they added to the charge for peaks, in a run."),
+    Measure("saving_per_year_minor", "saving per year", ESTIMATED_MINOR, 0, "Against uncontrolled charging."),
+    Measure("grid_peak_w", "peak from the grid", WATTS, 0, "At the meter, with building, solar power and battery."),
+    Measure("overload_w", "overload", WATTS, -1, "By how much the peak from the grid was above the connection."),
+    Measure("delay_mean_s", "longer charging", SECONDS, 0, "How much longer a charge took than without the limit."),
+    Measure("missed_duties", "missed duties", _NUMBER, -1, "Of a run: an own vehicle had too little energy for them."),
     Measure("optimum_share", "share of optimum", SHARE, 1, "Delivered energy, of the most that any schedule could."),
     Measure(YEARLY_REVENUE, "revenue per year", ESTIMATED_MINOR, 0, "Without tax, of the sites with economics."),
     Measure(MARGIN, "margin per year", ESTIMATED_MINOR, 0, "Revenue, less energy, demand charge and yearly costs."),
     Measure(INVESTMENT, "investment", ESTIMATED_MINOR, 0, "What sites, chargers and connections cost once."),
+    Measure(INTEREST, "interest per year", ESTIMATED_MINOR, 0, "On the investment, in the first year."),
 )
 MEASURES = {measure.name: measure for measure in _ALL}
 
@@ -318,6 +328,8 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     years = sites_economics(records.scenario, records.recording, records.databases, records.power, from_s)
     if years and currency in (None, years[0].currency):
         figures |= {name: total_of(name, years) for name in OF_A_YEAR}
+        if figures[INTEREST] is None:
+            del figures[INTEREST]
         currency = years[0].currency
     histograms = {WAITING: waiting, LATENCY: latency}
     return Measured(from_s, cut_s is not None, figures, histograms, currency, _later_energy_share(records, span[1]))
@@ -409,6 +421,8 @@ def power_figures(sites: Sequence[SitePower], currency: str | None) -> tuple[dic
     figures = {name: value for name in OF_POWER if (value := over_sites(name, sites)) is not None}
     if all(site.limit_w is None for site in sites):  # then it only repeats the share that charged
         figures.pop("vehicles_without_energy", None)
+    if not any(map(is_shared, sites)):  # then they repeat the chargers' peak
+        figures = {name: value for name, value in figures.items() if name not in ("grid_peak_w", "overload_w")}
     costs = [name for name in figures if name.endswith("_minor")]
     if costs and currency in (None, sites[0].currency):
         return dict(figures), sites[0].currency

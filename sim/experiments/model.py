@@ -150,11 +150,12 @@ class SweepReport:
 
     @property
     def scope(self) -> str:
-        """What a verdict means that is ``FAIL`` because settings that aren't enough were tried, too; else empty."""
+        """What to show instead of a verdict that is ``FAIL`` only because settings that aren't enough were tried, too; else empty."""
         is_enough = any(all(each and each.value >= 0 for each in cell.margins.values()) for cell in self.cells)
         if not self.answer or not is_enough or self.has_nodes or self.verdict != FAIL:
             return ""
-        return "The verdict covers all settings, also those that are not enough."
+        missed = sum(cell.verdicts.get(FAIL, 0) for cell in self.cells)
+        return f"{missed:,} of the {self.runs:,} runs missed a limit, as is usual where a sweep also tries too little."
 
     @property
     def has_nodes(self) -> bool:

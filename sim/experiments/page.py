@@ -27,7 +27,7 @@ from sim.experiments.figures import (
     sweep_figure,
 )
 from sim.experiments.grid import yaml_text
-from sim.experiments.limits_answer import have_one_name, titled
+from sim.experiments.limits_answer import needs_titles, titled
 from sim.experiments.measuring import (
     MARGIN,
     MEASURES,
@@ -46,7 +46,7 @@ from sim.experiments.payback import payback_columns, ranking
 from sim.experiments.setting_names import is_scheduler, value_words
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
-from sim.measure.run_metadata import PASS, VIRTUAL
+from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
 from sim.report import wording
 from sim.report.tables import write_csv
 from sim.scenario.economics import PAYBACK
@@ -61,7 +61,14 @@ _FIRST_MAX = 4
 _OF_DRIVERS = ("served_share", "waiting_mean_s", "waiting_p90_s", "busy_share", "satisfied_share", "energy_share")
 _OF_SERVERS = ("reserve_p99_ms", "granted_per_h", "unanswered_share", "refused_share")
 _OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE, TOO_DEAR)
-_OF_SHARING = ("satisfied_share", "energy_share", "energy_cost_minor", "vehicles_without_energy", "peak_15min_w")
+_OF_SHARING = (
+    "satisfied_share",
+    "energy_share",
+    "energy_cost_minor",
+    "delay_mean_s",
+    "vehicles_without_energy",
+    "peak_15min_w",
+)
 """What comes first if a setting of a site's power varies."""
 _SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.strategy")
 """Beginnings of the settings that are varied to learn about the servers."""
@@ -116,6 +123,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     panels = _panels(report, series, _by_interest(report))
     main = next(iter(report.measured(_by_interest(report))), None)
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
+    verdict_words = {FAIL: "not enough", PASS: "enough"} if report.scope else {}
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     without |= set() if report.measured(OF_A_YEAR) else set(OF_A_YEAR)
     without |= set() if report.measured([TOO_DEAR]) else {TOO_DEAR}
@@ -131,7 +139,11 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         "not_passed": [cell for cell in report.cells if cell.verdicts.keys() - {PASS}],
         "key_figure": "no data" if main is None else _key_figure(report, main),
         "key_difference": "no data" if main is None else _key_difference(report, main),
-        "key_verdicts": ", ".join(f"{number:,} {verdict}" for verdict, number in verdicts.items()) or "none",
+        "verdict_words": verdict_words,
+        "key_verdicts": ", ".join(
+            f"{number:,} {verdict_words.get(verdict, verdict)}" for verdict, number in verdicts.items()
+        )
+        or "none",
         "series": [(key(at), one.name) for at, one in enumerate(series) if one.name],
         "series_left_out": max(0, _series_count(report) - SERIES_MAX),
         "tables": [
@@ -198,7 +210,7 @@ def _replications(report: SweepReport) -> str:
 
 
 def _others(report: SweepReport, cell: CellRow) -> str:
-    if have_one_name([axis.path for axis in report.axes]):
+    if needs_titles([axis.path for axis in report.axes]):
         return titled(report.axes[1:], cell.settings)
     first = report.axes[0].path
     return label_of({path: value for path, value in cell.settings.items() if path != first})

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from math import inf
 
 from sim.experiments.limits_answer import hold_all, titled
-from sim.experiments.measuring import INVESTMENT, MARGIN, YEARLY_REVENUE
+from sim.experiments.measuring import INTEREST, INVESTMENT, MARGIN, YEARLY_REVENUE
 from sim.experiments.model import AxisRow, CellRow, Interval, Payback
 from sim.measure.economics import years_to_pay_back
 from sim.report.economics import NOT_GIVEN, amount, years
@@ -23,10 +23,14 @@ def payback_of(estimates: Mapping[str, Interval]) -> Payback | None:
     margin, investment = estimates[MARGIN], estimates[INVESTMENT].value
 
     def at(margin_minor: float | None) -> float | None:
-        found = years_to_pay_back(investment, margin_minor or 0)
+        found = years_to_pay_back(investment, margin_minor or 0, _interest(estimates))
         return None if found == inf else found
 
     return Payback(at(margin.value), at(margin.high), at(margin.low), has_interval=margin.half_width is not None)
+
+
+def _interest(estimates: Mapping[str, Interval]) -> float:
+    return estimates[INTEREST].value if INTEREST in estimates else 0.0
 
 
 def payback_columns(payback: Payback) -> list[float | None]:
@@ -124,10 +128,11 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
             f"Next, with {titled(axes, second.settings)}: {_result(second)}.",
             _lead(best, second, _weights(ranked)),
         ]
-    richest = max(ranked, key=lambda cell: cell.estimates[MARGIN].value)
+    richest = max(ranked, key=lambda cell: cell.estimates[MARGIN].value - _interest(cell.estimates))
     if richest is not best:
         result = "" if richest is others[0] else f": {_result(richest)}"
-        found.append(f"Of these, the margin is highest with {titled(axes, richest.settings)}{result}.")
+        what = "the margin less the first year's interest" if _interest(richest.estimates) else "the margin"
+        found.append(f"Of these, {what} is highest with {titled(axes, richest.settings)}{result}.")
     if not _meets_limits(top := _ranked(cells)[0]) and allowed:
         missed = listed(limit for limit in top.margins if not hold_all(top, [limit]))
         found.append(f"Better, but missing {missed}, is {titled(axes, top.settings)}: {_result(top)}.")

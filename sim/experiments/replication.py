@@ -19,7 +19,7 @@ from sim.report.model import Note
 from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
-RESULT_SCHEMA = 6
+RESULT_SCHEMA = 7
 """Part of the cache key. Raise it when a measure changes its meaning or a sweep needs more of a result: old results are then computed again."""
 
 
@@ -82,6 +82,7 @@ def _file_hashes(scenario: Scenario) -> list[str]:
     if scenario.fleet.replay is not None:
         files.append(scenario.fleet.replay.path)
     files += (file for _, power in scenario.network.power_sections() for _, file in power.files())
+    files += (site.duties for site in scenario.network.sites if site.duties is not None)
     return [sha256(Path(file).read_bytes()).hexdigest() for file in files]
 
 

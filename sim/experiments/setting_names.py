@@ -1,13 +1,22 @@
-"""Names and values of the settings of a site's power, as people read them: ``connection``, ``80 kW``."""
+"""Names and values of settings, as people read them: ``connection``, ``80 kW``."""
 
 import re
+from collections.abc import Callable
 from typing import Any
 
 from sim.scenario.schema import Scenario
-from sim.wording import flow_text, numeral
+from sim.wording import count, flow_text, numeral, percent
 
 _LIMIT = re.compile(r"network\.(?:sites\.(\d+)\.)?power\.(?:circuits\.(\d+)\.)?limit_([wa])")
 _PHASES = 3
+_UNITS: dict[str, Callable[[float], str]] = {
+    "_wh": lambda value: f"{numeral(value / 1000)} kWh",
+    "_w": lambda value: f"{numeral(value / 1000)} kW",
+    "_years": lambda value: count(value, "year"),
+    "interest_rate": percent,
+    "efficiency": percent,
+}
+"""Words for a value, by the end of its key."""
 
 
 def is_connection(path: str) -> bool:
@@ -21,13 +30,23 @@ def is_scheduler(path: str) -> bool:
     return path.endswith(".power.scheduler")
 
 
+def has_unit(path: str) -> bool:
+    """Whether ``value_words`` gives the setting's values a unit."""
+    return path.endswith((*_UNITS, "limit_a"))
+
+
+def without_unit(key: str) -> str:
+    """Return a key without the unit that its values get: ``capacity`` for ``capacity_wh``."""
+    return re.sub(r"_(wh?|years)$", "", re.sub(r"^(daily|wanted)_wh$", r"\1_energy", key))
+
+
 def value_words(path: str, value: Any, scenario: Scenario | None = None) -> str:
-    """Return the value of any setting; a limit with its unit. With the scenario, amperes are given in kW, too."""
+    """Return the value of any setting; power, energy and a few others with their unit. With the scenario, amperes are given in kW, too."""
     found = _LIMIT.fullmatch(path)
-    if found is None or type(value) not in (int, float):
+    if type(value) not in (int, float) or not (found or has_unit(path)):
         return flow_text(value)
-    if found[3] == "w":
-        return f"{numeral(value / 1000)} kW"
+    if found is None or found[3] == "w":
+        return next((words for end, words in _UNITS.items() if path.endswith(end)), numeral)(value)
     section = scenario and (scenario.network if found[1] is None else scenario.network.sites[int(found[1])]).power
     in_kw = f" ({numeral(_PHASES * value * section.voltage_v / 1000, 3)} kW)" if section else ""
     return f"{numeral(value)} A{in_kw}"

@@ -11,7 +11,15 @@ from typing import Any
 
 from nodes.version import VERSION
 from sim.experiments.grid import Axis, Cell
-from sim.experiments.limits_answer import axis_title, have_one_name, limits_answer, setting_name, titled
+from sim.experiments.limits_answer import (
+    IMPLIED,
+    axis_title,
+    delay_answer,
+    limits_answer,
+    needs_titles,
+    setting_name,
+    titled,
+)
 from sim.experiments.measuring import REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.experiments.payback import payback_answer, payback_of
@@ -87,7 +95,11 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         explanation=explanation,
         cpu_s=round(sum(result.cpu_s for result in results), 1),
         cells=rows,
-        answer=f"{payback_answer(axes, rows)} {limits_answer(axes, rows, first.scenario)}".strip(),
+        answer=" ".join(
+            filter(
+                None, (payback_answer(axes, rows), limits_answer(axes, rows, first.scenario), delay_answer(axes, rows))
+            )
+        ),
         mode="local" if options.is_local else VIRTUAL if options.has_nodes else MODEL,
         warnings=[
             *_notes(schedule, is_warning=True),
@@ -212,17 +224,21 @@ def _row(
         against=None if before is None else before.cell.number,
         differences={} if before is None else differences(before.in_order, results),
         runs=[_run(result, options.command_of(state, result.seed), report_of(result)) for result in results],
-        margins=_margins(results),
+        margins=_margins(results, [each for other in schedule.cells for each in other.in_order]),
         currency=currency_of(results),
         payback=payback_of(estimates),
     )
 
 
-def _margins(results: Sequence[Result]) -> dict[str, Interval | None]:
-    """Return the mean margin of each limit; None if a replication has no data for it."""
+def _margins(results: Sequence[Result], of_sweep: Sequence[Result]) -> dict[str, Interval | None]:
+    """Return the mean margin of each limit; None if a replication has no data for it.
+
+    An implied limit that some runs of the sweep have has held in the others.
+    """
     found: dict[str, Interval | None] = {}
-    for limit in dict.fromkeys(name for result in results for name in result.margins):
-        margins = [result.margins[limit] for result in results if limit in result.margins]
+    implied = [limit for limit in IMPLIED if results and any(limit in result.margins for result in of_sweep)]
+    for limit in dict.fromkeys([*(name for result in results for name in result.margins), *implied]):
+        margins = [result.margins.get(limit, 0.0) for result in results if limit in result.margins or limit in implied]
         mean = estimate([margin for margin in margins if margin is not None])
         found[limit] = None if mean is None or None in margins else interval_of(mean)
     return found
@@ -280,7 +296,7 @@ def label_of(settings: dict[str, Any]) -> str:
 
 
 def _label(cell: Cell) -> str:
-    if not have_one_name(list(cell.settings)):
+    if not needs_titles(list(cell.settings)):
         return label_of(cell.settings)
     return titled([AxisRow(path, [], axis_title(path, cell.loaded.scenario)) for path in cell.settings], cell.settings)
 

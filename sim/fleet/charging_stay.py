@@ -42,6 +42,9 @@ class Charge:
     vehicle_w: float = math.inf
     """The most that the vehicle takes at this kind of connector."""
     curve: Curve = ()
+    phases: int | None = None
+    """How many of the point's phases it uses; None: all."""
+    phase_share: float = 1.0
     room_wh: int = field(init=False, repr=False)
     """Free capacity of the battery, in whole Wh rounded down."""
     target_wh: int = field(init=False, repr=False)
@@ -154,7 +157,9 @@ class Stay:
         has_tariff = point_id in client.city.prices
         tells_idle = has_tariff and plan.tells_idle and not leaves_when_full
         until_full = leaves_when_full or tells_idle
-        supply = connect(driver, session, intake, window_end_s, tells_when_full=until_full)
+        supply = connect(
+            driver, session, intake, window_end_s, charge.phases, charge.phase_share, tells_when_full=until_full
+        )
         yield from self._stay_plugged(session, intake, supply, window_end_s, leaves_s, until_full)
         if tells_idle and intake.full_s <= driver.now_s < leaves_s:
             leaves_s = self._leaves_idle_s(point_id, plugged_s, leaves_s, intake.full_s)
@@ -191,7 +196,7 @@ class Stay:
         charge, plugged_s = self.charge_of(point_id), driver.now_s
         came_s = min(plugged_s, plan.wished_s if self._came_s is None else self._came_s)
         visit = Visit(plan.vehicle, plan.class_name, charge.target_wh, came_s, window_end_s)
-        stay = StationStay(driver, point_id, charge._battery, visit)  # noqa: SLF001 - of the same module
+        stay = StationStay(driver, point_id, charge._battery, visit, charge.phases)  # noqa: SLF001 - of the same module
         avoids_fee = not when_full and plan.idle_fee_delay_s < math.inf and point_id in driver.client.city.prices
         leaves_idle_s = partial(self._leaves_idle_s, point_id, plugged_s, leaves_s) if avoids_fee else None
         yield from stay.run(leaves_s, when_full=when_full, leaves_idle_s=leaves_idle_s)
@@ -321,7 +326,7 @@ class Stay:
         unplugged_s: float,
         segments: list[Segment],
     ) -> None:
-        plan, client = self.driver.plan, self.driver.client
+        plan, client, battery = self.driver.plan, self.driver.client, charge._battery  # noqa: SLF001 - of the same module
         self.driver.has_charged = True
         if (site := client.city.power_site_of.get(point_id)) is not None:
             client.power_log.charge(
@@ -336,6 +341,9 @@ class Stay:
                 wanted_wh=charge.target_wh,
                 max_w=charge.power_w,
                 segments=segments,
+                phases=charge.phases,
+                loads=None if charge.phases is None else site.loads_of(point_id, charge.phases),
+                battery=(battery.capacity_wh, battery.soc, battery.max_power_w, battery.curve),
             )
 
     def _limits_of(self, session: Json, bill: Json, window_end_ms: int) -> Iterator[str]:
@@ -359,13 +367,18 @@ class Stay:
             plan, point = self.driver.plan, self.driver.client.city.by_id.get(point_id)
             connector, point_w = (None, plan.power_w) if point is None else (point.connector, point.max_power_w)
             vehicle_w = min(plan.power_w, plan.ac_power_w) if connector in AC_CONNECTORS else plan.power_w
-            if (
-                plan.station is not None
-                and (site := self.driver.client.city.power_site_of.get(point_id))
-                and site.power
-            ):
-                vehicle_w = point_w  # the recorded mean power would hide how fast the site fills
-            power_w, curve = min(vehicle_w, point_w), typical_curve(connector, point_w)
-            charge = Charge(power_w, plan.capacity_wh, plan.soc, plan.taper_from, plan.wanted_wh, vehicle_w, curve)
+            site, phases, share = self.driver.client.city.power_site_of.get(point_id), None, 1.0
+            if site is not None and site.power is not None:
+                if plan.station is not None:
+                    vehicle_w = point_w  # the recorded mean power would hide how fast the site fills
+                elif connector in AC_CONNECTORS:
+                    phases, share = site.fewer_phases(point_id, plan.phases, vehicle_w)
+            power_w, curve = (
+                min(vehicle_w, point_w if phases is None else point_w * share),
+                typical_curve(connector, point_w),
+            )
+            charge = Charge(
+                power_w, plan.capacity_wh, plan.soc, plan.taper_from, plan.wanted_wh, vehicle_w, curve, phases, share
+            )
             self._charges[point_id] = charge
         return charge

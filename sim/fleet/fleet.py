@@ -16,7 +16,7 @@ from sim.fleet.arrivals import arrival_times, count_vehicles
 from sim.fleet.city import City, build_city
 from sim.fleet.far_points import far_points_warnings
 from sim.fleet.outages import Outage, outages_of
-from sim.fleet.own_fleet import next_days_plan, own_plans
+from sim.fleet.own_fleet import log_missed_duties, next_days_plan, own_plans, timetables_of, with_timetables
 from sim.fleet.plan import Plan, draw_plan
 from sim.fleet.power_setup import Locate, add_power_sites
 from sim.fleet.recorded_sessions import (
@@ -56,7 +56,8 @@ class Fleet:
         self._sessions: list[RecordedSession] = [] if replay is None else read_sessions(replay, warnings)
         stations = stations_of(self._sessions) if replay is not None and replay.site is None else []
         network = scenario.network if replay is None else network_for(self._sessions, replay, scenario.network)
-        visits = self._visit_bounds()
+        timetables = timetables_of(scenario)
+        visits = with_timetables(self._visit_bounds(), timetables)
         network = visits.admitted_by(network)
         self.drain_s = visits.drain_s(scenario.time)
         """How long vehicles may stay after ``time.duration_s``: as the scenario says, or else as long as they need."""
@@ -72,7 +73,7 @@ class Fleet:
         count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)
         drawn = count + sum(len(each.vehicles) for each in self._visitors)
-        self._own = own_plans(scenario, self.city, self._randomness, drawn)
+        self._own = own_plans(scenario, self.city, self._randomness, drawn, timetables)
         self._count: int = drawn + len(self._own)
         add_groups(self.city, scenario, self._plans())
         self.city.warnings += [*warnings, *warnings_of(scenario, self.city)]
@@ -163,6 +164,7 @@ class Fleet:
                 plan = next_days_plan(plan, before, energy_wh, environment.now)
             vehicle = kind(plan, client)
             yield from vehicle.run()
+            log_missed_duties(plan, vehicle.energy_wh, client.power_log)
             return plan, vehicle.energy_wh
 
         environment = client.environment

@@ -1,26 +1,64 @@
-"""A site's own vehicles: the same ones return every day, and what they didn't get they still lack on the next."""
+"""A site's own vehicles: the same ones return every day or by a timetable, and what they didn't get they still lack."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
+from dataclasses import replace
+from itertools import pairwise
 from math import inf
 from random import Random
+from typing import TYPE_CHECKING
 
 from nodes.domain.frozen import replaced
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City
 from sim.fleet.generated_points import CitySite
 from sim.fleet.plan import Plan, draw_visit
+from sim.power_log import PowerLog
 from sim.scenario.distribution import Distribution
 from sim.scenario.schema import Scenario
 from sim.scenario.sites import Site
-from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.week import daily_periods
+from sim.scenario.vehicle_class import VehicleClass, is_satisfied
+from sim.scenario.visits import VisitBounds
+
+if TYPE_CHECKING:
+    from sim.fleet.timetable import Duty, Timetable
 
 _ROUNDING_WH = 1e-6
 """Further room in a battery, so that floating-point errors cost no watt-hour of what is wanted."""
+_SHORTEST_BREAK_S = 600
+"""Between two duties. A shorter break isn't worth plugging in, so the two count as one."""
+_LONGEST_STAY_S = 7 * 86_400
+_LAST_STAY_S = 86_400
+"""Of a vehicle that has no further duty."""
 
 
-def own_plans(scenario: Scenario, city: City, randomness: Randomness, first: int) -> list[Plan]:
+def timetables_of(scenario: Scenario) -> dict[str, "Timetable"]:
+    """Return the timetable of each site that has one, by its name. Raises ``DocumentError``."""
+    found = {}
+    for site in scenario.network.sites:
+        if site.duties is not None:
+            from sim.fleet.timetable import Timetable  # other runs don't wait for the readers of tables
+
+            found[site.name] = Timetable(site.duties, scenario.time, _classes_at(site, scenario))
+    return found
+
+
+def with_timetables(bounds: VisitBounds, timetables: Mapping[str, "Timetable"]) -> VisitBounds:
+    """Return bounds of visits that include the stays between duties."""
+    stays_s: list[float] = [_LAST_STAY_S] if timetables else []
+    for duties in (duties for timetable in timetables.values() for duties in timetable.duties.values()):
+        stays_s += (min(_LONGEST_STAY_S, after.out_s - before.back_s) for before, after in pairwise(duties))
+    longest_s = max(stays_s, default=0)
+    return replace(
+        bounds,
+        longest_stay_s=max(bounds.longest_stay_s, longest_s),
+        after_arrivals_s=max(bounds.after_arrivals_s, longest_s),
+    )
+
+
+def own_plans(
+    scenario: Scenario, city: City, randomness: Randomness, first: int, timetables: Mapping[str, "Timetable"]
+) -> list[Plan]:
     """Return a plan for each return of each site's own vehicles, by arrival, numbered from ``first``.
 
     They assume that the vehicle left with all it wanted the day before; ``next_days_plan`` corrects that.
@@ -29,7 +67,11 @@ def own_plans(scenario: Scenario, city: City, randomness: Randomness, first: int
         plan
         for spec, site in zip(scenario.network.sites, city.sites, strict=True)
         if spec.own_vehicles is not None
-        for plan in _plans_at(site, spec, scenario, city, randomness)
+        for plan in (
+            _plans_by_timetable(site, spec, scenario, city, randomness, timetables[spec.name])
+            if spec.name in timetables
+            else _plans_at(site, spec, scenario, city, randomness)
+        )
     ]
     plans.sort(key=lambda plan: plan.arrival_s)
     return [replaced(plan, vehicle=vehicle) for vehicle, plan in enumerate(plans, first)]
@@ -43,19 +85,30 @@ def next_days_plan(plan: Plan, previous: Plan, energy_wh: float, now_s: float) -
     return replaced(plan, arrival_s=max(plan.arrival_s, now_s))
 
 
+def log_missed_duties(plan: Plan, energy_wh: float, log: PowerLog) -> None:
+    """Record it if an own vehicle lacked energy before a stay that gave it ``energy_wh``, or does so for its last duty."""
+    assert plan.site is not None
+    assert plan.own is not None
+    assert plan.leaves_s is not None
+    if plan.missing_wh > 1:
+        log.missed_duty(plan.site.name, plan.own, plan.arrival_s, plan.missing_wh)
+    if not is_satisfied(has_wh := plan.soc * plan.capacity_wh + energy_wh, plan.last_duty_wh):
+        log.missed_duty(plan.site.name, plan.own, plan.leaves_s, plan.last_duty_wh - has_wh)
+
+
 def _lacking(plan: Plan, lacking_wh: float, full_wh: float) -> Plan:
     """Return the plan of a vehicle that arrives with that much less than ``full_wh``, or else empty."""
     wanted_wh = max(1, round(min(lacking_wh, full_wh)))
-    return replaced(plan, wanted_wh=wanted_wh, soc=max(0.0, (full_wh - wanted_wh - _ROUNDING_WH) / plan.capacity_wh))
+    soc = max(0.0, (full_wh - wanted_wh - _ROUNDING_WH) / plan.capacity_wh)
+    return replaced(plan, wanted_wh=wanted_wh, soc=soc, missing_wh=plan.missing_wh + max(0.0, lacking_wh - full_wh))
 
 
 def _plans_at(site: CitySite, spec: Site, scenario: Scenario, city: City, randomness: Randomness) -> Iterator[Plan]:
     """Yield the plans of a site's vehicles. Each vehicle and day has its own random streams, so that one more changes no other."""
     time, fleet = scenario.time, spec.own_vehicles
     assert fleet is not None
-    periods = list(daily_periods(fleet.returns, time.start, time.duration_s, time.zone))
-    classes = [each for each in scenario.fleet.classes if spec.owns(each.name)]
-    for number, usual in enumerate(_apportioned(classes, fleet.count), 1):
+    periods = fleet.periods(time.start, time.duration_s, time.zone)
+    for number, usual in enumerate(_apportioned(_classes_at(spec, scenario), fleet.count or 0), 1):
         kind = _with_one_battery(usual, randomness.stream("own_battery", f"{site.slug}/{number}"))
         left_s = -inf
         for day, begin_s, end_s in periods:
@@ -67,9 +120,59 @@ def _plans_at(site: CitySite, spec: Site, scenario: Scenario, city: City, random
                 continue
             plan = _with_days_energy(draw_visit([kind], city, randomness, 0, arrival_s, site, stream, time), kind, rng)
             left_s = arrival_s + plan.stay_s if plan.leaves_s is None else plan.leaves_s
-            patience_s = plan.patience_s if "patience_s" in usual.model_fields_set else inf
-            plan = replaced(plan, leaves_s=left_s, own=f"{site.name} {number}")
-            yield replaced(plan, patience_s=min(patience_s, plan.longest_wait_s))
+            yield _as_own(plan, usual, f"{site.name} {number}", left_s)
+
+
+def _plans_by_timetable(
+    site: CitySite, spec: Site, scenario: Scenario, city: City, randomness: Randomness, timetable: "Timetable"
+) -> Iterator[Plan]:
+    """Yield a plan for each return from a duty. Every vehicle begins its first duty full."""
+    time, by_share = scenario.time, _apportioned(_classes_at(spec, scenario), len(timetable.duties))
+    for name, all_duties in timetable.duties.items():
+        usual, stream = timetable.classes.get(name) or next(by_share), f"{site.slug}/duties/{name}"
+        kind, rng = (
+            _with_one_battery(usual, randomness.stream("own_battery", stream)),
+            randomness.stream("own_day", stream),
+        )
+        duties = _joined(all_duties, kind, rng)
+        for number, (duty, after) in enumerate(zip(duties, [*duties[1:], None], strict=False)):
+            if not 0 <= duty.back_s < time.duration_s:
+                continue
+            stay_s = _LAST_STAY_S if after is None else min(_LONGEST_STAY_S, after.out_s - duty.back_s)
+            plan = draw_visit([kind], city, randomness, 0, duty.back_s, site, f"{stream}/{number}", time)
+            plan = replaced(
+                _lacking(plan, duty.energy_wh, _full_wh(plan, kind, rng)),
+                stay_s=stay_s,
+                leaves_when_full=bool(kind.leaves_when_full),
+                last_duty_wh=after.energy_wh if after is not None and after.back_s >= time.duration_s else 0.0,
+            )
+            yield _as_own(plan, usual, f"{site.name} {name}", duty.back_s + stay_s)
+
+
+def _joined(duties: Sequence["Duty"], kind: VehicleClass, rng: Random) -> list["Duty"]:
+    """Return the duties with their energy. Those with too short a break between them become one."""
+    joined: list[Duty] = []
+    for duty in duties:
+        energy_wh = duty.energy_wh + (duty.km * kind.wh_per_km.draw(rng) if kind.wh_per_km else 0.0)
+        if joined and duty.out_s - joined[-1].back_s < _SHORTEST_BREAK_S:
+            joined[-1] = joined[-1]._replace(back_s=duty.back_s, energy_wh=joined[-1].energy_wh + energy_wh)
+        else:
+            joined.append(duty._replace(energy_wh=energy_wh))
+    return joined
+
+
+def _as_own(plan: Plan, kind: VehicleClass, name: str, leaves_s: float) -> Plan:
+    """Return the plan of a vehicle that waits for a charger as long as it can, unless its class says how long."""
+    patience_s = plan.patience_s if "patience_s" in kind.model_fields_set else inf
+    return replaced(plan, leaves_s=leaves_s, own=name, patience_s=min(patience_s, plan.longest_wait_s))
+
+
+def _classes_at(site: Site, scenario: Scenario) -> list[VehicleClass]:
+    return [each for each in scenario.fleet.classes if site.owns(each.name)]
+
+
+def _full_wh(plan: Plan, kind: VehicleClass, rng: Random) -> float:
+    return plan.capacity_wh * (1.0 if kind.wanted_soc is None else min(1.0, kind.wanted_soc.draw(rng)))
 
 
 def _apportioned(classes: Sequence[VehicleClass], vehicles: int) -> Iterator[VehicleClass]:
@@ -94,7 +197,7 @@ def _with_one_battery(kind: VehicleClass, rng: Random) -> VehicleClass:
 
 def _with_days_energy(plan: Plan, kind: VehicleClass, rng: Random) -> Plan:
     """Return the plan of a vehicle that has used ``daily_wh``, or else as much as a visitor of its class would want."""
-    full_wh = plan.capacity_wh * (1.0 if kind.wanted_soc is None else min(1.0, kind.wanted_soc.draw(rng)))
+    full_wh = _full_wh(plan, kind, rng)
     if kind.daily_wh is not None:
         return _lacking(plan, kind.daily_wh.draw(rng), full_wh)
     if kind.wanted_wh is not None:

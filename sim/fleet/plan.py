@@ -88,6 +88,12 @@ class Plan:
     """Whether the node learns that the vehicle is full. False for a recorded session of which that isn't known."""
     moves: bool = False
     """Whether the driver moves or extends the reservation."""
+    phases: int | None = None
+    """On how many it charges with alternating current, if its class says so."""
+    missing_wh: float = 0.0
+    """Of an own vehicle: what it lacked for the duty from which it returns."""
+    last_duty_wh: float = 0.0
+    """What it needs for its next duty, if it doesn't return from that within the run."""
 
     def end_of_stay_s(self, start_s: float) -> float:
         """Return when a stay ends that starts then."""
@@ -180,6 +186,7 @@ def draw_visit(
         connectors=None if kind.connectors is None else frozenset(kind.connectors),
         priority=kind.priority,
         group=kind.group,
+        phases=kind.battery.phases,
     )
     if kind.accepted_price_per_kwh is not None:
         plan = replaced(plan, accepted_price=kind.accepted_price_per_kwh.draw(randomness.stream("price", stream)))

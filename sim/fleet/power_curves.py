@@ -1,83 +1,20 @@
-"""A building's load and solar power over a run, and how they and schedules become the weeks that nodes know."""
+"""How curves and schedules become the weeks that nodes know."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from datetime import UTC, datetime, tzinfo
 from itertools import groupby, pairwise
-from math import ceil, floor, inf
+from math import ceil, floor
 
-from nodes.documents.table_cells import date_order, moment, number
-from nodes.documents.tables import Table, read_table
 from nodes.domain.sites.site import Weekday
 from sim.history import Json
 from sim.scenario.schema import Time
 from sim.scenario.week import DAY_MIN, WEEK_MIN, Step, steps_by_time
-from sim.wording import numeral
 
 _MONDAY = datetime(2024, 1, 1, tzinfo=UTC)
 _DAYS = [day.value for day in Weekday]
 _QUARTER_S = 900
 """Nodes take a curve in quarters of an hour."""
 _QUARTERS = WEEK_MIN * 60 // _QUARTER_S
-_WATTS = {"power_w": 1, "w": 1, "watts": 1, "power_kw": 1_000, "kw": 1_000}
-"""Names of the column, with the watts of its unit."""
-_LEAST_PEAK_W = 1_000
-
-
-def read_curve(path: str, time: Time) -> list[Step]:
-    """Return the watts of a file of ``time,power_w``, in seconds after the scenario's start. Raises ``DocumentError``.
-
-    A value holds until the next row; the last for as long as the one before it. They have to cover ``time.duration_s``.
-    """
-    table = read_table(path)
-    times = table.find("time", "timestamp", "start", "datetime")
-    name = next((name for name in _WATTS if table.find(name) is not None), "")
-    if times is None or (powers := table.find(name or "power_w")) is None:
-        message = f"expected the columns time, and power_w or power_kw; found {', '.join(table.header)}"
-        raise table.error(table.header_line, None, message)
-    lines, steps = [table.header_line], []
-    for line, step in _rows(table, times, powers, time):
-        lines.append(line)
-        steps.append((step[0], step[1] * _WATTS[name]))
-    peak_w = max((watts for _, watts in steps), default=0)
-    if 0 < peak_w < _LEAST_PEAK_W and _WATTS[name] == 1:
-        raise table.error(
-            table.header_line, powers, f"the peak is {numeral(peak_w)} W; for kilowatts name the column power_kw"
-        )
-    if len(steps) < 2 or steps[0][0] > 0 or 2 * steps[-1][0] - steps[-2][0] < time.duration_s:
-        first, last = (_local(time, at_s) for at_s in (0, time.duration_s))
-        found = f"rows from {_local(time, steps[0][0])} to {_local(time, steps[-1][0])}" if steps else "no rows"
-        line = lines[1] if steps and steps[0][0] > 0 else lines[-1]
-        raise table.error(line, times, f"the run is from {first} to {last}, but the file has {found}")
-    usual_s = sorted(after[0] - before[0] for before, after in pairwise(steps))[(len(steps) - 1) // 2]
-    for line, (before, after) in zip(lines[2:], pairwise(steps), strict=True):
-        if after[0] - before[0] > 24 * max(usual_s, 3_600) and after[0] > 0 and before[0] < time.duration_s:
-            raise table.error(line, times, f"rows are missing since {_local(time, before[0])}")
-    return steps
-
-
-def _rows(table: Table, times: int, powers: int, time: Time) -> Iterator[tuple[int, Step]]:
-    order, mark, last_s = date_order(table.column(times)), table.decimal_mark(powers), -inf
-    for line, cells in table.rows():
-        column = times
-        try:
-            at = moment(cells[times], time.zone, order)
-            column = powers
-            watts = number(cells[powers], mark)
-        except ValueError as error:
-            raise table.error(line, column, str(error)) from error
-        at_s = at.timestamp() if at.timestamp() > last_s else at.replace(fold=1).timestamp()  # clocks went back
-        if at_s <= last_s:
-            raise table.error(line, times, "expected a later time than in the row before")
-        if watts < 0:
-            raise table.error(
-                line, powers, f"expected 0 or more, found {numeral(watts)}; what is generated goes into solar"
-            )
-        last_s = at_s
-        yield line, (at_s - time.start.timestamp(), watts)
-
-
-def _local(time: Time, at_s: float) -> str:
-    return f"{datetime.fromtimestamp(time.start.timestamp() + at_s, time.zone):%Y-%m-%d %H:%M}"
 
 
 def zone_for_nodes(time: Time) -> str:

@@ -7,18 +7,16 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from functools import partial
 from math import inf
-from operator import itemgetter
 from typing import TYPE_CHECKING
 
 from nodes.documents import DocumentError, Path, Problem
 from nodes.documents.problems import dotted, suggestion
 from nodes.domain.ids import point_id
 from sim.fleet.city import City
-from sim.fleet.power_sites import PowerSite
+from sim.fleet.power_sites import ONE_PHASE_W_MAX, PowerSite
 from sim.history import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario, Time
-from sim.scenario.week import Step
 
 if TYPE_CHECKING:
     from nodes.domain.sites.site import Site
@@ -29,8 +27,6 @@ Locate = Callable[[Path, str], Problem]
 _NETWORK = "network"
 """Name of the site of all points that are in no other."""
 _PHASES = ("L1", "L2", "L3")
-_ONE_PHASE_W_MAX = 7_400
-"""32 A at 230 V, as chargers are labelled."""
 
 
 def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate | None = None) -> None:
@@ -51,10 +47,11 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
                 raise DocumentError([locate((*path, key), f"there is no file {file_name}")])
         if site.power.prices is not None:
             city.warnings += _read_prices(
-                site, site.power.prices, scenario, end_s, partial(locate, (*path, "prices")) if is_costed else None
+                site, site.power, scenario, end_s, partial(locate, (*path, "prices")) if is_costed else None
             )
         if site.power.has_limit:
             assert site.node_id is not None
+            city.warnings += _read_curves(site, site.power, scenario.time, end_s)
             _define(site, _name_of(site.power.scheduler, names), scenario.time, end_s, partial(_within, locate, path))
             file = city.files[site.node_id]
             file["sites"] = [*file.get("sites", ()), site.definition]
@@ -113,7 +110,13 @@ def _sites_of(city: City, scenario: Scenario, locate: Locate) -> Iterator[tuple[
     for number, (site, described) in enumerate(zip(city.sites, network.sites, strict=True)):
         points = {each: left[site.node_id].pop(each) for each in site.points if each in left[site.node_id]}
         path: Path = ("network", "sites", number, "power")
-        yield path, PowerSite(site.name, site.slug, site.node_id, points, described.power, start_s)
+        surcharge = (described.economics and described.economics.energy_price_per_kwh) or 0.0
+        yield (
+            path,
+            PowerSite(
+                site.name, site.slug, site.node_id, points, described.power, start_s, surcharge_per_kwh=surcharge
+            ),
+        )
     left = {node_id: points for node_id, points in left.items() if points}
     path, power = ("network", "power"), network.power
     taken = {each for site in city.sites for each in (site.slug, site.name)}
@@ -135,30 +138,44 @@ def _sites_of(city: City, scenario: Scenario, locate: Locate) -> Iterator[tuple[
 
 
 def _read_prices(
-    site: PowerSite, path: str, scenario: Scenario, end_s: float, refusal: Callable[[str], Problem] | None
+    site: PowerSite, power: Power, scenario: Scenario, end_s: float, refusal: Callable[[str], Problem] | None
 ) -> list[str]:
     """Give the site the prices of the run; return warnings about their file. With ``refusal``, another currency is an error."""
-    from nodes.sites.prices import read_prices
+    from sim.fleet.site_series import run_prices  # runs without such files don't wait for it
 
-    time, currency = scenario.time, scenario.network.currency or "BRL"
-    prices = read_prices(path, time.zone)
-    prices.check_covers(site.start_s, site.start_s + time.duration_s)
-    first, last = (bisect_right(prices.steps, site.start_s + at_s, key=itemgetter(0)) for at_s in (0, end_s))
-    site.prices = prices.steps[first - 1 : last]
-    if prices.until_s < site.start_s + end_s:
-        site.ends_s["prices"] = prices.until_s - site.start_s
+    currency = scenario.network.currency or "BRL"
+    prices = run_prices(power, scenario.time, end_s, currency)
+    site.prices = [(site.start_s + from_s, price) for from_s, price in prices.steps]
+    if prices.until_s < end_s:
+        site.ends_s["prices"] = prices.until_s
     if prices.currency in (None, currency):
-        return list(prices.notes)
+        return list(prices.warnings)
     if refusal is not None:
         raise DocumentError([refusal(f"its prices are in {prices.currency}{_not_converted(currency)}")])
-    return [*prices.notes, f"{path}: its prices are in {prices.currency}, but network.currency is {currency}"]
+    return [
+        *prices.warnings,
+        f"{power.prices}: its prices are in {prices.currency}, but network.currency is {currency}",
+    ]
+
+
+def _read_curves(site: PowerSite, power: Power, time: Time, end_s: float) -> Iterator[str]:
+    """Give the site its building's load and its solar power; yield warnings about their files."""
+    for key in ("load", "solar"):
+        if getattr(power, key) is not None:
+            from sim.fleet.site_series import run_curve
+
+            curve = run_curve(power, key, time, end_s)
+            site.curves[key] = curve.steps
+            if curve.until_s < end_s:
+                site.ends_s[key] = curve.until_s
+            yield from curve.warnings
 
 
 def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: Locate) -> None:
     """Give a site its definition, as the nodes check it, and its limits over the run. ``scheduler``: its name there."""
     from nodes.sites.definition import site_from  # runs without a limit don't wait for these
     from nodes.sites.own_schedulers import SchedulerError, load_scheduler
-    from sim.fleet.power_curves import read_curve, weekly_curve, weekly_limits, zone_for_nodes
+    from sim.fleet.power_curves import weekly_curve, weekly_limits, zone_for_nodes
 
     power = site.power
     assert power is not None
@@ -179,11 +196,8 @@ def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: L
     if power.schedule:
         key = "limit_w" if power.limit_a is None else "limit_a"
         definition["schedule"] = weekly_limits(power.schedule, key, getattr(power, key), time)
-    curves = {key: read_curve(path, time) for key in ("load", "solar") if (path := getattr(power, key)) is not None}
-    for key, steps in curves.items():
+    for key, steps in site.curves.items():
         definition[key] = weekly_curve(steps, time, end_s, is_load=key == "load")
-        if (until_s := 2 * steps[-1][0] - steps[-2][0]) < end_s:
-            site.ends_s[key] = until_s
     record = site_from(definition, point_id(site.node_id, site.slug))
     if isinstance(record, list):
         problems = (
@@ -196,7 +210,7 @@ def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: L
     site.min_w = {
         each.point_id: float(min(record.min_power_of(each), site.points[each.point_id])) for each in record.points
     }
-    _take_limits(site, record, curves, end_s)
+    _take_limits(site, record, end_s)
 
 
 def _wiring(site: PowerSite, power: Power, locate: Locate) -> Iterator[Json]:
@@ -216,24 +230,27 @@ def _wiring(site: PowerSite, power: Power, locate: Locate) -> Iterator[Json]:
             raise DocumentError([locate(("circuits", number, "chargers", place), message)])
     for number, (slug, max_w) in enumerate(zip(slugs, site.points.values(), strict=True)):
         turn = number % len(_PHASES) if power.rotates_phases else 0
-        phases = [*_PHASES[turn:], *_PHASES[:turn]][: power.phases or (1 if max_w <= _ONE_PHASE_W_MAX else 3)]
+        phases = [*_PHASES[turn:], *_PHASES[:turn]][: power.phases or (1 if max_w <= ONE_PHASE_W_MAX else 3)]
         entry: Json = {"point_id": slug, "phases": phases, "reserved_w": min(power.reserved_w, max_w)}
         yield entry | {"circuit": circuits[slug]} if slug in circuits else entry
 
 
-def _take_limits(site: PowerSite, record: "Site", curves: dict[str, list[Step]], end_s: float) -> None:
+def _take_limits(site: PowerSite, record: "Site", end_s: float) -> None:
     """Give the site its true limits: with the curves as their files have them, not as the week that nodes get."""
     from nodes.sites.limits import SiteLimits
 
-    limits, start_s = SiteLimits(replace(record, load=(), solar=())), site.start_s
+    limits = site.wiring = SiteLimits(replace(record, load=(), solar=()))
+    start_s, curves, shares = site.start_s, site.curves, site.connection_shares
     site.loads = {each: limits.loads(each) for each in site.points}
-    shares = [0.0 if row.circuit is not None else 1.0 if row.phase is None else 1 / len(_PHASES) for row in limits.rows]
     times_s = {from_s - start_s for from_s, _ in limits.ahead(start_s, start_s + end_s)}
     times_s |= {from_s for steps in curves.values() for from_s, _ in steps if 0 < from_s < end_s}
     for at_s in sorted({0.0, *times_s}):
         watts = {key: steps[bisect_right(steps, (at_s, inf)) - 1][1] for key, steps in curves.items()}
-        others_w = watts.get("load", 0.0) - watts.get("solar", 0.0)
-        rows = zip(limits.at(start_s + at_s), shares, strict=True)
-        left_w = tuple(max(0.0, limit_w - share * others_w) for limit_w, share in rows)
-        if not site.limits or site.limits[-1][1] != left_w:
+        others_w, rows_w = watts.get("load", 0.0) - watts.get("solar", 0.0), limits.at(start_s + at_s)
+        left_w = tuple(max(0.0, limit_w - share * others_w) for limit_w, share in zip(rows_w, shares, strict=True))
+        is_new = not site.connection or site.connection[-1][1] != rows_w[0]
+        if is_new or (site.limits[-1][1], site.others[-1][1]) != (left_w, others_w):
             site.limits.append((at_s, left_w))
+            site.others.append((at_s, others_w))
+        if is_new:
+            site.connection.append((at_s, rows_w[0]))

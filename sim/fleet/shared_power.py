@@ -13,6 +13,7 @@ from nodes.sites.decision import Decider
 from nodes.sites.own_schedulers import load_scheduler
 from nodes.sites.schedulers import SCHEDULERS
 from nodes.sites.situation import Car, Situation, Visit
+from sim.fleet.battery_reserve import BatteryReserve
 from sim.fleet.intake import Intake
 from sim.fleet.power_sites import PowerSite
 from sim.power_log import PowerLog
@@ -37,14 +38,20 @@ class Plug:
     )  # fmt: skip
 
     def __init__(
-        self, site: PowerSite, point_id: str, intake: Intake, arrival_s: float, departure_s: float | None
+        self,
+        site: PowerSite,
+        point_id: str,
+        intake: Intake,
+        arrival_s: float,
+        departure_s: float | None,
+        phases: int | None = None,
     ) -> None:
         self.point_id = point_id
         self.intake = intake
         self.arrival_s = self.since_s = arrival_s
         self.departure_s = departure_s
-        self.loads = site.loads[point_id]
-        self.min_w = site.min_w[point_id]
+        self.loads = site.loads_of(point_id, phases)
+        self.min_w = site.min_w[point_id] * site.fewer_phases(point_id, phases, inf)[1]
         self.tie = ""
         """Orders those that came at the same time: a reserved point's id. Others keep the order in which they plugged in."""
         self.given_w = 0.0
@@ -59,7 +66,8 @@ class SharedPower:
 
     The scheduler decides at multiples of ``period_s``, and when a limit changes. In between, a vehicle that comes takes what
     is free, and power that becomes free goes to those that are short of it. That takes constant time, and while nobody is
-    short, nothing is decided. A scheduler that may hold power back (``cheapest``, a user's own) decides all of this itself.
+    short, nothing is decided. A scheduler that may hold power back (``cheapest``, a user's own) decides all of this itself,
+    and so does any at a site with a battery, which adds to the limit what it can give until the next decision.
     """
 
     def __init__(self, environment: Environment, site: PowerSite, log: PowerLog) -> None:
@@ -71,7 +79,13 @@ class SharedPower:
         self._period_s = site.power.period_s
         self._knows_needs = site.power.knows_departures
         self._decider = Decider(load_scheduler(site.power.scheduler))
-        self._gives_all = site.power.scheduler in SCHEDULERS and site.power.scheduler != "cheapest"
+        self._battery = None if site.power.storage is None else BatteryReserve(site, site.power.storage, self._period_s)
+        self._gives_all = (
+            site.power.scheduler in SCHEDULERS and site.power.scheduler != "cheapest" and not self._battery
+        )
+        has_solar = "solar" in site.curves
+        self._surplus = [(site.start_s + from_s, max(0.0, -others_w)) for from_s, others_w in site.others if has_solar]
+        self._surplus_price = (site.power.feed_in_per_kwh or 0.0) - site.surcharge_per_kwh
         self._plugs: dict[str, Plug] = {}
         """Those that need energy, by point."""
         self._occupied = 0
@@ -95,13 +109,14 @@ class SharedPower:
         departure_s: float,
         full: Event | None = None,
         tie: str = "",
+        phases: int | None = None,
     ) -> Plug:
         """Let a vehicle take its share from now on. ``full`` is triggered when it has its energy."""
         now_s = self._environment.now
         if point_id in self._plugs:  # its session was ended, which it hasn't noticed yet
             self._release(self._plugs[point_id])
         known_s = self._start_s + departure_s if self._knows_needs else None
-        plug = Plug(self._site, point_id, intake, self._start_s + now_s, known_s)
+        plug = Plug(self._site, point_id, intake, self._start_s + now_s, known_s, phases)
         plug.full, plug.tie = full, tie
         self._occupied += 1
         if intake.full_s <= now_s:
@@ -167,9 +182,12 @@ class SharedPower:
         if self._ordered is None:
             self._ordered = sorted(self._plugs.values(), key=_order_of)
         plugs = self._ordered
+        if self._battery is not None:
+            self._battery.advance(now_s)
         if not plugs:
             return
         self._take_limits(due_s)
+        limits_w = self._limits_w if self._battery is None else self._battery.added_to(self._limits_w)
         cars = []
         for plug in plugs:
             intake = plug.intake
@@ -185,12 +203,23 @@ class SharedPower:
         epoch_s = self._start_s + now_s
         free = max(0, len(self._site.points) - self._occupied)
         situation = Situation(
-            epoch_s, self._period_s, cars, self._limits_w, self._ahead, self._site.prices, self._past, free
+            epoch_s,
+            self._period_s,
+            cars,
+            limits_w,
+            self._ahead,
+            self._site.prices,
+            self._past,
+            free,
+            self._surplus,
+            self._surplus_price,
         )
         power_w, problem = self._decider.decide_now(situation)
         if problem is not None and problem not in self._problems and len(self._problems) < _PROBLEMS_MAX:
             self._problems.add(problem)
             self._log.problem(self._site.name, now_s, problem)
+        if self._battery is not None:
+            self._battery.chargers_w = sum(power_w.values())
         self._follow(plugs, cars, power_w, now_s, self._tick_from(due_s + _ROUNDING_S))
 
     def _follow(

@@ -9,7 +9,7 @@ from sim.fleet.city import City
 from sim.fleet.generated_points import CitySite
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import VehicleClass
-from sim.scenario.week import Step, daily_periods, mean_arrivals
+from sim.scenario.week import Step, mean_arrivals
 from sim.wording import duration
 
 
@@ -75,11 +75,7 @@ def warnings_of(scenario: Scenario, city: City) -> Iterator[str]:
     time = scenario.time
     hours = time.duration_s / 3_600
     for site in scenario.visited_sites:
-        periods = (
-            ()
-            if site.own_vehicles is None
-            else daily_periods(site.own_vehicles.returns, time.start, time.duration_s, time.zone)
-        )
+        periods = () if site.own_vehicles is None else site.own_vehicles.periods(time.start, time.duration_s, time.zone)
         if cut := [str(day) for day, begin_s, end_s in periods if begin_s < 0 or end_s > time.duration_s]:
             yield (
                 f"{site.name}: the run has only a part of own_vehicles.returns on {' and '.join(cut)}, so fewer vehicles come; "

@@ -14,6 +14,7 @@ from sim.charger.energy import MJ_PER_WH, Vehicle, Visit
 from sim.charger.station import Station
 from sim.fleet.city import CityStation
 from sim.fleet.client import FleetClient, SingleUseIdentities
+from sim.fleet.power_sites import ONE_PHASE_W_MAX
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
 from sim.scenario.quirks import Quirk
@@ -35,7 +36,6 @@ _OVERSTAY_SHARE = 0.2
 _DODGING_SHARE = 0.3
 """Where drivers stay idle, they also try to avoid the no-show fee: in that share of their reservations."""
 _NEARLY_FULL_PERCENT = (85, 98)
-_ONE_PHASE_W_MAX = 7_400
 _MIN_CURRENTS_A = (6, 6, 6, 6, 6, 6, 8)
 _SECOND_CAR_SHARE = 0.5
 """At a station that loses the ids of refused transactions: share of visits with a card that charges at another connector."""
@@ -175,7 +175,7 @@ class StationDrivers:
         point_id = self._place.points[connector.id - 1].id
         site = None if self._client is None else self._client.city.power_site_of.get(point_id)
         if site is not None and site.definition is not None:
-            vehicle.phases = 1 if vehicle.power_w <= _ONE_PHASE_W_MAX else 3
+            vehicle.phases = 1 if vehicle.power_w <= ONE_PHASE_W_MAX else 3
             vehicle.min_current_a = self._rng.choice(_MIN_CURRENTS_A)
 
     async def _start_by_app(self, connector: Connector, driver: StationDriver, vehicle: Vehicle) -> str | None:

@@ -20,14 +20,16 @@ _DELIVERY_S = (1.0, 2.0, 4.0, 8.0)
 class StationStay:
     """One stay, after the driver has started by app."""
 
-    def __init__(self, driver: Driver, point_id: str, battery: Battery, visit: Visit) -> None:
+    def __init__(
+        self, driver: Driver, point_id: str, battery: Battery, visit: Visit, phases: int | None = None
+    ) -> None:
         self._station, self._visitors = driver.client.stations[point_id]
         self._connector = self._station.connectors[_CONNECTOR]
         self._driver = driver
         self._wanted_wh = int(visit.wanted_wh)
         wanted_wh = max(1, self._wanted_wh)
         self._curve = _cut(battery, wanted_wh)
-        self._vehicle = Vehicle(wanted_wh, 0, ceil(battery.max_power_w), flows=[], visit=visit)
+        self._vehicle = Vehicle(wanted_wh, 0, ceil(battery.max_power_w), phases=phases or 3, flows=[], visit=visit)
         """Its battery is only the part that the driver wants filled, so it stops by itself."""
         self.full_s = inf
         """When it had the energy."""

@@ -27,8 +27,12 @@ _FULL_ASK_S = 60.0
 class LimitFollower:
     """The part of a charging point without a station that obeys its node. Its requests are not in the history."""
 
-    def __init__(self, driver: Driver, session: Json, intake: Intake, reserved_w: float, full: Event) -> None:
+    def __init__(
+        self, driver: Driver, session: Json, intake: Intake, reserved_w: float, full: Event, phase_share: float = 1.0
+    ) -> None:
         self._driver = driver
+        self._phase_share = phase_share
+        """A limit is a current on each phase, so a vehicle on fewer phases gets only this share of its watts."""
         self._environment = driver.client.environment
         self._session = session
         self._intake = intake
@@ -83,7 +87,7 @@ class LimitFollower:
         if not self._is_plugged:
             return
         intake, now_s, before_s = self._intake, self._driver.now_s, self._intake.full_s
-        intake.offer(now_s, watts)
+        intake.offer(now_s, watts * self._phase_share)
         if now_s < intake.full_s < inf and intake.full_s != before_s:
             self._environment.timeout(intake.full_s - now_s).callbacks.append(partial(self._is_full, intake.full_s))
 
@@ -122,10 +126,13 @@ class _ModelSupply(Supply):
         point_id: str,
         intake: Intake,
         departure_s: float,
+        phases: int | None,
     ) -> None:
         super().__init__(driver, full)
         self._shared = shared
-        self._plug = shared.plug_in(point_id, intake, departure_s, full, "" if driver.plan.walks_up else point_id)
+        self._plug = shared.plug_in(
+            point_id, intake, departure_s, full, "" if driver.plan.walks_up else point_id, phases
+        )
 
     def unplug(self) -> None:
         self._shared.unplug(self._plug)
@@ -134,10 +141,10 @@ class _ModelSupply(Supply):
 class _NodeSupply(Supply):
     """A share that the point's node decides. A vehicle that becomes full sends a reading at once."""
 
-    def __init__(self, driver: Driver, session: Json, intake: Intake, reserved_w: float) -> None:
+    def __init__(self, driver: Driver, session: Json, intake: Intake, reserved_w: float, phase_share: float) -> None:
         full = driver.client.environment.event()
         super().__init__(driver, full)
-        self._follower = LimitFollower(driver, session, intake, reserved_w, full)
+        self._follower = LimitFollower(driver, session, intake, reserved_w, full, phase_share)
 
     def unplug(self) -> None:
         self._follower.stop()
@@ -152,7 +159,14 @@ def stated_needs(driver: Driver, point_id: str, departure_ms: int, wanted_wh: in
 
 
 def connect(
-    driver: Driver, session: Json, intake: Intake, departure_s: float, *, tells_when_full: bool
+    driver: Driver,
+    session: Json,
+    intake: Intake,
+    departure_s: float,
+    phases: int | None = None,
+    phase_share: float = 1.0,
+    *,
+    tells_when_full: bool,
 ) -> Supply | None:
     """Begin to offer power to a vehicle. None: its site has no limit, so the offer will not change."""
     client = driver.client
@@ -161,6 +175,6 @@ def connect(
         intake.offer(driver.now_s, intake.max_w)
         return None
     if (shared := client.shared_power(site)) is None:
-        return _NodeSupply(driver, session, intake, site.power.reserved_w)
+        return _NodeSupply(driver, session, intake, site.power.reserved_w, phase_share)
     full = client.environment.event() if tells_when_full else None
-    return _ModelSupply(driver, full, shared, session["point_id"], intake, departure_s)
+    return _ModelSupply(driver, full, shared, session["point_id"], intake, departure_s, phases)

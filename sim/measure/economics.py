@@ -1,25 +1,23 @@
 """Whether sites pay off: the revenue and the costs of a run, scaled to a year."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import timedelta
-from math import fsum, inf
+from math import fsum, inf, log1p
+from operator import mul
 
+from sim.measure.balance.meter import Meter
 from sim.measure.databases import NodeDatabase
-from sim.measure.load import energies_wh
-from sim.measure.power import QUARTER_S, SiteLog, energy_cost, site_logs
+from sim.measure.power import site_logs
 from sim.measure.recording import Recording
 from sim.measure.revenue import KINDS, Sale, sales_of
+from sim.measure.site_log import SiteLog
+from sim.measure.year import YEAR_DAYS, year_factor
 from sim.power_log import Json
-from sim.scenario.economics import PAYBACK, Economics, PerCharger, amount_of
+from sim.scenario.economics import PAYBACK, PerCharger, amount_of
 from sim.scenario.schema import Scenario
 from sim.scenario.sites import Site
-from sim.scenario.week import daily_periods, mean_arrivals
 
-YEAR_DAYS = 365
-DAY_S = 86_400
-WEEK_S = 7 * DAY_S
 _PHASES = 3
 
 
@@ -40,8 +38,9 @@ class SiteEconomics:
     tax_per_year_minor: int
     """What drivers pay beside the revenue."""
     energy_cost_per_year_minor: int | None
+    """This and the demand charge: what chargers and battery add to the site's bill."""
     billed_peak_w: int
-    """The highest quarter of an hour, with losses as far as the connection allows."""
+    """The highest quarter of an hour at the meter, with losses as far as the connection allows."""
     demand_charge_per_year_minor: int | None
     fixed_costs_per_year_minor: int | None
     charger_costs_per_year_minor: int | None
@@ -56,18 +55,37 @@ class SiteEconomics:
     """None: never, or there is no investment."""
     break_even_per_day_wh: int | None
     """Sold energy at which the margin is 0, with the same peak. None: a kWh earns nothing, or none was sold."""
+    battery_investment_minor: int | None = None
+    battery_renewal_per_year_minor: int | None = None
+    """What has to be put aside, with interest, to buy the battery again at the end of its life."""
+    interest_per_year_minor: int | None = None
+    """On the whole investment, as in the first year."""
 
 
-def years_to_pay_back(investment: float, margin_per_year: float) -> float:
-    """Return the simple payback time; infinity: never."""
-    return investment / margin_per_year if margin_per_year > 0 else inf
+def years_to_pay_back(investment: float, margin_per_year: float, interest_per_year: float = 0.0) -> float:
+    """Return after how many years the margins have repaid the investment with its interest; infinity: never."""
+    if margin_per_year <= interest_per_year:
+        return inf
+    if not interest_per_year:
+        return investment / margin_per_year
+    return -log1p(-interest_per_year / margin_per_year) / log1p(interest_per_year / investment)
+
+
+def annuity(investment: float, years: float, interest_per_year: float = 0.0) -> float:
+    """Return the yearly margin that pays an investment back in that time."""
+    if not interest_per_year:
+        return investment / years
+    return float(interest_per_year / (1 - (1 + interest_per_year / investment) ** -years))
 
 
 def total_of(name: str, sites: Sequence[SiteEconomics]) -> float | None:
     """Return a figure of ``OF_ECONOMICS`` for sites together. None: one of them doesn't have it."""
     if name == PAYBACK:
         investment, margin = total_of("investment_minor", sites), total_of("margin_per_year_minor", sites)
-        return None if investment is None or margin is None else years_to_pay_back(investment, margin)
+        interest = sum(site.interest_per_year_minor or 0 for site in sites)
+        return None if investment is None or margin is None else years_to_pay_back(investment, margin, interest)
+    if name == "interest_per_year_minor" and any(site.interest_per_year_minor for site in sites):
+        return float(sum(site.interest_per_year_minor or 0 for site in sites))
     values = [getattr(site, name) for site in sites]
     return None if not values or None in values else float(sum(values))
 
@@ -94,40 +112,12 @@ def sites_economics(
     return [_year_of(scenario, site, logs[site.name], sales, from_s, until_s) for site in sites if site.name in logs]
 
 
-def expected_vehicles(scenario: Scenario, site: Site, from_s: float, until_s: float) -> tuple[float, float] | None:
-    """Return the mean number of vehicles that come to a site in a time, and in a week.
-
-    None if time alone scales the run: it has whole weeks, or the site's own demand is not all that comes.
-    """
-    time, length_s = scenario.time, until_s - from_s
-    if length_s % WEEK_S == 0 or scenario.fleet.mean_vehicles(time.duration_s):
-        return None
-    start = time.start + timedelta(seconds=from_s)
-
-    def within(duration_s: float) -> Iterator[float]:
-        yield mean_arrivals(site.arrival_rates(start, duration_s, time.zone), duration_s)
-        if (own := site.own_vehicles) is not None:
-            for _, begin_s, end_s in daily_periods(own.returns, start, duration_s, time.zone):
-                part = (min(end_s, duration_s) - max(begin_s, 0)) / (end_s - begin_s) if end_s > begin_s else 1
-                yield own.count * part
-
-    in_time, in_week = fsum(within(length_s)), fsum(within(WEEK_S))
-    return (in_time, in_week) if in_time else None
-
-
-def _year_factor(scenario: Scenario, site: Site, from_s: float, until_s: float) -> float:
-    """A part of a week counts by its share of the week's vehicles: neither a Saturday nor a rush hour is typical."""
-    expected = expected_vehicles(scenario, site, from_s, until_s)
-    weeks = (until_s - from_s) / WEEK_S if expected is None else expected[0] / expected[1]
-    return YEAR_DAYS / 7 / weeks
-
-
 def _year_of(
     scenario: Scenario, site: Site, log: SiteLog, sales: Sequence[Sale], from_s: float, until_s: float
 ) -> SiteEconomics:
     economics = site.economics
     assert economics is not None
-    factor, bought_per_sold = _year_factor(scenario, site, from_s, until_s), 1 / (1 - (economics.loss_share or 0))
+    factor, bought_per_sold = year_factor(scenario, site, from_s, until_s), 1 / (1 - (economics.loss_share or 0))
     points: dict[str, int] = log.site["points"]
 
     # A charge counts whole, with its revenue and its energy. After a warm-up, those that came in it and plugged in later
@@ -145,30 +135,48 @@ def _year_of(
     revenue = sum(by_kind.values())
     sold_wh = fsum(each[4] for each in segments)
 
-    end_s = max(log.until_s, from_s + 1)
-    by_file = energy_cost(log.prices, segments, 0, end_s) if log.prices else None
-    paid = _sum(by_file, _times(economics.energy_price_per_kwh, sold_wh / 1000))
-    quarter_wh = max(energies_wh(log.segments, [from_s, *log.edges(from_s, end_s, QUARTER_S)[1:]]))
-    sold_peak_w, connection_w = quarter_wh * 3600 / QUARTER_S, _connection_w(site, points)
-    most_w = max(connection_w, sold_peak_w) if site.power is not None and site.power.has_limit else inf
-    peak_w = round(min(bought_per_sold * sold_peak_w, most_w))
+    # Losses are bought on top of what the meter has counted. They slow no charge, so the connection bounds their peak.
+    meter, connection_w = Meter(log, log.segments, from_s), _connection_w(site, points)
+    bill, before = meter.bill(meter.grid_w), meter.bill(meter.others_w)
+    if economics.loss_share:
+        grid_w = [
+            grid + (bought_per_sold - 1) * sold for grid, sold in zip(meter.grid_w, meter.chargers_w, strict=True)
+        ]
+        bill = meter.bill(grid_w, max(connection_w, *bill.peaks_w.values()) if log.power.has_limit else inf)
+    metered_wh = fsum(map(mul, meter.chargers_w, meter.hours))
+    added_minor = bill.for_energy_minor - before.for_energy_minor - meter.left_in_battery_minor(bill)
+    added_minor *= sold_wh / metered_wh if metered_wh else 1
+    has_prices = bool(log.prices) or economics.energy_price_per_kwh is not None
 
     def minor(amount: float | None) -> int | None:
         return None if amount is None else log.minor(amount)
 
     investment, yearly = economics.investment, economics.yearly_costs
-    energy = minor(_times(paid, factor * bought_per_sold))
-    demand = minor(_times(log.site.get("demand_charge_per_kw"), _demand_charges(economics) * peak_w / 1000))
+    energy = round(factor * added_minor) if has_prices else None
+    demand_minor = meter.demand_charge_per_year_minor(bill) - meter.demand_charge_per_year_minor(before)
+    demand = None if log.demand_charge_per_kw is None else round(demand_minor)
+    rate, battery = economics.interest_rate or 0.0, log.power.storage
+    of_battery = renewal = None
+    if battery is not None:
+        of_battery = minor(_times(battery.price_per_kwh, battery.capacity_wh / 1000))
+        if of_battery is not None and battery.life_years is not None:
+            renewal = round(annuity(of_battery, battery.life_years, rate * of_battery) - rate * of_battery)
     fixed, of_chargers = minor(yearly.fixed), minor(_of_chargers(yearly.per_charger, points))
     fees = None if yearly.revenue_share is None else round(yearly.revenue_share * revenue)
-    contribution, standing = revenue - (energy or 0) - (fees or 0), (demand or 0) + (fixed or 0) + (of_chargers or 0)
+    contribution, standing = (
+        revenue - (energy or 0) - (fees or 0),
+        sum(filter(None, (demand, fixed, of_chargers, renewal))),
+    )
     parts = (
         minor(investment.fixed),
         minor(_of_chargers(investment.per_charger, points)),
         minor(_times(investment.per_kw, connection_w / 1000)),
+        of_battery,
     )
-    invested = None if parts == (None, None, None) else sum(part or 0 for part in parts)
+    invested = None if set(parts) == {None} else sum(part or 0 for part in parts)
+    interest = None if invested is None or not rate else round(rate * invested)
     margin, per_day_wh = contribution - standing, sold_wh * factor / YEAR_DAYS
+    years = inf if invested is None else years_to_pay_back(invested, margin, interest or 0)
     return SiteEconomics(
         site=site.name,
         currency=log.currency,
@@ -179,7 +187,7 @@ def _year_of(
         revenue_by_kind_minor=by_kind,
         tax_per_year_minor=round(factor * sum(sale.gross_minor - sale.net_minor for sale in own)),
         energy_cost_per_year_minor=energy,
-        billed_peak_w=peak_w,
+        billed_peak_w=max(bill.peaks_w.values()),
         demand_charge_per_year_minor=demand,
         fixed_costs_per_year_minor=fixed,
         charger_costs_per_year_minor=of_chargers,
@@ -190,14 +198,12 @@ def _year_of(
         charger_investment_minor=parts[1],
         connection_investment_minor=parts[2],
         investment_minor=invested,
-        payback_years=None if invested is None or margin <= 0 else round(invested / margin, 4),
+        payback_years=None if years == inf else round(years, 4),
         break_even_per_day_wh=round(per_day_wh * standing / contribution) if contribution > 0 and sold_wh else None,
+        battery_investment_minor=of_battery,
+        battery_renewal_per_year_minor=renewal,
+        interest_per_year_minor=interest,
     )
-
-
-def _demand_charges(economics: Economics) -> int:
-    """Return how many are paid in a year."""
-    return 12 if economics.demand_charge_period == "month" else 1
 
 
 def _connection_w(site: Site, points: dict[str, int]) -> int:

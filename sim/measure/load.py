@@ -115,3 +115,11 @@ def levels(steps: Steps, edges: Sequence[float]) -> list[tuple[float, float, flo
         area = sum(value * (bounds[at + 1] - bounds[at]) for at, value in enumerate(values))
         found.append((min(values), area / (until_s - from_s), max(values)))
     return found
+
+
+def values_at(steps: Steps, times_s: Sequence[float]) -> list[float]:
+    """Return the value of a step function at each time; 0 if it has no steps."""
+    if len(steps) < 2:
+        return [steps[0][1] if steps else 0.0] * len(times_s)
+    starts = [from_s for from_s, _ in steps]
+    return [steps[bisect_right(starts, at_s, 1) - 1][1] for at_s in times_s]

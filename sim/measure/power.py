@@ -5,20 +5,28 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from itertools import accumulate
 from math import fsum, inf
-from operator import mul
+from operator import itemgetter, mul
+from statistics import fmean
 from typing import Self
 
-from nodes.domain.amounts import minor_digits
-from sim.measure.load import Segment, Steps, clock_edges, energies_wh, levels, peaks_w
+from sim.measure.balance.battery import operate_battery
+from sim.measure.balance.figures import (
+    Balance,
+    balance_of,
+    saving_per_year_minor,
+    uncontrolled_s,
+    with_battery_optimum,
+    with_days,
+)
+from sim.measure.balance.meter import Meter
+from sim.measure.load import energies_wh, levels, peaks_w
+from sim.measure.site_log import DAY_S, QUARTER_S, LoadProfile, SiteLog
 from sim.measure.vehicle_outcomes import ClassOutcomes
 from sim.power_log import Json, by_site
+from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
 
-QUARTER_S = 900
-_DAY_S = 86_400
-_STEPS_MAX = {10: 450, 60: 450, 300: 450, QUARTER_S: 450, 3_600: 450, 10_800: 260, _DAY_S: 130, 7 * _DAY_S: inf}
-"""Steps of a chart, and their highest number. With more, the rhythm of days or weeks would be mere stripes."""
 _PROFILES_MAX = 6
 """Sites with a chart."""
 _QUEUED_MIN_S = 60
@@ -47,21 +55,6 @@ class ClassEnergy:
 
 
 @dataclass(frozen=True, slots=True)
-class LoadProfile:
-    """The power of a site's chargers in equal steps of time. Limits and prices are empty if the site has none."""
-
-    start_ms: int
-    step_s: int
-    mean_w: list[int]
-    peak_w: list[int]
-    limit_w: list[int]
-    """The highest limit in each step."""
-    lowest_limit_w: list[int]
-    price: list[float]
-    """Mean over time, in the currency per kWh."""
-
-
-@dataclass(frozen=True, slots=True)
 class OptimalSchedule:
     """The best schedule for the same stays under the same limits: the most energy, at its least cost."""
 
@@ -70,6 +63,16 @@ class OptimalSchedule:
     cost_minor: int | None = None
     note: str = ""
     """Why it was not computed."""
+
+
+@dataclass(frozen=True, slots=True)
+class MissedDuty:
+    """A duty for which one of a site's own vehicles had too little energy."""
+
+    vehicle: str
+    at_ms: int
+    """When it came back; when it left, if it doesn't come back within the run."""
+    missing_wh: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -88,7 +91,8 @@ class SitePower:
     wanted_wh: int
     """By all vehicles that came, also those that found no charger."""
     energy_cost_minor: int | None
-    """None: the site has no prices."""
+    """What chargers and battery add to the site's bill by its prices, with the feed-in that they displace. None: it has
+    no prices."""
     vehicles_without_energy: int
     """Vehicles that wanted energy and got none."""
     vehicles: int
@@ -112,7 +116,7 @@ class SitePower:
     """The most vehicles that waited for a charger at once."""
     currency: str
     demand_charge_minor: int | None
-    """``demand_charge_per_kw`` times ``peak_15min_w``, once for the run; None: the site has none."""
+    """What they add to its demand charge, in each calendar month of the run; None: the site has none."""
     optimum: OptimalSchedule | None = None
     """None: the site has no limit, or no vehicle wanted energy."""
     optimum_share: float | None = None
@@ -121,58 +125,26 @@ class SitePower:
     """For a chart, of six sites at most; the table ``load_profile`` has all."""
     peak_day: LoadProfile | None = None
     """The 24 hours around the peak, if the steps of ``profile`` are longer than a quarter of an hour."""
-
-
-class SiteLog:
-    """The records of one site. Times are seconds since the scenario's start."""
-
-    def __init__(self, scenario: Scenario, records: Sequence[Json]) -> None:
-        self.site = records[0]
-        self.name: str = self.site["site"]
-        self.start_ms = round(scenario.time.start.timestamp() * 1000)
-        self.currency = scenario.network.currency or "BRL"
-        offset = scenario.time.start.astimezone(scenario.time.zone).utcoffset()
-        self._clock_s = self.start_ms / 1000 + (0 if offset is None else offset.total_seconds())
-        self.visits = [record for record in records if record["type"] == "charge"]
-        self.segments: list[Segment] = [
-            each for visit in self.visits for each in visit["segments"] if each[1] > each[0]
-        ]
-        self.until_s: float = max((visit["unplugged_s"] for visit in self.visits), default=scenario.time.duration_s)
-        # of several limits at one time, the last holds
-        changes = {record["from_s"]: record for record in records if record["type"] == "limit"}
-        self.limit_records = [changes[from_s] for from_s in sorted(changes)]
-        self.limits = [(record["from_s"], max(0, record["limit_w"])) for record in self.limit_records]
-        self.prices = [(from_s, price) for from_s, price in self.site.get("prices") or ()]
-
-    def civil_ms(self, at_s: float) -> int:
-        """Return a time in milliseconds since 1970."""
-        return self.start_ms + round(1000 * at_s)
-
-    def minor(self, amount: float) -> int:
-        """Return an amount of the currency in its minor unit."""
-        return round(amount * 10.0 ** minor_digits(self.currency))
-
-    def edges(self, from_s: float, until_s: float, step_s: int) -> list[float]:
-        """Return the steps of the clock that enclose a time."""
-        return clock_edges(from_s, until_s, step_s, self._clock_s)
-
-    def profile(self, from_s: float, until_s: float, step_s: int | None = None) -> LoadProfile:
-        """Return the load over time; without ``step_s``, in steps that suit a chart."""
-        step_s = step_s or next(each for each, most in _STEPS_MAX.items() if until_s - from_s <= each * most)
-        edges = self.edges(from_s, until_s, step_s)
-        peaks = [round(peak_w) for peak_w, _ in peaks_w(self.segments, edges)]
-        means = (round(each * 3600 / step_s) for each in energies_wh(self.segments, edges))
-        played = [from_s, *edges[1:]]  # limits and prices aren't known before the run
-        limits = levels(self.limits, played) if self.limits else []
-        return LoadProfile(
-            start_ms=self.civil_ms(edges[0]),
-            step_s=step_s,
-            mean_w=list(map(min, means, peaks)),
-            peak_w=peaks,
-            limit_w=[round(highest) for _, _, highest in limits],
-            lowest_limit_w=[round(lowest) for lowest, _, _ in limits],
-            price=[round(mean, 6) for _, mean, _ in levels(self.prices, played)] if self.prices else [],
-        )
+    grid_peak_w: int | None = None
+    """The highest power from the grid at any instant. This and the following are None in files of older versions."""
+    grid_energy_wh: int | None = None
+    """Bought from the grid, until the end of arrivals or of the last charge."""
+    solar_used_wh: int | None = None
+    """Solar energy that building, chargers and battery took."""
+    fed_in_wh: int | None = None
+    battery_losses_wh: int | None = None
+    overload_w: int | None = None
+    """By how much ``grid_peak_w`` was above the grid connection; None: it has no limit."""
+    saving_per_year_minor: int | None = None
+    """Against uncontrolled charging of the same energy; None: the site has no limit, or pays nothing."""
+    delay_mean_s: float | None = None
+    """How much longer a vehicle needed for its energy than without the limit; None: there is none."""
+    delay_max_s: float | None = None
+    missed_duties: int | None = None
+    """None: the site has no vehicles of its own."""
+    first_missed_duty: MissedDuty | None = None
+    balance: Balance | None = None
+    """None: the site has only chargers, and pays nothing."""
 
 
 def has_sites(scenario: Scenario) -> bool:
@@ -183,11 +155,37 @@ def has_sites(scenario: Scenario) -> bool:
 def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
     """Return the scenario's sites. The points in no site are one only with ``network.power``."""
     names = {site.name for site in scenario.network.sites}
-    return [
+    logs = [
         SiteLog(scenario, each)
         for name, each in by_site(records).items()
         if name in names or scenario.network.power is not None
     ]
+    for log in logs:
+        operate_battery(log)
+    return logs
+
+
+def limits_of_run(scenario: Scenario, records: Sequence[Json]) -> list[Limit]:
+    """Return the scenario's limits, and those that go without saying, unless it names their figure.
+
+    No duty may be missed, and no building may overload its connection. Where neither can have happened, they are left out.
+    """
+    implied = {
+        "missed_duties": any(site.duties for site in scenario.network.sites)
+        or any(each["type"] == "duty" for each in records),
+        "overload_w": any(each["type"] == "site" and _is_overloaded(SiteLog(scenario, [each])) for each in records),
+    }
+    named = {figure.name for limit in scenario.slo for figure in limit.comparison.figures}
+    return [
+        *scenario.slo,
+        *(Limit(limit=f"{name} <= 0") for name, applies in implied.items() if applies and name not in named),
+    ]
+
+
+def _is_overloaded(log: SiteLog) -> bool:
+    """Whether the building alone takes more than the connection carries."""
+    times_s = {at_s for key in ("load", "solar") for at_s, _ in log.curves.get(key, ()) if 0 < at_s < log.end_s}
+    return "load" in log.curves and max(log.others_w([0.0, *times_s, inf])) > log.rated_w
 
 
 def sites_power(
@@ -195,19 +193,40 @@ def sites_power(
 ) -> list[SitePower]:
     """Return the figures of each site, of the time and the vehicles from ``from_s`` on.
 
-    The optimum takes long, so it is computed only on request, or if a limit of the scenario names it.
+    The optimum takes long, so it is computed only on request, or if a limit of the scenario names it. So is the saving of
+    a site that has only chargers.
     """
-    optimum = optimum or any("optimum_share" in limit.limit for limit in scenario.slo)
+    named = {figure.name for limit in scenario.slo for figure in limit.comparison.figures}
     logs = {log.name: log for log in site_logs(scenario, records)}
-    found = {name: _site_power(log, from_s, has_optimum=optimum) for name, log in logs.items()}
+    found, meters = {}, {}
+    for name, log in logs.items():
+        site = _site_power(log, from_s, has_optimum=optimum or "optimum_share" in named)
+        if log.curves or log.prices or log.surcharge_per_kwh or log.demand_charge_per_kw is not None:
+            meters[name] = Meter(log, log.segments, from_s)
+            site = _at_the_meter(
+                site, meters[name], is_compared=charts or bool(log.curves) or "saving_per_year_minor" in named
+            )
+        if optimum and site.balance is not None:
+            site = replace(site, balance=with_battery_optimum(meters[name], site.balance))
+        found[name] = site
     for site in by_interest(found.values())[: _PROFILES_MAX if charts else 0]:
-        found[site.site] = _with_charts(site, logs[site.site])
+        log = logs[site.site]
+        balance = with_days(meters[site.site], site.balance) if log.curves and site.balance else site.balance
+        found[site.site] = replace(_with_charts(site, log), balance=balance)
     return list(found.values())
 
 
 def by_interest(sites: Iterable[SitePower]) -> list[SitePower]:
-    """Return the sites with those first that have a limit, then by the vehicles that left without their energy."""
-    return sorted(sites, key=lambda each: (each.limit_w is None, each.satisfied - each.vehicles, -each.peak_w))
+    """Return the sites with those first that have a limit, then by missed duties and the vehicles that left without their energy."""
+    return sorted(
+        sites,
+        key=lambda each: (
+            each.limit_w is None,
+            -(each.missed_duties or 0),
+            each.satisfied - each.vehicles,
+            -each.peak_w,
+        ),
+    )
 
 
 def over_sites(name: str, sites: Sequence[SitePower]) -> float | None:
@@ -218,7 +237,9 @@ def over_sites(name: str, sites: Sequence[SitePower]) -> float | None:
     if name == "optimum_share":
         is_known = all(site.optimum is None or site.optimum_share is not None for site in sites)
         return min(values) if is_known else None
-    return sum(values) if name.endswith("_minor") or name == "vehicles_without_energy" else max(values)
+    return (
+        sum(values) if name.endswith("_minor") or name in ("vehicles_without_energy", "missed_duties") else max(values)
+    )
 
 
 def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
@@ -231,7 +252,10 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
     peaks = peaks_w(log.segments, edges)
     peak_w, peak_s = max(peaks, key=lambda peak: round(peak[0]))
     limits = [round(limit_w) for limit_w, _, _ in levels(log.limits, edges)] if log.limits else []
-    excess_w = max((round(each_w) - limit_w for (each_w, _), limit_w in zip(peaks, limits, strict=False)), default=0)
+    battery_w = 0 if log.power.storage is None else log.power.storage.max_power_w
+    excess_w = max(
+        (round(each_w) - limit_w - battery_w for (each_w, _), limit_w in zip(peaks, limits, strict=False)), default=0
+    )
 
     quarters = log.edges(from_s, until_s, QUARTER_S)
     quarter_wh = energies_wh(log.segments, [from_s, *quarters[1:]])
@@ -239,7 +263,9 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
     highest = next(at for at, each_wh in enumerate(quarter_wh) if each_wh > most_wh - 0.1)  # the first of equal ones
     peak_15min_w = min(round(most_wh * 3600 / QUARTER_S), round(peak_w))
 
-    installed_w, per_kw = round(sum(log.site["points"].values())), log.site.get("demand_charge_per_kw")
+    installed_w = round(sum(log.site["points"].values()))
+    delays_s = [_delay_s(visit) for visit in visits if visit["segments"]] if limits else []
+    missed = sorted((each for each in log.missed_duties if each["at_s"] >= from_s), key=itemgetter("at_s"))
     site = SitePower(
         site=log.name,
         limit_w=max(limits, default=None),
@@ -247,7 +273,7 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
         peak_15min_w=peak_15min_w,
         energy_wh=sum(each.energy_wh for each in classes),
         wanted_wh=sum(each.wanted_wh for each in classes),
-        energy_cost_minor=log.minor(energy_cost(log.prices, log.segments, from_s, until_s)) if log.prices else None,
+        energy_cost_minor=None,
         vehicles_without_energy=sum(each.vehicles_without_energy for each in classes),
         vehicles=len(visits),
         satisfied=sum(each.satisfied for each in classes),
@@ -262,15 +288,65 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
         simultaneity=round(peak_w / installed_w, 4) if installed_w else None,
         longest_queue=_longest_queue(visits),
         currency=log.currency,
-        demand_charge_minor=None if per_kw is None else log.minor(per_kw * peak_15min_w / 1000),
+        demand_charge_minor=None,
+        grid_peak_w=round(peak_w),
+        grid_energy_wh=round(fsum(quarter_wh)),
+        solar_used_wh=0,
+        fed_in_wh=0,
+        battery_losses_wh=0,
+        overload_w=_overload_w(log, peak_w),
+        delay_mean_s=round(fmean(delays_s), 1) if delays_s else None,
+        delay_max_s=round(max(delays_s), 1) if delays_s else None,
+        missed_duties=None if log.described is None or log.described.own_vehicles is None else len(missed),
+        first_missed_duty=next(
+            (MissedDuty(each["vehicle"], log.civil_ms(each["at_s"]), round(each["missing_wh"])) for each in missed),
+            None,
+        ),
     )
     if not limits or not site.wanted_wh:
         return site
+    if battery_w:
+        return replace(site, optimum=OptimalSchedule(note="that of the vehicles' schedule doesn't know batteries"))
     if site.excess_w and has_optimum:
         return replace(site, optimum=OptimalSchedule(note="it keeps to the limit, and this run did not"))
     if not has_optimum:
         return replace(site, optimum=OptimalSchedule(note="sweeps compute it only if a limit names optimum_share"))
     return _with_optimum(site, log)
+
+
+def _at_the_meter(site: SitePower, meter: Meter, *, is_compared: bool) -> SitePower:
+    """Add the costs, and what building, sun and battery change."""
+    log, balance = meter.log, balance_of(meter, is_compared=is_compared)
+    bill, before = balance.bill, balance.building_bill
+    energy_minor = bill.energy_cost_minor - bill.feed_in_minor - (before.energy_cost_minor - before.feed_in_minor)
+    has_demand_charge = log.demand_charge_per_kw is not None
+    site = replace(
+        site,
+        energy_cost_minor=round(energy_minor) if log.prices else None,
+        demand_charge_minor=round(bill.demand_charge_minor - before.demand_charge_minor) if has_demand_charge else None,
+        saving_per_year_minor=saving_per_year_minor(meter, balance),
+        balance=balance,
+    )
+    if not log.curves:
+        return site
+    peak_w = meter.peak_w()
+    return replace(
+        site,
+        grid_peak_w=round(peak_w),
+        grid_energy_wh=round(bill.bought_wh),
+        solar_used_wh=max(0, balance.solar_wh - round(bill.fed_in_wh)),
+        fed_in_wh=round(bill.fed_in_wh),
+        battery_losses_wh=round(fsum(map(mul, meter.battery_w, meter.hours)) - meter.stored_wh()),
+        overload_w=_overload_w(log, peak_w),
+    )
+
+
+def _overload_w(log: SiteLog, peak_w: float) -> int | None:
+    return None if log.rated_w == inf else max(0, int(peak_w - log.rated_w))
+
+
+def _delay_s(visit: Json) -> float:
+    return max(0.0, float(visit["segments"][-1][1] - visit["plugged_s"] - uncontrolled_s(visit)))
 
 
 def _energy_wh(visit: Json) -> float:
@@ -302,13 +378,6 @@ def _classes(visits: Iterable[Json]) -> list[ClassEnergy]:
     return sorted(found, key=lambda each: (-each.vehicles, each.name))
 
 
-def energy_cost(prices: Steps, segments: Iterable[Segment], from_s: float, until_s: float) -> float:
-    """Return what the energy within a time costs, in the major unit."""
-    edges = [from_s, *(at_s for at_s, _ in prices if from_s < at_s < until_s), until_s]
-    per_kwh = (price for price, _, _ in levels(prices, edges))
-    return fsum(map(mul, energies_wh(segments, edges), per_kwh)) / 1000
-
-
 def _longest_queue(visits: Iterable[Json]) -> int:
     changes: Counter[float] = Counter()
     for visit in visits:
@@ -334,12 +403,17 @@ def _with_optimum(site: SitePower, log: SiteLog) -> SitePower:
             visit["unplugged_s"],
             visit["wanted_wh"],
             min(visit["max_w"], log.site["points"].get(visit["point"], inf)),
-            tuple((index, share) for index, share in loads[visit["point"]]),
+            tuple((index, share) for index, share in visit.get("loads") or loads[visit["point"]]),
         )
         for visit in visits
     ]
+    times_s = sorted({at_s for steps in log.curves.values() for at_s, _ in steps}) if "solar" in log.curves else []
+    surplus = [
+        (at_s, max(0.0, -others_w)) for at_s, others_w in zip(times_s, log.others_w([*times_s, inf]), strict=True)
+    ]
+    limits = [(record["from_s"], record["limits_w"]) for record in log.limit_records]
     try:
-        best = optimum(stays, [(record["from_s"], record["limits_w"]) for record in log.limit_records], log.prices)
+        best = optimum(stays, limits, log.prices, surplus, log.power.feed_in_per_kwh or 0.0)
     except NoOptimum as reason:
         return replace(site, optimum=OptimalSchedule(note=str(reason)))
     schedule = OptimalSchedule(round(best.energy_wh), None if best.cost is None else log.minor(best.cost))
@@ -350,8 +424,8 @@ def _with_optimum(site: SitePower, log: SiteLog) -> SitePower:
 
 def _with_charts(site: SitePower, log: SiteLog) -> SitePower:
     profile = log.profile(0, log.until_s)
-    if profile.step_s <= QUARTER_S or site.peak_at_ms is None:
+    if profile.step_s <= QUARTER_S or log.curves or site.peak_at_ms is None:
         return replace(site, profile=profile)
     peak_s = (site.peak_at_ms - log.start_ms) / 1000
-    from_s = min(max(0, peak_s - _DAY_S / 3), log.until_s - _DAY_S)  # what follows a peak is more telling
-    return replace(site, profile=profile, peak_day=log.profile(from_s, from_s + _DAY_S))
+    from_s = min(max(0, peak_s - DAY_S / 3), log.until_s - DAY_S)  # what follows a peak is more telling
+    return replace(site, profile=profile, peak_day=log.profile(from_s, from_s + DAY_S))

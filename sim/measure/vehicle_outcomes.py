@@ -4,7 +4,7 @@ from array import array
 from collections import Counter, defaultdict
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from datetime import timedelta
+from datetime import datetime, timedelta, timezone, tzinfo
 from math import fsum, isnan, nan
 from typing import Any, NamedTuple, Self
 
@@ -36,7 +36,6 @@ _RULES = frozenset(
     }
 )
 """Keys that keep a vehicle from charging although chargers may be free."""
-_HOUR_MS = 3_600_000
 _ATTEMPTS_MAX = 50
 """Higher numbers are counted as this one."""
 
@@ -267,19 +266,19 @@ class VehicleOutcomes:
             energy_wh=sum(sums.energy_wh for sums in classes),
         )
 
-    def by_hour(self, utc_offset: timedelta) -> list[HourlyService]:
-        """Return the figures by hour of the day, beginning with the hour of the first vehicle."""
+    def by_hour(self, utc_offset: timedelta | tzinfo) -> list[HourlyService]:
+        """Return the figures by hour of the day, beginning with the hour of the first vehicle. It takes a time zone, too."""
         if not self._decided_ms:
             return []
-        offset_ms = utc_offset // timedelta(milliseconds=1)
+        zone = timezone(utc_offset) if isinstance(utc_offset, timedelta) else utc_offset
         vehicles: Counter[int] = Counter()
         waited_s: defaultdict[int, list[float]] = defaultdict(list)
         for decided_ms, waited in zip(self._decided_ms, self._waited_s, strict=True):
-            hour = (decided_ms + offset_ms) // _HOUR_MS % 24
+            hour = datetime.fromtimestamp(decided_ms // 1000, zone).hour
             vehicles[hour] += 1
             if not isnan(waited):
                 waited_s[hour].append(waited)
-        first = (min(self._decided_ms) + offset_ms) // _HOUR_MS
+        first = datetime.fromtimestamp(min(self._decided_ms) // 1000, zone).hour
         return [
             _hourly(hour, vehicles[hour], sorted(waited_s[hour]))
             for hour in sorted(vehicles, key=lambda hour: (hour - first) % 24)

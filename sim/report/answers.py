@@ -130,9 +130,7 @@ def _full(report: Report, place: str) -> str:
 
 def _period(report: Report, from_ms: int, until_ms: int) -> str:
     """Return ``from 17:00 to 18:00``, with the day if the run had several, and both days if it ends on another."""
-    zone = report.run.civil_start.tzinfo
-    assert zone is not None
-    begin, end = moment(from_ms, zone), moment(until_ms, zone)
+    begin, end = moment(from_ms, report.run.zone), moment(until_ms, report.run.zone)
     day = f"on {_day(begin)} " if report.run.civil_start.date() != report.run.civil_end.date() else ""
     if end.date() == begin.date():
         return f"{day}from {begin:%H:%M} to {end:%H:%M}"
@@ -252,6 +250,7 @@ def reasons(report: Report) -> list[Reason]:
 def _about_generator(report: Report) -> Iterator[Reason]:
     if report.run.aborted_by is not None:
         yield Reason(FAIL, f"The limit {report.run.aborted_by} ended the run early.")
+    yield from (Reason(INVALID, problem) for problem in report.balance_problems)
     if report.generator.verdict == INVALID:
         yield Reason(INVALID, sentence(f"the run proves nothing: {listed(report.generator.reasons)}"))
 

@@ -1,7 +1,7 @@
 """Builds the report from a run's folder."""
 
 from collections.abc import Mapping
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime, timedelta, timezone
 from pathlib import Path
 from typing import Any
 
@@ -27,12 +27,13 @@ from sim.measure.points import (
     requests_by_node,
     use_by_point,
 )
-from sim.measure.power import sites_power
+from sim.measure.power import limits_of_run, sites_power
 from sim.measure.recording import OnLines, Recording
 from sim.measure.run_metadata import INVALID, PASS, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
+from sim.report.balance import balance_problems
 from sim.report.mode_notes import ignored_in_run
 from sim.report.model import SCHEMA_VERSION, Report, Run
 from sim.report.notes import notes_of
@@ -104,11 +105,11 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
     )
     is_valid = generator.verdict != INVALID
     is_fixed = recording.begin.mode == VIRTUAL and has_fixed_latency(scenario, has_cpu=recording.begin.cpu is not None)
-    limits = [judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed) for limit in scenario.slo]
-    run, zone = (
-        _run(scenario, recording, played, len(databases), ignored_in_run(files)),
-        scenario.time.start.tzinfo or UTC,
-    )
+    limits = [
+        judge_limit(limit, measured, valid=is_valid, has_fixed_latency=is_fixed)
+        for limit in limits_of_run(scenario, files.power)
+    ]
+    run = _run(scenario, recording, played, len(databases), ignored_in_run(files))
     stations = None if files.ocpp is None else files.ocpp.load
     verdict = judge(promises, generator, limits, has_nodes=run.has_nodes)
     if run.mode == OCPP:
@@ -119,6 +120,8 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         explanation = explain(promises, generator, reserve, len(use), trips, limits, run.aborted_by, service)
     else:
         explanation = explain_model(generator, service, limits, run.aborted_by, run.ignored)
+    if problems := balance_problems(scenario, files.power, power):
+        verdict, explanation = INVALID if verdict == PASS else verdict, f"{' '.join(problems)} {explanation}"
     faults = recording.faults.with_requests(operations, view_staleness)
     return Report(
         schema_version=SCHEMA_VERSION,
@@ -144,7 +147,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         resources=recording.resources,
         fates=fates,
         service=service,
-        service_by_hour=recording.vehicle_outcomes.by_hour(run.civil_start.utcoffset() or timedelta()),
+        service_by_hour=recording.vehicle_outcomes.by_hour(run.zone),
         points=points,
         nodes=node_figures(databases, points, requests_by_node(operations)),
         faults=faults,
@@ -155,12 +158,13 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
             places_of(scenario.network, databases),
             use,
             series,
-            zone,
+            run.zone,
         ),
         outages=recording.outages.figures(databases, played),
         scenario=files.scenario_text,
         stations=stations,
         power=power,
+        balance_problems=problems,
         economics=economics,
         companies=company_charges(scenario.network.companies, files.folder.nodes),
         notes=notes_of(files),
@@ -169,8 +173,10 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
 
 
 def _run(scenario: Scenario, recording: Recording, played: Interval, nodes: int, ignored: list[str]) -> Run:
-    begin, zone = recording.begin, scenario.time.start.tzinfo
-    epoch = datetime.fromtimestamp(0, UTC)
+    begin, epoch = recording.begin, datetime.fromtimestamp(0, UTC)
+    # With plain offsets, because times in one zone are subtracted by the clock.
+    local = ((epoch + timedelta(milliseconds=ms)).astimezone(scenario.time.zone) for ms in played)
+    civil_start, civil_end = (each.astimezone(timezone(each.utcoffset() or timedelta())) for each in local)
     return Run(
         name=begin.name,
         description=scenario.description,
@@ -184,8 +190,9 @@ def _run(scenario: Scenario, recording: Recording, played: Interval, nodes: int,
         versions=begin.versions,
         duration_s=recording.duration_s,
         scale=begin.scale,
-        civil_start=(epoch + timedelta(milliseconds=played[0])).astimezone(zone),
-        civil_end=(epoch + timedelta(milliseconds=played[1])).astimezone(zone),
+        civil_start=civil_start,
+        civil_end=civil_end,
+        time_zone=scenario.time.time_zone,
         vehicles=begin.vehicles,
         points=begin.points,
         nodes=nodes,

@@ -1,6 +1,7 @@
 """All charts of the page, which of them come first, and the data for its script."""
 
 from collections.abc import Mapping, Sequence
+from datetime import timedelta
 from itertools import pairwise
 from typing import Any
 
@@ -21,6 +22,7 @@ from sim.report.figures.latency import latency_figure, limit_marks, nines_of, ra
 from sim.report.figures.occupancy import occupancy_figure
 from sim.report.figures.over_time import staleness_figure, waiting_figure
 from sim.report.model import Report
+from sim.report.wording import moment
 from sim.scenario.limits import parse_limit
 
 _DIGITS = 4
@@ -81,9 +83,11 @@ def _data(report: Report) -> dict[str, Any]:
     if has_waited(report):
         waiting = {"name": "waiting", "ink": "unavailable", "values": report.queues.waiting}
         charts["waiting"] = {"unit": "requests", "series": [waiting]}
-    offset = report.run.civil_start.utcoffset()
+    starts_ms = (series.civil_start_ms + at * series.civil_bucket_ms for at in range(len(series.offered) + 1))
+    offsets_s = [(moment(round(ms), report.run.zone).utcoffset() or timedelta()).total_seconds() for ms in starts_ms]
     return {
-        "civil_start_s": series.civil_start_ms / 1000 + (0 if offset is None else offset.total_seconds()),
+        "civil_start_s": series.civil_start_ms / 1000 + offsets_s[0],
+        "clock_shifts_s": [each - offsets_s[0] for each in offsets_s] if len(set(offsets_s)) > 1 else [],
         "scale": report.run.scale,
         "bucket_s": series.bucket_s,
         "buckets": len(series.offered),

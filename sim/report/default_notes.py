@@ -117,7 +117,7 @@ def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Itera
             "fleet.classes[].daily_wh",
             (
                 "had too little energy for the day, and came back empty: what was missing on the road doesn't count as "
-                "wanted. See the shortfall of the night before, and daily_wh and battery.capacity_wh in fleet.classes."
+                "wanted. See the shortfall of the stay before, the duties or daily_wh, and battery.capacity_wh in fleet.classes."
             ),
         ),
         "battery.capacity_wh": (
@@ -168,12 +168,20 @@ def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> I
 
 
 def _about_own_fleets(scenario: Scenario) -> Iterator[Note]:
-    if vehicles := sum(site.own_vehicles.count for site in scenario.network.sites if site.own_vehicles is not None):
+    if vehicles := sum(
+        site.own_vehicles.count or 0 for site in scenario.network.sites if site.own_vehicles is not None
+    ):
         text = (
             f"Each return of the {count(vehicles, 'own vehicle')} counts as one vehicle. "
             "What one didn't get, it wants again at its next return, beside that day's energy."
         )
         yield Note.assumption("network.sites[].own_vehicles", text)
+    if any(site.duties for site in scenario.network.sites):
+        text = (
+            "Each return from a duty counts as one vehicle, which wants to be full by its next duty. All begin their first "
+            "duty full, and a break of less than 10 minutes is not used for charging."
+        )
+        yield Note.assumption("network.sites[].own_vehicles.duties", text)
 
 
 def _sets(kind: VehicleClass, name: str) -> bool:
@@ -198,11 +206,17 @@ def _about_batteries(scenario: Scenario) -> Iterator[Note]:
     if scenario.fleet.replay is not None:
         return
     usual, classes, defaults = VehicleClass().battery, scenario.fleet.classes, {}
+    on_duty = {kind.name for kind in classes for site in scenario.network.sites if site.duties and site.owns(kind.name)}
     for name, words in (
         ("capacity_wh", lambda wh: f"{numeral(wh / 1000)} kWh"),
         ("soc_at_arrival", lambda soc: f"{numeral(100 * soc)} %"),
     ):
-        if any(kind.wanted_wh is kind.daily_wh is None and not _sets(kind, f"battery.{name}") for kind in classes):
+        undecided = (
+            kind
+            for kind in classes
+            if kind.wanted_wh is kind.daily_wh is None and (name == "capacity_wh" or kind.name not in on_duty)
+        )
+        if any(not _sets(kind, f"battery.{name}") for kind in undecided):
             defaults[f"battery.{name}"] = " to ".join(map(words, getattr(usual, name).parameter_range()))
     if defaults:
         named = " and ".join(f"{key} ({default})" for key, default in defaults.items())

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from math import inf
 
 from nodes.domain.amounts import minor_digits
-from sim.measure.economics import SiteEconomics, total_of
+from sim.measure.economics import SiteEconomics, total_of, years_to_pay_back
 from sim.report.answers import Figure
 from sim.report.economics_notes import is_of_economics
 from sim.report.model import Report
@@ -53,18 +53,21 @@ def _per_day(energy_wh: int) -> str:
     return f"{whole(energy_wh / 1000)} kWh"
 
 
-def _outcome(who: str, margin: float, investment: float | None, currency: str) -> str:
+def _outcome(who: str, margin: float, investment: float | None, interest: float | None, currency: str) -> str:
     has = f"{who} has a margin of {amount(margin, currency)} a year"
     if investment is None:
         return f"{has}; no investment is given."
-    if margin <= 0:
-        return f"{has}, and never pays back {amount(investment, currency)}."
-    return f"{has}, and pays back {amount(investment, currency)} in {years(investment / margin)}."
+    what = amount(investment, currency) + " and its interest" * bool(interest)
+    if (needed := years_to_pay_back(investment, margin, interest or 0)) == inf:
+        return f"{has}, and never pays back {what}."
+    return f"{has}, and pays back {what} in {years(needed)}."
 
 
 def sentences(site: SiteEconomics) -> str:
     """Return whether a site pays off, and from which energy on it covers its costs."""
-    outcome = _outcome(site.site, site.margin_per_year_minor, site.investment_minor, site.currency)
+    outcome = _outcome(
+        site.site, site.margin_per_year_minor, site.investment_minor, site.interest_per_year_minor, site.currency
+    )
     sells = f"It sells {_per_day(site.energy_per_day_wh)} a day"
     if site.break_even_per_day_wh is not None:
         return (
@@ -80,7 +83,16 @@ def _together(report: Report) -> str:
         return ""
     margin, investment = total_of("margin_per_year_minor", sites) or 0, total_of("investment_minor", sites)
     more = f" The first {_SITES_MAX} follow; the table economics has all." * (len(sites) > _SITES_MAX)
-    return _outcome(f"The group of {len(sites):,} sites", margin, investment, sites[0].currency) + more
+    return (
+        _outcome(
+            f"The group of {len(sites):,} sites",
+            margin,
+            investment,
+            total_of("interest_per_year_minor", sites),
+            sites[0].currency,
+        )
+        + more
+    )
 
 
 def _year(site: SiteEconomics) -> Iterator[Line]:
@@ -99,7 +111,11 @@ def _year(site: SiteEconomics) -> Iterator[Line]:
         ("Share of revenue", site.revenue_share_per_year_minor),
     ):
         yield Line(title, plain(None if cost is None else -cost))
+    if site.battery_renewal_per_year_minor is not None:
+        yield Line("Put aside for the next battery", plain(-site.battery_renewal_per_year_minor))
     yield Line("Margin", plain(site.margin_per_year_minor), is_total=True)
+    if site.interest_per_year_minor is not None:
+        yield Line("of it interest in the first year", plain(site.interest_per_year_minor), is_part=True)
 
 
 def _investment(site: SiteEconomics) -> Iterator[Line]:
@@ -107,6 +123,7 @@ def _investment(site: SiteEconomics) -> Iterator[Line]:
         ("Site", site.fixed_investment_minor),
         ("Chargers", site.charger_investment_minor),
         (f"Connection of {power(site.connection_w)}", site.connection_investment_minor),
+        *([] if site.battery_investment_minor is None else [("Battery", site.battery_investment_minor)]),
         ("Investment", site.investment_minor),
     ):
         yield Line(title, amount(minor, site.currency, is_named=False), is_total=title == "Investment")

@@ -2,8 +2,9 @@
 
 from collections.abc import Iterator
 
-from sim.measure.economics import WEEK_S, YEAR_DAYS, arrivals_end_s, expected_vehicles
+from sim.measure.economics import arrivals_end_s
 from sim.measure.revenue import sales_of
+from sim.measure.year import WEEK_S, YEAR_DAYS, expected_vehicles
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import duration, listed
@@ -41,7 +42,7 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
     if all(sale.net_minor == sale.gross_minor for sale in sales_of(files.databases)):
         text = "No tax was billed, so all that drivers paid counts as revenue. If the prices contain tax, give it in a tariff."
         yield Note.assumption(f"{key}.tax", text)
-    text = "Every year is like this one: no growth, seasons, interest, depreciation or tax on profit."
+    text = "Every year is like this one: no growth, inflation or tax on profit."
     yield Note.assumption(key, text)
 
 
@@ -86,13 +87,11 @@ def _scaling(files: RunFiles, site: Site) -> Iterator[_Text]:
 
 def _of_energy(economics: Economics, power: Power) -> Iterator[_Text]:
     if power.demand_charge_per_kw is not None:
-        period = economics.demand_charge_period
-        default = (
-            "" if "demand_charge_period" in economics.model_fields_set else " (the default of demand_charge_period)"
-        )
+        period = power.demand_charge_period or economics.demand_charge_period
+        is_given = power.demand_charge_period or "demand_charge_period" in economics.model_fields_set
         text = (
-            f"The demand charge is paid each {period}{default}, on the run's highest quarter of an hour. A whole {period} "
-            "likely has a higher peak than a shorter run."
+            f"The demand charge is paid each {period}{'' if is_given else ' (the default of demand_charge_period)'}, on its "
+            f"highest quarter of an hour. The peak of a shorter run stands for that, although a whole {period} likely has a higher one."
         )
         yield "demand_charge_period", text, False
     if economics.loss_share:
@@ -102,11 +101,8 @@ def _of_energy(economics: Economics, power: Power) -> Iterator[_Text]:
         text = f"A kWh costs its price in power.prices plus {numeral(economics.energy_price_per_kwh)}."
         yield "energy_price_per_kwh", text, False
     if power.solar is not None or power.load is not None:
-        yield (
-            "solar",
-            "All energy counts as bought, and the peak is the chargers' own: solar and load change no cost.",
-            False,
-        )
+        text = "Energy and demand charge are what the chargers add to the building's bill. Solar power costs its feed-in price."
+        yield "solar", text, False
     if economics.investment.per_kw is not None and not power.has_limit:
         yield (
             "investment.per_kw",
@@ -123,7 +119,12 @@ def _missing(economics: Economics, power: Power) -> Iterator[_Text]:
         **{f"investment.{key}": value for key, value in economics.investment},
         **{f"yearly_costs.{key}": value for key, value in economics.yearly_costs},
         "loss_share": economics.loss_share,
+        "interest_rate": economics.interest_rate,
         "power.demand_charge_per_kw": power.demand_charge_per_kw,
     }
+    if (battery := power.storage) is not None:
+        values |= {"power.battery.price_per_kwh": battery.price_per_kwh, "power.battery.life_years": battery.life_years}
+        if battery.price_per_kwh is None:
+            yield "battery", "The battery counts as free. Set power.battery.price_per_kwh.", True
     if missing := listed(key for key, value in values.items() if value is None):
         yield "not_given", f"Not given, and so not counted: {missing}.", False

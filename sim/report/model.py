@@ -1,7 +1,8 @@
 """The report's model: the content of ``report.json``, from which page, tables and summary derive."""
 
-from datetime import datetime
+from datetime import UTC, datetime, tzinfo
 from typing import Any
+from zoneinfo import ZoneInfo
 
 from pydantic import BaseModel, ConfigDict
 
@@ -87,6 +88,18 @@ class Run(BaseModel):
     servers."""
     cpu: str | None = None
     """Virtual runs: the name of the CPU profile; None: computing took no time."""
+    time_zone: str | None = None
+    """The scenario's; None: its times have the offset of ``civil_start`` throughout."""
+
+    @property
+    def zone(self) -> tzinfo:
+        """The time zone of clock times."""
+        return ZoneInfo(self.time_zone) if self.time_zone else self.civil_start.tzinfo or UTC
+
+    @property
+    def local_start(self) -> datetime:
+        """``civil_start`` in that zone."""
+        return self.civil_start.astimezone(self.zone)
 
     @property
     def has_nodes(self) -> bool:
@@ -100,9 +113,7 @@ class Run(BaseModel):
 
     def clock(self, civil_ms: int, *, seconds: bool = False) -> str:
         """Format a time of the scenario, with the date if it is longer than a day."""
-        zone, days = self.civil_start.tzinfo, (self.civil_end - self.civil_start).days
-        assert zone is not None
-        return clock(civil_ms, zone, seconds=seconds, date=days > 0)
+        return clock(civil_ms, self.zone, seconds=seconds, date=(self.civil_end - self.civil_start).days > 0)
 
 
 class Note(BaseModel):
@@ -196,6 +207,8 @@ class Report(BaseModel):
     """Limits and defaults that changed the figures, warnings first."""
     diagrams: list[Diagram] = []
     """Sequence diagrams: violations, the fiercest races, a trip."""
+    balance_problems: list[str] = []
+    """What the audit has found wrong in the sites' balances. The verdict is then not ``PASS``."""
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""

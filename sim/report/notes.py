@@ -6,6 +6,7 @@ from pathlib import Path
 from nodes.documents.problems import dotted
 from nodes.domain.amounts import NO_CURRENCY
 from sim.power_log import Json
+from sim.report.balance_notes import balance_notes
 from sim.report.default_notes import default_notes
 from sim.report.economics_notes import economics_notes
 from sim.report.mode_notes import mode_notes
@@ -149,6 +150,7 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
         yield from _about_readings(files, limited)
     yield from _about_departures(limited)
     yield from _about_defaults(limited)
+    yield from balance_notes(files, limited)
     curves = [Path(path).name for power in limited for path in (power.load, power.solar) if path is not None]
     if curves and files.recording.begin.has_nodes:
         text = (
@@ -217,10 +219,9 @@ def _about_defaults(limited: Sequence[Power]) -> Iterator[Note]:
             f"phase, {18 * power.voltage_v:,} W on three."
         )
         yield Note.assumption("power.min_power_w", text)
-    in_amperes = (each for each in limited if any(part.limit_a for part in (each, *each.circuits)))
-    if any(power.phases is None for power in in_amperes):
+    if any(power.counts_amperes and power.phases is None for power in limited):
         text = (
-            "Chargers of up to 7,400 W load one phase and others three, the default of power.phases. "
-            "Vehicles use all phases of their charger."
+            "Chargers and vehicles of up to 7,400 W load one phase and others three, the defaults of power.phases and "
+            "battery.phases in fleet.classes."
         )
         yield Note.assumption("power.phases", text)

@@ -1,18 +1,21 @@
 """The answers about the power of sites, in words and charts, for the page and the terminal."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from markupsafe import Markup
 
 from nodes.domain.amounts import minor_digits
-from sim.measure.power import LoadProfile, SitePower, by_interest
+from sim.measure.power import SitePower, by_interest
+from sim.measure.site_log import LoadProfile
+from sim.report import balance
 from sim.report.answers import Figure
+from sim.report.economics import amount
 from sim.report.figures.canvas import NARROW, WIDE, joined
-from sim.report.figures.power import power_figure
+from sim.report.figures.power import balance_figure, power_figure
 from sim.report.model import Report
 from sim.report.verdict import energy_words
-from sim.report.wording import NOTHING, count, duration, energy, listed, money, power, share, whole
+from sim.report.wording import NOTHING, count, duration, energy, listed, moment, money, power, share, whole
 
 SITES_MAX = 30
 """Sites in a table; ``report.json`` has all."""
@@ -60,7 +63,10 @@ def explanation(report: Report) -> str:
     """
     if not report.power:
         return report.explanation
-    parts = [" ".join(satisfied_sentences(report.power)), without_repetition(report, report.explanation)]
+    parts = [
+        " ".join([*balance.failures(report), *satisfied_sentences(report.power)]),
+        without_repetition(report, report.explanation),
+    ]
     is_broken = any(promise.violation_count for promise in report.promises.values())
     return " ".join(reversed(parts) if is_broken else parts)
 
@@ -82,6 +88,9 @@ def limit_words(site: SitePower) -> str:
 def peak_words(site: SitePower) -> str:
     """Return the peak against the limit."""
     peak = f"{'The network' if site.site == 'network' else site.site} drew up to {power(site.peak_w)}"
+    if site.balance is not None and balance.is_shared(site) and not site.excess_w:
+        within = f"{'above' if site.overload_w else 'within'} its connection of {power(site.balance.connection_w)}"
+        return f"{peak} for its chargers, and {power(site.grid_peak_w)} from the grid, {within}"
     if site.limit_w is None:
         return f"{peak}, without a limit"
     if site.excess_w:
@@ -97,12 +106,19 @@ def figures(report: Report, site: SitePower) -> list[Figure]:
         Figure(_factor(site), "simultaneity factor", f"{power(site.peak_w)} of {power(site.installed_w)} installed"),
         Figure(whole(site.longest_queue), "longest queue", f"for {count(site.chargers, 'charger')}"),
     ]
+    added = ", added to the building's" if balance.has_building(site) else ""
     if site.energy_cost_minor is not None:
         per_kwh = 1000 * site.energy_cost_minor / 10 ** minor_digits(site.currency) / max(1, site.energy_wh)
-        found.append(Figure(cost(site, site.energy_cost_minor), "cost of energy", f"{per_kwh:,.3f} per kWh"))
+        found.append(Figure(cost(site, site.energy_cost_minor), "cost of energy", f"{per_kwh:,.3f} per kWh{added}"))
     if site.demand_charge_minor is not None:
-        basis = "on the peak of 15 minutes" + ", once and without losses" * bool(report.economics)
+        basis = f"in this run{added}" + ", without losses" * bool(report.economics)
         found.append(Figure(cost(site, site.demand_charge_minor), "demand charge", basis))
+    if site.saving_per_year_minor is not None:
+        found.append(
+            Figure(
+                amount(site.saving_per_year_minor, site.currency), "saving per year", "against uncontrolled charging"
+            )
+        )
     return found
 
 
@@ -170,7 +186,7 @@ def lines(report: Report) -> list[str]:
     if len(report.power) == 1 and first.vehicles:
         parts = (f"{each.words} {each.value} ({each.more})".removesuffix(" ()") for each in figures(report, first))
         found += [f"  {part}" for part in parts]
-    return [*found, *filter(None, [_excess_words(report, first), optimum_words(first)])]
+    return [*found, *filter(None, [_excess_words(report, first), optimum_words(first)]), *balance.sentences(first)]
 
 
 @dataclass(frozen=True, slots=True)
@@ -200,15 +216,19 @@ def page_parts(report: Report) -> Mapping[str, object]:
         "power_sites": sites,
         "power_covers_the_fleet": covers_the_fleet(report),
         "power_sentences": satisfied_sentences(sites),
+        "power_failures": list(balance.failures(report)),
+        "power_balance": list(balance.sentences(first)),
+        "power_bills": balance.table(first),
         "power_figures": figures(report, first),
         "power_excess": _excess_words(report, first),
         "power_optimum": optimum_words(first),
         "power_table": table(sites),
         "power_charts": [
+            *_balance_charts(report, first),
             *charts[:1],
             *(_chart(report, first, day, day_title, has_tips=True) for day in days),
         ],
-        "more_power_charts": charts[1:],
+        "more_power_charts": [*charts[1:], *(chart for site in sites[1:] for chart in _balance_charts(report, site))],
     }
 
 
@@ -217,7 +237,12 @@ def _chart(report: Report, site: SitePower, profile: LoadProfile, title: str, *,
     legend = [("fill-charging", "mean"), ("fill-reserved", "peak")]
     if profile.limit_w:
         varies = profile.lowest_limit_w != profile.limit_w
-        legend.append(("fill-unavailable", "limit; dotted: its lowest" if varies else "limit"))
+        legend.append(
+            (
+                "fill-unavailable",
+                "limit" + " without the battery" * any(profile.battery_w) + "; dotted: its lowest" * varies,
+            )
+        )
     label = f"{title}. The table load_profile has the figures."
     drawing = joined(
         power_figure(report.run, profile, site.currency, size, label, has_tips=has_tips and size.wide)
@@ -225,3 +250,28 @@ def _chart(report: Report, site: SitePower, profile: LoadProfile, title: str, *,
     )
     shared = "" if site.scheduler is None else f", shared by the scheduler {site.scheduler}"
     return Chart(title, f"Power of all chargers per {step}{shared}.", legend, drawing)
+
+
+def _balance_charts(report: Report, site: SitePower) -> Iterator[Chart]:
+    found = site.balance
+    days = {} if found is None else {"The worst day": found.worst_day, "A typical day": found.typical_day}
+    for name, day in days.items():
+        if day is None:
+            continue
+        title = f"{name} at {_name(site)}: {moment(day.start_ms, report.run.zone):%A, %d %B}, up to {power(max(0, *day.grid_w))} from the grid"
+        layers = (("fill-building", "building", day.building_w), ("fill-charging", "chargers", day.mean_w),
+                  ("fill-refused", "solar", day.solar_w), ("fill-idle", "battery", day.battery_w))  # fmt: skip
+        legend = [(fill, words) for fill, words, values in layers if any(values)]
+        drawing = joined(
+            balance_figure(
+                report.run,
+                day,
+                site.currency,
+                size,
+                f"{title}. The table load_profile has the figures.",
+                has_tips=size.wide,
+            )
+            for size in (WIDE, NARROW)
+        )
+        words = "Means of 15 minutes. What takes power is above 0, and what gives it below. The grid makes up the difference."
+        yield Chart(title, words, [*legend, ("fill-unknown", "grid"), ("fill-unavailable", "connection")], drawing)

@@ -21,8 +21,9 @@ from sim.errors import LaboratoryError, ReportError
 from sim.history import FUNCTIONS, Json, read_history, select_history
 from sim.measure.columns import NO_COMPLETION, outcome_of
 from sim.measure.databases import _has_bills
-from sim.measure.power import QUARTER_S, has_sites, site_logs
+from sim.measure.power import has_sites, site_logs
 from sim.measure.recording import OBSERVERS
+from sim.measure.site_log import QUARTER_S
 from sim.measure.vehicle_outcomes import SERVED
 from sim.power_log import read_power_log
 from sim.report.tables import write_csv
@@ -101,6 +102,7 @@ COLUMNS: Mapping[str, Columns] = {
         "limit_w": "integer",
         "lowest_limit_w": "integer",
         "price": "number",
+        **dict.fromkeys(("building_w", "solar_w", "battery_w", "grid_w"), "integer"),
     },
 }
 
@@ -231,11 +233,13 @@ def _vehicles(folder: RunFolder) -> Iterator[Row]:
 def _load_profile(folder: RunFolder) -> Iterator[Row]:
     """Yield each site's quarters of an hour, from the scenario's start until the last vehicle has left any site."""
     logs = site_logs(load_scenario(folder.scenario).scenario, read_power_log(folder.power))
-    until_s = max((log.until_s for log in logs), default=0)
+    until_s = max((max(log.until_s, log.end_s if log.curves else 0) for log in logs), default=0)
     for log in logs:
         profile = log.profile(0, until_s, QUARTER_S)
         columns = profile.mean_w, profile.peak_w, profile.limit_w, profile.lowest_limit_w, profile.price
-        for at, values in enumerate(zip_longest(*columns)):
+        for at, values in enumerate(
+            zip_longest(*columns, profile.building_w, profile.solar_w, profile.battery_w, profile.grid_w)
+        ):
             from_ms = profile.start_ms + 1000 * at * QUARTER_S
             yield log.name, from_ms, (from_ms - log.start_ms) / 1000, *values
 

@@ -167,7 +167,7 @@ class _Writer:
     def __init__(self, files: RunFiles, faults: Sequence[Fault]) -> None:
         self._folder, self._begin, self._faults = files.folder, files.recording.begin, faults
         self._nodes = list(files.scenario.network.node_ids)
-        self._zone = files.scenario.time.start.tzinfo or UTC
+        self._zone = files.scenario.time.zone
         # Remote nodes have a strategy of their own, which the run doesn't record.
         self._strategy = "" if self._begin.mode == "remote" else files.scenario.network.strategy
         self._has_lock = self._strategy == "row_lock"

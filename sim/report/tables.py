@@ -32,6 +32,7 @@ def tables(report: Report) -> dict[str, bytes]:
         "queues": [asdict(queue) for queue in report.queues.nodes],
         "classes": [_flat(_with_all_fates(each), drop=("attempts", "gave_up")) for each in report.fates],
         "sites": [_site(each) for each in report.power],
+        "site_months": [row for site in report.power for row in _months(site)],
         "site_classes": [{"site": site.site, **asdict(each)} for site in report.power for each in site.classes],
         "economics": [_flat(asdict(each)) for each in report.economics],
         "hours": [asdict(each) for each in report.service_by_hour],
@@ -104,8 +105,22 @@ def _with_all_fates(vehicles: ClassOutcomes) -> Row:
 
 
 def _site(site: SitePower) -> Row:
-    row = asdict(replace(site, profile=None, peak_day=None, optimum=site.optimum or OptimalSchedule()))
-    return _flat(row, drop=("classes", "profile", "peak_day"))
+    row = asdict(replace(site, profile=None, peak_day=None, balance=None, optimum=site.optimum or OptimalSchedule()))
+    return _flat(row, drop=("classes", "profile", "peak_day", "balance", "first_missed_duty"))
+
+
+def _months(site: SitePower) -> list[Row]:
+    if (found := site.balance) is None:
+        return []
+    return [
+        {
+            "site": site.site,
+            "month": month,
+            "grid_peak_15min_w": peak_w,
+            "building_peak_15min_w": found.building_bill.peaks_w[month],
+        }
+        for month, peak_w in found.bill.peaks_w.items()
+    ]
 
 
 def _stations(load: StationLoad) -> dict[str, Sequence[Row]]:

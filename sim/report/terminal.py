@@ -16,7 +16,7 @@ from sim.audit.trimmed import NOT_CHECKED
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
-from sim.report import companies, economics, power, stations
+from sim.report import balance, companies, economics, power, stations
 from sim.report.answers import outage_words, shortage
 from sim.report.captions import first_faults
 from sim.report.model import Report
@@ -61,7 +61,7 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None) 
     generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
     promises = [_promises(report.promises, [generator])] if report.run.has_nodes else []
     requests = [_requests(report)] if report.operations or report.stations is None else []
-    sections = [*_sites(report), *promises, *_limits(report), *_takeovers(report), *requests]
+    sections = [*_bills(report), *_sites(report), *promises, *_limits(report), *_takeovers(report), *requests]
     sections += [*_contended(report), *_ocpp(report)]
     sections += [_Section(*table, words=2) for table in companies.tables(report)]
     warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
@@ -127,6 +127,11 @@ def _table(section: _Section) -> Table:
     for row in section.rows:
         table.add_row(*(Text(visible(cell), style=_STYLES.get(cell, "")) for cell in row))
     return table
+
+
+def _bills(report: Report) -> list[_Section]:
+    found = balance.table(report.power[0]) if len(report.power) == 1 else None
+    return [] if found is None else [_Section("The run's bill", *found)]
 
 
 def _answers(report: Report) -> list[str]:

@@ -13,7 +13,8 @@ OF_ECONOMICS: dict[str, str] = {
     "revenue_per_year_minor": "revenue without tax, scaled to a year",
     "margin_per_year_minor": "that revenue, less the cost of energy, the demand charge and the yearly costs",
     "investment_minor": "the investment",
-    "payback_years": "the investment, divided by the margin of a year",
+    "interest_per_year_minor": "the first year's interest on the investment",
+    "payback_years": "the years until the margins have paid for the investment and its interest",
 }
 """Figures of sites with ``economics``. Without a site: of all of them together."""
 PAYBACK = "payback_years"
@@ -78,7 +79,9 @@ class Economics(ScenarioModel):
     loss_share: Annotated[float, Field(ge=0, le=0.5, allow_inf_nan=False)] | None = None
     """Share of the bought energy that is lost before the chargers' meters, such as 0.06."""
     demand_charge_period: Literal["month", "year"] = "month"
-    """How often ``power.demand_charge_per_kw`` is paid."""
+    """How often ``power.demand_charge_per_kw`` is paid, unless ``power`` says so itself."""
+    interest_rate: Annotated[float, Field(ge=0, le=0.5, allow_inf_nan=False)] | None = None
+    """Yearly interest on the part of the investment that isn't paid back yet: 0.06 for 6 %."""
 
     def check_covers(self, powers_w: Iterable[int]) -> None:
         """Raise ``ValueError`` if there are amounts by power, and none for one of these chargers."""

@@ -190,3 +190,19 @@
 - name: my_server
   extends: seed_race
   race: {adapter: adapter.py}
+- name: with_a_battery
+  time: {duration_s: 86400}
+  network:
+    power: &balanced
+      limit_w: 150000
+      load: meter.csv
+      repeats: [load]
+      feed_in_per_kwh: 0.07
+      demand_charge_period: year
+      battery: {capacity_wh: 400000, max_power_w: 300000, efficiency: 0.88, price_per_kwh: 450, life_years: 12}
+    sites: [{name: Motorway, chargers: 4, power: *balanced, economics: {interest_rate: 0.06}}]
+    points_per_node: 4
+    nodes: 1
+    currency: EUR
+  fleet:
+    classes: [{battery: {phases: 1}}]

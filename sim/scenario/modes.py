@@ -34,7 +34,7 @@ _SIMULATED = _ALL - _REAL
 _VIRTUAL = frozenset({"virtual"})
 _POWER_KEYS = (
     "limit_w limit_a scheduler period_s min_power_w knows_departures prices demand_charge_per_kw schedule load solar "
-    "circuits voltage_v phases rotates_phases"
+    "circuits voltage_v phases rotates_phases feed_in_per_kwh demand_charge_period repeats battery"
 )
 
 

@@ -41,6 +41,8 @@ Watts = Annotated[int, Field(ge=0, le=MAX_POWER_W), AfterValidator(_share_in_wat
 LimitW = Annotated[int, Field(ge=1, le=1_000_000_000), AfterValidator(_in_watts)]
 LimitA = Annotated[int, Field(ge=6, le=100_000)]
 File = Annotated[str, Field(min_length=1)]
+Price = Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)]
+Period = Literal["month", "year"]
 
 
 class _Limited(ScenarioModel):
@@ -78,6 +80,29 @@ class Circuit(_Limited):
         return self
 
 
+class SiteBattery(ScenarioModel):
+    """A stationary battery behind the meter. It starts empty, shaves peaks, and stores solar power (docs/guides/add_solar_and_a_battery.md)."""
+
+    capacity_wh: Annotated[int, Field(ge=0, le=1_000_000_000)]
+    """What it stores, in watt-hours: 400 kWh are 400000. With 0 a sweep tries the site without it."""
+    max_power_w: LimitW
+    """The most that it takes or gives, in watts."""
+    efficiency: Annotated[float, Field(ge=0.1, le=1)] = 0.9
+    """Share of the energy that comes out again (round trip)."""
+    price_per_kwh: Price | None = None
+    """What each kWh of its capacity costs, installed, for the site's ``economics``."""
+    life_years: Annotated[float, Field(ge=1, le=100)] | None = None
+    """After how many years it is bought again, for the site's ``economics``."""
+
+    @model_validator(mode="after")
+    def _is_in_watt_hours(self) -> "SiteBattery":
+        if 0 < self.capacity_wh < _LIMIT_W_MIN:
+            raise ValueError(
+                f"capacity_wh: the unit is watt-hours, so {self.capacity_wh} kWh are {self.capacity_wh * 1000}"
+            )
+        return self
+
+
 class Power(_Limited):
     """The grid connection that the chargers share, and what its energy costs (docs/guides/size_a_grid_connection.md)."""
 
@@ -90,16 +115,25 @@ class Power(_Limited):
     """A vehicle gets nothing, or at least this; 0 allows any rate. Default: 6 A on each phase of its charger."""
     knows_departures: bool = False
     """Whether the scheduler is told when each vehicle will leave, and how much energy it wants."""
-    prices: File | None = None
-    """File of ``time,price``: what the site pays per kWh, in ``network.currency``; relative to the scenario file."""
-    demand_charge_per_kw: Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)] | None = None
-    """What the site pays for each kW of the run's highest quarter of an hour, in ``network.currency``."""
+    prices: File | Price | None = None
+    """What the site pays per kWh, in ``network.currency``: a number, or a file, relative to the scenario file
+    (docs/reference/series_files.md)."""
+    feed_in_per_kwh: Price | None = None
+    """What the site gets for a kWh of solar power that it feeds into the grid. Default: nothing."""
+    demand_charge_per_kw: Price | None = None
+    """What the site pays for each kW of its highest quarter of an hour at the meter, in ``network.currency``."""
+    demand_charge_period: Period | None = None
+    """Whether that is paid for each calendar month's peak, or for the year's. Default: as in ``economics``, else month."""
     schedule: Annotated[dict[WeekTimes, Annotated[int, Field(ge=0)]], AfterValidator(_with_zeros)] = {}
     """Lower limits by weekday and clock time, in the unit of the limit, such as ``{Mo-Fr 17:00-20:00: 40000}``."""
     load: File | None = None
-    """File of ``time,power_w``: what a building takes from the same connection; relative to the scenario file."""
+    """File with what a building takes from the same connection, such as a meter's export; relative to the scenario file."""
     solar: File | None = None
-    """File of ``time,power_w``: what solar panels behind the connection add; relative to the scenario file."""
+    """File with what solar panels behind the connection give, such as from PVGIS; relative to the scenario file."""
+    repeats: list[Literal["prices", "load", "solar"]] = []
+    """Files with dates whose days are repeated for the whole run, such as ``[load]`` for the export of one week."""
+    battery: SiteBattery | None = None
+    """A stationary battery (docs/guides/add_solar_and_a_battery.md)."""
     circuits: Annotated[list[Circuit], Field(max_length=100)] = []
     """Circuits behind the grid connection, with limits of their own."""
     voltage_v: Annotated[int, Field(ge=100, le=400)] = 230
@@ -113,13 +147,23 @@ class Power(_Limited):
 
     def files(self) -> Iterator[tuple[str, str]]:
         """Yield key and path of each file that the section names."""
-        yield from ((key, path) for key in _FILE_KEYS if (path := getattr(self, key)) is not None)
+        yield from ((key, path) for key in _FILE_KEYS if isinstance(path := getattr(self, key), str))
         if own := _own_scheduler(self.scheduler):
             yield "scheduler", own[0]
 
+    @property
+    def storage(self) -> SiteBattery | None:
+        """The battery, unless it has no capacity."""
+        return self.battery if self.battery is not None and self.battery.capacity_wh else None
+
+    @property
+    def counts_amperes(self) -> bool:
+        """Whether it matters which phases a vehicle loads."""
+        return any(each.limit_a for each in (self, *self.circuits))
+
     @model_validator(mode="after")
     def _limits_need_a_connection(self) -> "Power":
-        for key in ("schedule", "load", "solar", "circuits"):
+        for key in ("schedule", "load", "solar", "battery", "circuits"):
             if getattr(self, key) and not self.has_limit:
                 raise ValueError(f"{key}: expected limit_w or limit_a too, the limit of the grid connection")
         limit, unit = (self.limit_w, "W") if self.limit_a is None else (self.limit_a, "A")
@@ -146,7 +190,7 @@ class Power(_Limited):
         if not self.has_limit and (self.scheduler == "cheapest" or ":" in self.scheduler):
             raise ValueError("scheduler: expected limit_w or limit_a too; without a limit nothing is scheduled")
         if self.scheduler == "cheapest" and self.prices is None:
-            raise ValueError("scheduler: cheapest needs prices, a file of time,price")
+            raise ValueError("scheduler: cheapest needs prices, a number or a file")
         return self
 
 
@@ -164,7 +208,10 @@ def _own_scheduler(text: str) -> tuple[str, str] | None:
 
 
 def with_files_in(section: Any, folder: Path) -> Any:
-    """Return plain data that has a key ``power`` with that section's files in a folder. Wrong types are left as they are."""
+    """Return a site or the network, as plain data, with its files in a folder. Wrong types are left as they are."""
+    own_vehicles = section.get("own_vehicles") if isinstance(section, dict) else None
+    if isinstance(own_vehicles, dict) and isinstance(name := own_vehicles.get("duties"), str) and name:
+        section = section | {"own_vehicles": own_vehicles | {"duties": str(folder / name)}}
     if not isinstance(section, dict) or not isinstance(power := section.get("power"), dict):
         return section
     paths = {key: str(folder / name) for key in _FILE_KEYS if isinstance(name := power.get(key), str) and name}

@@ -25,7 +25,7 @@ from sim.scenario.sites import Site, TariffRef
 from sim.scenario.sweep import Sweep
 from sim.scenario.time import Moment, Time
 from sim.scenario.virtual import Virtual
-from sim.scenario.week import Step, daily_periods, mean_arrivals, steps_by_time
+from sim.scenario.week import Step, mean_arrivals, steps_by_time
 
 __all__ = [
     "POINTS_MAX",
@@ -49,7 +49,7 @@ __all__ = [
 _NEEDS = {
     "energy_cost_minor": ("prices",),
     "demand_charge_minor": ("demand_charge_per_kw",),
-    "optimum_share": ("limit_w", "limit_a"),
+    **dict.fromkeys(("optimum_share", "overload_w", "delay_mean_s", "saving_per_year_minor"), ("limit_w", "limit_a")),
 }
 """Figures, and the keys of ``power`` of which they need one."""
 
@@ -232,7 +232,8 @@ class Scenario(ScenarioModel):
                 total += mean_arrivals(site.arrival_rates(time.start, time.duration_s, time.zone), time.duration_s)
         if total > VEHICLES_MAX:
             raise ValueError(f"network.sites: {total:.0f} vehicles would come; expected at most {VEHICLES_MAX}")
-        if self.visited_sites and not total and not self._returns and not self.fleet.mean_vehicles(time.duration_s):
+        has_returns = self._returns or any(site.duties for site in self.network.sites)
+        if self.visited_sites and not total and not has_returns and not self.fleet.mean_vehicles(time.duration_s):
             start = time.start.astimezone(time.zone)
             end = (time.start + timedelta(seconds=time.duration_s)).astimezone(time.zone)
             run = f"from {start:%A, %Y-%m-%d %H:%M}, to {end:%A, %Y-%m-%d %H:%M}"
@@ -243,11 +244,7 @@ class Scenario(ScenarioModel):
     def _returns(self) -> int:
         """How often the sites' own vehicles return, at most."""
         time, fleets = self.time, [site.own_vehicles for site in self.network.sites if site.own_vehicles is not None]
-        return sum(
-            fleet.count
-            for fleet in fleets
-            for _ in daily_periods(fleet.returns, time.start, time.duration_s, time.zone)
-        )
+        return sum((fleet.count or 0) * len(fleet.periods(time.start, time.duration_s, time.zone)) for fleet in fleets)
 
     @model_validator(mode="after")
     def _has_valid_own_fleets(self) -> "Scenario":

@@ -1,7 +1,7 @@
 """The section ``network.sites`` of a scenario: places with their own chargers and their own demand."""
 
 from collections.abc import Mapping, Sequence
-from datetime import datetime, tzinfo
+from datetime import date, datetime, tzinfo
 from math import ceil
 from typing import Annotated, Any, Literal
 
@@ -14,7 +14,7 @@ from nodes.points.draft import connector_from, connector_hint
 from nodes.points.places import Near
 from sim.scenario.distribution import Distribution, within
 from sim.scenario.economics import Economics
-from sim.scenario.power import Power
+from sim.scenario.power import File, Power
 from sim.scenario.quantities import Name, NodeId, ScenarioModel
 from sim.scenario.week import (
     DAY_MIN,
@@ -25,6 +25,7 @@ from sim.scenario.week import (
     Step,
     WeekTimes,
     check_overlaps,
+    daily_periods,
     rates_per_day,
     steps_by_time,
     week_minutes,
@@ -133,15 +134,28 @@ class SiteLocation(ScenarioModel):
 
 
 class OwnVehicles(ScenarioModel):
-    """A site's own vehicles. Each returns once a day, and still lacks what it didn't get the day before."""
+    """A site's own vehicles, by ``count`` and ``returns`` or by ``duties``. What one didn't get, it still lacks next time."""
 
-    count: Annotated[int, Field(ge=1, le=10_000)]
-    """Their exact number."""
-    returns: DailyTimes
+    count: Annotated[int, Field(ge=1, le=10_000)] | None = None
+    """Their exact number. Each returns once a day."""
+    returns: DailyTimes | None = None
     """When they come: each at random in a range of clock times, such as ``16:00-19:00``, ``Mo-Fr 16:00-19:00`` or
     ``{Mo-Fr: 16:00-19:00, Sa: 13:00-14:00}``. One that hasn't left by then doesn't return on that day."""
+    duties: File | None = None
+    """Instead of ``count`` and ``returns``: a timetable with the columns vehicle, out, back, and kwh or km; relative to the
+    scenario file (docs/guides/charge_a_fleet_by_timetable.md)."""
     classes: Annotated[list[Name], Field(min_length=1)] | None = None
     """Their classes of ``fleet.classes``, in the proportion of their shares. Default: all."""
+
+    @model_validator(mode="after")
+    def _has_returns_or_duties(self) -> "OwnVehicles":
+        if [self.count is None, self.returns is None] != [self.duties is not None] * 2:
+            raise ValueError("expected count and returns, or else duties")
+        return self
+
+    def periods(self, start: datetime, duration_s: float, zone: tzinfo) -> list[tuple[date, float, float]]:
+        """Return day, begin and end of each time of ``returns`` in a run; none with ``duties``."""
+        return [] if self.returns is None else list(daily_periods(self.returns, start, duration_s, zone))
 
 
 class Site(ScenarioModel):
@@ -230,6 +244,11 @@ class Site(ScenarioModel):
     def has_demand(self) -> bool:
         """Whether vehicles come to this site in particular."""
         return self.has_visitors or self.own_vehicles is not None
+
+    @property
+    def duties(self) -> str | None:
+        """The file with the timetable of its own vehicles."""
+        return None if self.own_vehicles is None else self.own_vehicles.duties
 
     @property
     def has_visitors(self) -> bool:

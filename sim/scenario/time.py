@@ -9,6 +9,7 @@ from pydantic import AfterValidator, AwareDatetime, BeforeValidator, Field, mode
 
 from nodes.documents.problems import found
 from nodes.documents.table_cells import written_time
+from nodes.util.iso_time import iso_time
 from nodes.util.time_zones import checked_time_zone, is_time_zone
 from sim.scenario.quantities import YEAR_S, ScenarioModel, Seconds
 
@@ -37,7 +38,7 @@ def _without_offset(value: object) -> datetime | None:
     """Return the time in a text that names no offset; None for all else."""
     try:
         text = _as_iso(value)
-        time = datetime.fromisoformat(text) if isinstance(text, str) else None
+        time = iso_time(text) if isinstance(text, str) else None
     except ValueError:
         return None
     return time if time is not None and time.tzinfo is None else None

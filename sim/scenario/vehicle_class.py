@@ -1,6 +1,6 @@
 """Classes of drivers in a scenario: what they want, how they behave, and their batteries."""
 
-from typing import Annotated
+from typing import Annotated, Literal
 
 from pydantic import Field, model_validator
 
@@ -22,6 +22,9 @@ class Battery(ScenarioModel):
     max_ac_power_w: Watts | None = None
     """Charging power at connectors for alternating current (``Type 1``, ``Type 2``, ``GBT_AC``), in watts: mostly 7400 to
     22000. Default: ``max_power_w``."""
+    phases: Literal[1, 2, 3] | None = None
+    """On how many phases it charges with alternating current, at a site with a limit. Default: all of its charger; under a
+    limit in amperes, one if it takes at most 7,400 W."""
     soc_at_arrival: ShareDrawn = Distribution(triangular=(0.05, 0.3, 0.7))
     """State of charge when the vehicle plugs in, 0 to 1."""
     taper_from: Share | None = None
@@ -55,6 +58,8 @@ class VehicleClass(ScenarioModel):
     daily_wh: WattHours | None = None
     """Energy that one of a site's ``own_vehicles`` uses until it returns, in watt-hours, drawn for each day. Default:
     ``wanted_wh``, or else what it lacks at ``battery.soc_at_arrival``."""
+    wh_per_km: Annotated[Distribution, Within(10, 10_000)] | None = None
+    """Energy for a kilometre of a timetable's duty, in watt-hours, drawn for each duty: 1.2 kWh are 1200."""
     connectors: Annotated[list[ConnectorName], Field(min_length=1)] | None = None
     """Connectors that the vehicles can use, such as ``[CCS2, Type 2]``. Default: all. Not for classes with trips."""
     priority: Annotated[int, Field(ge=0, le=100)] = 0

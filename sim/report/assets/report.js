@@ -100,6 +100,11 @@
   );
   const whole = [times[0], times[0] + data.buckets * data.bucket_s * data.scale];
   const civil = (at_s) => data.civil_start_s + at_s * data.scale;
+  // The axis has the offset of the run's start. After clocks were changed, times are shown by the new one.
+  const dateOf = (seconds) => {
+    const bucket = Math.min(data.buckets, Math.floor((seconds - times[0]) / (data.bucket_s * data.scale)));
+    return new Date((seconds + (data.clock_shifts_s[bucket] ?? 0)) * 1000);
+  };
   const linked = uPlot.sync("time");
   let drawn = [];
   let following = false;
@@ -137,9 +142,9 @@
     following = false;
   };
 
-  const clock = (seconds, withSeconds) => new Date(seconds * 1000).toISOString().slice(11, withSeconds ? 19 : 16);
+  const clock = (seconds, withSeconds) => dateOf(seconds).toISOString().slice(11, withSeconds ? 19 : 16);
   const day = (seconds) =>
-    new Date(seconds * 1000).toLocaleDateString("en", { weekday: "short", day: "numeric", timeZone: "UTC" });
+    dateOf(seconds).toLocaleDateString("en", { weekday: "short", day: "numeric", timeZone: "UTC" });
   const axisWords = (_, splits, __, ___, step) =>
     splits.map((split) => (split % 86400 ? clock(split, step < 60) : day(split)));
   const stacked = (columns) =>
@@ -167,7 +172,7 @@
     const options = {
       width: widthOf(place),
       height: style === "stacked" ? 240 : 160,
-      tzDate: (seconds) => uPlot.tzDate(new Date(seconds * 1000), "Etc/UTC"),
+      tzDate: (seconds) => uPlot.tzDate(dateOf(seconds), "Etc/UTC"),
       cursor: { sync: { key: linked.key }, drag: { x: true, y: false } },
       scales: {
         x: { time: true, range: (_, min, max) => (min === null ? whole : [min, max]) },

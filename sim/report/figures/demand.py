@@ -72,7 +72,7 @@ def demand_figure(report: Report, size: Size, label: str) -> Markup:
         top = _TOP + _MAIN_HEIGHT + at * (_STRIP_HEAD + _STRIP_HEIGHT) + _STRIP_HEAD
         parts.append(_panel(series, [strip], x, top, _STRIP_HEIGHT))
         parts.append(text(f"{strip.words}, per {per}", _LEFT + 4, top - 6, "axis-name"))
-    parts.append(clock_axis(report.run.civil_start, civil_x, bottom, scale=report.run.scale))
+    parts.append(clock_axis(report.run.local_start, civil_x, bottom, scale=report.run.scale))
     parts.append(_columns_to_point_at(report, x, _TOP, bottom))
     return figure_svg(size, bottom + _FOOT, label, parts)
 

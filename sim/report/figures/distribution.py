@@ -70,7 +70,7 @@ def heatmap_figure(report: Report, shown: Heatmap, size: Size, label: str) -> Ma
         parts.append(line(place, _HEATMAP_TOP - 4, place, bottom, "fault-line"))
     parts += [_cells(report, shown, x, y), _floors(shown, x, y)]
     civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
-    parts.append(clock_axis(report.run.civil_start, civil_x, bottom, scale=report.run.scale))
+    parts.append(clock_axis(report.run.local_start, civil_x, bottom, scale=report.run.scale))
     return figure_svg(size, bottom + _HEATMAP_FOOT, label, parts)
 
 

@@ -47,15 +47,18 @@ def clock_ticks(start: datetime, span_s: float, wanted: int) -> list[Tick]:
     step_s = time_step_s(span_s, wanted)
     offset = start.utcoffset()
     assert offset is not None
-    local_s = (start - datetime.fromtimestamp(0, start.tzinfo)).total_seconds() + offset.total_seconds()
+    local_s = start.timestamp() + offset.total_seconds()
     pattern = "%H:%M:%S" if step_s < 60 else "%H:%M" if step_s < 86_400 else "%d %b"
     if 60 <= step_s < 86_400 and span_s > 86_400:
         pattern = "%d %b %H:%M"
     ticks: list[Tick] = []
-    since_start_s = -local_s % step_s
-    while since_start_s <= span_s:
-        ticks.append(Tick(since_start_s, (start + timedelta(seconds=since_start_s)).strftime(pattern)))
-        since_start_s += step_s
+    moment = start + timedelta(seconds=-local_s % step_s)  # by the clock, so that ticks stay round when it is changed
+    while (since_start_s := moment.timestamp() - start.timestamp()) <= span_s:
+        if not ticks or since_start_s > ticks[-1].since_start_s:
+            ticks.append(
+                Tick(since_start_s, datetime.fromtimestamp(moment.timestamp(), start.tzinfo).strftime(pattern))
+            )
+        moment += timedelta(seconds=step_s)
     return ticks
 
 
@@ -125,7 +128,7 @@ def strip_figure(
         *draw(x, y),
     ]
     civil_x = Scale(0, span_s * run.scale, x.at_low, x.at_high)
-    parts.append(clock_axis(run.civil_start, civil_x, bottom, scale=run.scale))
+    parts.append(clock_axis(run.local_start, civil_x, bottom, scale=run.scale))
     return figure_svg(size, bottom + _FOOT, label, parts)
 
 

@@ -1,10 +1,12 @@
-"""The chart of a site's power over time against its limit, with the price below it."""
+"""The charts of a site's power over time against its limit, with the price below it."""
 
 from collections.abc import Sequence
+from math import ceil, floor
+from operator import add
 
 from markupsafe import Markup
 
-from sim.measure.power import LoadProfile
+from sim.measure.site_log import LoadProfile
 from sim.report.figures.canvas import Scale, Size, element, figure_svg, line, number, round_ticks, text
 from sim.report.figures.over_time import clock_axis
 from sim.report.model import Run
@@ -32,13 +34,56 @@ def power_figure(run: Run, profile: LoadProfile, currency: str, size: Size, labe
         parts.append(element("path", d=_steps(profile.limit_w, x, y), class_="curve ink-unavailable"))
     if profile.lowest_limit_w != profile.limit_w:
         parts.append(element("path", d=_steps(profile.lowest_limit_w, x, y), class_="curve sent ink-unavailable"))
+    return _with_time_axis(run, profile, currency, size, label, parts, x, bottom, has_tips=has_tips)
+
+
+def balance_figure(run: Run, profile: LoadProfile, currency: str, size: Size, label: str, *, has_tips: bool) -> Markup:
+    """Draw what takes power above the axis, what gives it below, and their sum, which is the grid's."""
+    x = Scale(0, len(profile.mean_w), _LEFT, size.width - _RIGHT)
+    bottom = _TOP + (240 if size.wide else 200)
+    charging, giving = ([pick(0, each) for each in profile.battery_w] for pick in (max, min))
+    solar = [-each for each in profile.solar_w]
+    with_chargers = list(map(add, profile.building_w, profile.mean_w))
+    layers = (  # each is drawn over the one before
+        (list(map(add, with_chargers, charging)), "fill-idle"),
+        (with_chargers, "fill-charging"),
+        (profile.building_w, "fill-building"),
+        (list(map(add, solar, giving)), "fill-idle"),
+        (solar, "fill-refused"),
+    )
+    high_kw, low_kw = _HEADROOM * max(*layers[0][0], *profile.connection_w) / 1000, min(layers[3][0]) / 1000
+    step_kw = round_ticks(high_kw - low_kw, 6)[1]
+    ticks = [at * step_kw for at in range(floor(low_kw / step_kw), ceil(high_kw / step_kw) + 1)]
+    y = Scale(1000 * ticks[0], 1000 * ticks[-1], bottom, _TOP)
+    parts: list[str] = [text("kW", 0, 12, "axis-name")]
+    for tick in ticks:
+        parts += _grid_line(x, y(1000 * tick), numeral(tick))
+    for values, fill in layers:
+        parts.append(element("path", d=f"{_steps(values, x, y)}V{number(y(0))}H{number(_LEFT)}Z", class_=fill))
+    parts.append(element("path", d=_steps(profile.connection_w, x, y), class_="curve ink-unavailable"))
+    parts.append(element("path", d=_steps(profile.grid_w, x, y), class_="curve ink-unknown"))
+    return _with_time_axis(run, profile, currency, size, label, parts, x, bottom, has_tips=has_tips)
+
+
+def _with_time_axis(
+    run: Run,
+    profile: LoadProfile,
+    currency: str,
+    size: Size,
+    label: str,
+    parts: list[str],
+    x: Scale,
+    bottom: float,
+    *,
+    has_tips: bool,
+) -> Markup:
+    """Complete a chart by the prices, the times and the tips."""
     if profile.price:
         parts.append(line(x.at_low, bottom, x.at_high, bottom, "axis"))
         parts += _price_strip(profile.price, currency, x, bottom + _PRICE_GAP)
         bottom += _PRICE_GAP + _PRICE_HEIGHT
-    assert run.civil_start.tzinfo is not None
     seconds = Scale(0, x.high * profile.step_s, x.at_low, x.at_high)
-    parts.append(clock_axis(moment(profile.start_ms, run.civil_start.tzinfo), seconds, bottom))
+    parts.append(clock_axis(moment(profile.start_ms, run.zone), seconds, bottom))
     for at in range(len(profile.mean_w) if has_tips else 0):
         tip = element("title", _tip(run, profile, at, currency))
         place = {"x": x(at), "y": _TOP, "width": x(1) - x(0), "height": bottom - _TOP}
@@ -72,5 +117,12 @@ def _price_strip(prices: Sequence[float], currency: str, x: Scale, top: float) -
 def _tip(run: Run, profile: LoadProfile, at: int, currency: str) -> str:
     words = [f"mean {power(profile.mean_w[at])}", f"peak {power(profile.peak_w[at])}"]
     words += [f"limit {power(profile.limit_w[at])}"] if profile.limit_w else []
+    others = {
+        "building": profile.building_w,
+        "solar": profile.solar_w,
+        "battery": profile.battery_w,
+        "grid": profile.grid_w,
+    }
+    words += [f"{name} {power(values[at])}" for name, values in others.items() if values]
     words += [f"{currency} {numeral(profile.price[at], 3)}"] if profile.price else []
     return f"{run.clock(profile.start_ms + 1000 * at * profile.step_s)}: {', '.join(words)}"

@@ -25,6 +25,7 @@ from sim.fleet.driver import SEARCH_LIMIT, Driver
 from sim.fleet.intake import Intake
 from sim.fleet.plan import Plan
 from sim.fleet.point_queue import QueuePosition
+from sim.fleet.power_sites import ONE_PHASE_W_MAX
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.supply import Supply
 from sim.fleet.target import PointSearch
@@ -150,7 +151,25 @@ class QuickClient(ModelClient):
         is_told_apart = site.power is not None and ":" in site.power.scheduler  # a user's scheduler may go by the id
         power = site.name, site.loads.get(point.id), site.min_w.get(point.id), point.id if is_told_apart else None
         prices = self.city.prices.get(point.id)
-        return spec.max_power_w, spec.connector, spec.price_per_kwh_minor, spec.currency, spec.terms, power, prices
+        first_phase = site.loads_of(point.id, 1) if site.wiring is not None and self._has_fewer_phases() else None
+        return (
+            spec.max_power_w,
+            spec.connector,
+            spec.price_per_kwh_minor,
+            spec.currency,
+            spec.terms,
+            power,
+            prices,
+            first_phase,
+        )
+
+    def _has_fewer_phases(self) -> bool:
+        """Whether some vehicles may use only a part of their point's phases."""
+        batteries = [kind.battery for kind in self.scenario.fleet.classes]
+        powers = (each for battery in batteries for each in (battery.max_power_w, battery.max_ac_power_w) if each)
+        return any(each.phases for each in batteries) or any(
+            each.drawn_range()[0] <= ONE_PHASE_W_MAX for each in powers
+        )
 
     def pool_of(self, plan: Plan) -> _Pool | None:
         """Return the points that a driver can use, if they are interchangeable."""

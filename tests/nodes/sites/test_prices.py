@@ -106,7 +106,7 @@ def test_a_tariff_may_list_only_its_changes(read):
         ),
         (hours("00:00", "01:00", "03:00"), "4:1: time: there is no price from 2026-03-02 02:00+01:00"),
         (hours("00:00", "00:15", "00:45", "01:00"), "no price from 2026-03-02 00:30+01:00 to 2026-03-02 00:45+01:00"),
-        (hours("00:00", "01:00", "01:00"), "4:2: price: line 3 has another price for 2026-03-02 01:00+01:00"),
+        (hours("00:00", "01:00", "01:00"), "4:2: price: line 3 has another value for 2026-03-02 01:00+01:00"),
         (hours("01:00", "02:00", "03:00", day="2026-03-29"), "'2026-03-29 02:00' doesn't exist in Europe/Berlin"),
         (hours("00:00", "01:00", "02:00", "03:00", "04:00", day="2026-10-25"), "Summer time ends there"),
         ("from,until,price\n2026-03-02,2026-03-04,0.1\n2026-03-03,2026-03-05,0.2", "after this begins"),
@@ -118,7 +118,10 @@ def test_a_tariff_may_list_only_its_changes(read):
         ("time,price\n06:00,0.1\n", "expected a time such as 2026-03-02 08:00"),
         ("time,price\n", "the file has no prices"),
         ("time,net price,gross price\n2026-03-02 00:00,0.1,0.12", "several columns may be the price"),
-        ({"multiAreaEntries": [{"entryPerArea": {"SE3": 1, "SE4": 2}}]}, "one delivery area, found SE3, SE4"),
+        (
+            {"multiAreaEntries": [{"deliveryStart": "2026-03-01T23:00:00Z", "entryPerArea": {"SE3": 1, "SE4": 2}}]},
+            "several columns may be the price: entryPerArea.SE3, entryPerArea.SE4",
+        ),
     ],
 )
 def test_a_flaw_is_named_with_its_place(read, text, message):

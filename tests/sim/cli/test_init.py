@@ -72,3 +72,15 @@ def test_an_impossible_name_leaves_nothing_behind(folder: Path, name: str, code:
     assert (said.code, said.out) == (code, "")
     assert said.err
     assert list(folder.iterdir()) == []
+
+
+@pytest.mark.parametrize("source", ["workplace", "bus_depot"])
+def test_a_scenarios_tables_are_copied_under_its_name(folder: Path, source: str) -> None:
+    assert recarga("init", "mine", "--from", source).code == 0
+    tables = [each.name for each in folder.glob("*.csv")]
+    assert tables
+    assert all(name.startswith("mine.") and name in (folder / "mine.yaml").read_text() for name in tables)
+    said = recarga("run", "mine.yaml", "--mode", "model", "--set", "time.duration_s=172800")
+    assert (said.code, "WARNING" in said.out) == (0, False)
+    (folder / "mine.yaml").unlink()
+    assert "exists already" in recarga("init", "mine", "--from", source).err

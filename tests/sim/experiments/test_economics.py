@@ -187,7 +187,7 @@ def test_what_is_not_given_is_named_and_not_0(yard: Path) -> None:
     assert "without the cost of energy" in report.warnings[0]
     text = "\n".join(lines(report))
     assert "no investment is given" in text
-    assert "yearly_costs.revenue_share and loss_share" in text
+    assert "yearly_costs.revenue_share, loss_share and interest_rate" in text
 
 
 @pytest.mark.parametrize(

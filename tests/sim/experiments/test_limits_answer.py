@@ -4,7 +4,7 @@ from typing import Any
 
 import pytest
 
-from sim.experiments.limits_answer import axis_title, limits_answer
+from sim.experiments.limits_answer import axis_title, delay_answer, limits_answer
 from sim.experiments.model import AxisRow, CellRow, Interval, RunRow
 from sim.scenario.schema import Scenario
 
@@ -81,3 +81,45 @@ def test_values_that_were_not_tried_are_named_where_the_result_changes() -> None
     assert answer({4: -0.1, 8: 0.01, 16: 0.1}).endswith(" Values between 4 and 8 and between 8 and 16 were not tried.")
     assert answer({0.5: 0.1, 1.5: -0.1}, half_width=None).endswith(" Values between 0.5 and 1.5 were not tried.")
     assert "not tried" not in answer({2: -0.3, 7: -0.1, 8: 0.1, 16: 0.1})
+
+
+def cell(number: int, settings: dict[str, Any], figures: dict[str, float], margins: dict[str, float]) -> CellRow:
+    """Return a cell of ten runs that differ, but not in these figures."""
+    runs = [RunRow(seed, "PASS", "", None, 0.0, True, None, "", {"peak_w": seed}) for seed in range(10)]
+    estimates, found = (
+        {name: Interval(each, each, each, 0.0, 10) for name, each in given.items()} for given in (figures, margins)
+    )
+    return CellRow(number, settings, "", "", {}, 1, None, [], estimates, None, {}, runs, dict(found), "EUR")
+
+
+def test_runs_without_any_shortfall_dont_prove_that_there_is_none() -> None:
+    path = "network.sites.0.power.battery.capacity_wh"
+    cells = [
+        cell(at, {path: wh}, {}, {"satisfied_share >= 100 %": margin})
+        for at, (wh, margin) in enumerate([(100_000, -0.1), (200_000, 0)])
+    ]
+    title = axis_title(path, Scenario.model_validate({"name": "a", "time": {"duration_s": 60}}))
+    found = limits_answer([AxisRow(path, [100_000, 200_000], title)], cells)
+    assert found.startswith("From battery capacity 200 kWh on, 100 % of the drivers")
+    assert "worse end" not in found
+    assert "up to 25.9 % of all runs can go unseen" in found
+
+
+def test_schedulers_are_named_with_their_cost() -> None:
+    path, costs = "network.sites.0.power.scheduler", {"fair": 2_400, "cheapest": 600}
+    cells = [
+        cell(at, {path: name}, {"satisfied_share": 1, "energy_cost_minor": minor, "demand_charge_minor": 100}, {})
+        for at, (name, minor) in enumerate(costs.items())
+    ]
+    assert limits_answer([AxisRow(path, list(costs))], cells).endswith("EUR 7.00 with cheapest; EUR 25.00 with fair.")
+
+
+def test_a_connection_is_named_with_the_minutes_that_it_costs() -> None:
+    path = "network.sites.0.power.limit_w"
+    cells = [
+        cell(at, {path: watts}, {"delay_mean_s": delay_s, "waiting_mean_s": 30}, {})
+        for at, (watts, delay_s) in enumerate([(150_000, 600), (300_000, 0)])
+    ]
+    assert delay_answer([AxisRow(path, [150_000, 300_000])], cells).endswith(
+        "10.5 min with 150 kW and 0.5 min with 300 kW."
+    )

@@ -101,8 +101,8 @@ def test_the_page_begins_with_the_answer_and_not_with_settings_that_are_not_enou
     assert report.verdict == "FAIL"
     assert report.answer.startswith("From rate per h 20 on, at least 50 % of the drivers charge on average")
     page = render(report).replace("<span>", "").replace("</span>", "")
-    assert page.index(typeset(report.answer)) < page.index('<p class="word">FAIL</p>')
-    assert "The verdict covers all settings" in page
+    assert page.index(typeset(report.answer)) < page.index("runs missed a limit")
+    assert "FAIL" not in page
     assert ">rate per h</text>" in page, "the axis of the charts"
 
 

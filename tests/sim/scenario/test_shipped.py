@@ -95,7 +95,11 @@ def test_the_wheel_has_the_scenarios_the_migrations_and_the_texts(tmp_path: Path
     with zipfile.ZipFile(wheel) as archive:
         names = [name for name in archive.namelist() if name.startswith("sim/shipped_scenarios/")]
         assert sorted(Path(name).name for name in names) == sorted(
-            [*(f"{name}.yaml" for name in shipped_scenarios()), SCHEMA_FILE]
+            [
+                *(f"{name}.yaml" for name in shipped_scenarios()),
+                SCHEMA_FILE,
+                *(each.name for each in (ROOT / "scenarios").glob("*.csv")),
+            ]
         )
         assert {f"{module.replace('.', '/')}.py" for module in MIGRATIONS.values()} <= set(archive.namelist())
         assert {"nodes/web/static/texts/en.json", "nodes/web/static/texts/pt.json"} <= set(archive.namelist())

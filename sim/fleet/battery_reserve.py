@@ -1,0 +1,51 @@
+"""What a stationary battery can add to the chargers' limit during a run."""
+
+from bisect import bisect_right
+from math import inf
+
+from sim.fleet.power_sites import PowerSite
+from sim.scenario.power import SiteBattery
+
+
+class BatteryReserve:
+    """The energy of a battery that is filled as fast as the grid connection allows, and used only above it.
+
+    That is the most that it can do for the vehicles. It counts what they are offered, so it never promises too much.
+    ``sim.measure.balance.battery`` then finds how it serves the same charging at the lowest cost.
+    """
+
+    def __init__(self, site: PowerSite, battery: SiteBattery, period_s: float) -> None:
+        self.chargers_w = 0.0
+        """What the vehicles may take until the next decision."""
+        self._battery = battery
+        self._one_way = battery.efficiency**0.5
+        self._period_h = period_s / 3_600
+        self._shares = site.connection_shares
+        self._stored_wh = self._now_s = 0.0
+        self._spare = [
+            (from_s, site.connection[bisect_right(site.connection, (from_s, inf)) - 1][1] - others_w)
+            for from_s, others_w in site.others
+        ]
+        """What the connection leaves after the building; below 0: the building needs the battery."""
+        self._step = 0
+
+    def advance(self, now_s: float) -> None:
+        """Count the time since the last decision, and end that decision."""
+        most_w = self._battery.max_power_w
+        while True:
+            change_s = self._spare[self._step + 1][0] if self._step + 1 < len(self._spare) else inf
+            until_s = min(now_s, change_s)
+            power_w = max(-most_w, min(most_w, self._spare[self._step][1] - self.chargers_w))
+            gain_w = power_w * self._one_way if power_w > 0 else power_w / self._one_way
+            stored_wh = self._stored_wh + gain_w * (until_s - self._now_s) / 3_600
+            self._stored_wh, self._now_s = max(0.0, min(self._battery.capacity_wh, stored_wh)), until_s
+            if now_s < change_s - 1e-6:  # a timer's time may be off by rounding
+                break
+            self._step += 1
+        self.chargers_w = 0.0
+
+    def added_to(self, limits_w: tuple[float, ...]) -> tuple[float, ...]:
+        """Return the limits with what the battery can give for a whole period."""
+        power_w = min(self._battery.max_power_w, self._stored_wh * self._one_way / self._period_h)
+        power_w = max(0.0, power_w + min(0.0, self._spare[self._step][1]))
+        return tuple(limit_w + share * power_w for limit_w, share in zip(limits_w, self._shares, strict=True))

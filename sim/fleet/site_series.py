@@ -1,0 +1,167 @@
+"""A site's prices, load and solar power over a run, from files that cover it or whose days are repeated."""
+
+from bisect import bisect_left, bisect_right
+from datetime import UTC, date, datetime, timedelta, tzinfo
+from itertools import pairwise
+from math import inf
+from typing import NamedTuple
+
+from nodes.documents.tables import simplified
+from nodes.series.layouts import LOAD, PRICE, SOLAR
+from nodes.series.reading import Series, read_series
+from nodes.sites.prices import prices_of
+from sim.scenario.power import Power
+from sim.scenario.schema import Time
+from sim.scenario.week import Step
+from sim.wording import count, duration, numeral
+
+_DAY_S = 86_400
+_YEAR_DAYS = 364
+"""A file with so many whole days has a year: its time zone may cut off one."""
+_LEAST_PEAK_W = 1_000
+
+
+class RunSeries(NamedTuple):
+    """The values of one file. Times are seconds after the scenario's start."""
+
+    steps: list[Step]
+    until_s: float = inf
+    """Where the file ends. The last value holds from then on."""
+    warnings: tuple[str, ...] = ()
+    currency: str | None = None
+
+
+def run_prices(power: Power, time: Time, end_s: float, currency: str) -> RunSeries:
+    """Return the prices of a site that has some. ``end_s``: when the run ends at the latest. Raises ``DocumentError``."""
+    if not isinstance(power.prices, str):
+        return RunSeries([(0.0, power.prices or 0.0)])
+    series = read_series(power.prices, time.zone, PRICE, currency)
+    prices, start_s = prices_of(series), time.start.timestamp()
+    if series.typical_days or "prices" in power.repeats:
+        return RunSeries(_repeated(series, prices.until_s, time, end_s), inf, prices.notes, prices.currency)
+    prices.check_covers(start_s, start_s + time.duration_s)
+    return RunSeries(_within(prices.steps, start_s, end_s), prices.until_s - start_s, prices.notes, prices.currency)
+
+
+def run_curve(power: Power, key: str, time: Time, end_s: float) -> RunSeries:
+    """Return the watts in the file of ``load`` or ``solar``. Raises ``DocumentError``."""
+    series = read_series(getattr(power, key), time.zone, SOLAR if key == "solar" else LOAD)
+    entries, start_s, notes = series.entries, time.start.timestamp(), list(series.notes)
+    _check_watts(series)
+    first, last = entries[0], entries[-1]
+    # Without an end, the last value lasts as long as the one before.
+    until_s = last.until_s if last.until_s < inf else 2 * last.from_s - entries[-2:][0].from_s
+    covers = first.from_s <= start_s and until_s >= start_s + time.duration_s
+    has_year = until_s - first.from_s >= (_YEAR_DAYS + 1) * _DAY_S - 3_600
+    repeats = series.typical_days or has_year or key in power.repeats
+    has = f"from {_local(time, first.from_s)} to {_local(time, until_s)}"
+    if not covers and not repeats:
+        run = f"from {_local(time, start_s)} to {_local(time, start_s + time.duration_s)}"
+        message = f"the run is {run}, but the file is {has}; change time.start, or set power.repeats: [{key}]"
+        raise series.error(first if first.from_s > start_s else last, message)
+    if has_year and not covers:
+        notes.append(f"it is {has}; other days of the run get the same day of its last year")
+    notes += _about_gaps(series, time, (start_s, start_s + time.duration_s) if covers else (-inf, inf))
+    warnings = tuple(f"{series.table.path}: {note}" for note in notes)
+    if repeats:
+        return RunSeries(_repeated(series, until_s, time, end_s, is_solar=key == "solar"), inf, warnings)
+    return RunSeries(
+        _within([(each.from_s, each.value) for each in entries], start_s, end_s), until_s - start_s, warnings
+    )
+
+
+def _check_watts(series: Series) -> None:
+    table, column = series.table, series.columns.value
+    if negative := next((each for each in series.entries if each.value < 0), None):
+        message = f"expected 0 or more, found {numeral(negative.value)} W; what is generated goes into solar"
+        raise table.error(negative.line, column, message)
+    peak_w = max(each.value for each in series.entries)
+    if 0 < peak_w < _LEAST_PEAK_W and simplified(table.header[column]) in ("powerw", "w", "watts"):
+        raise table.error(
+            table.header_line, column, f"the peak is {numeral(peak_w)} W; for kilowatts name the column power_kw"
+        )
+
+
+def _about_gaps(series: Series, time: Time, used_s: tuple[float, float]) -> list[str]:
+    """Return a warning about missing rows in the time that is used. Raises ``DocumentError`` if 24 steps and a day are."""
+    entries = series.entries
+    steps_s = [(after.from_s - before.from_s, before, after) for before, after in pairwise(entries)]
+    usual_s = sorted(step_s for step_s, _, _ in steps_s)[(len(steps_s) - 1) // 2] if steps_s else inf
+    for step_s, before, after in steps_s:
+        if (
+            not series.typical_days
+            and step_s > max(24 * usual_s, _DAY_S)
+            and after.from_s > used_s[0]
+            and before.from_s < used_s[1]
+        ):
+            raise series.error(after, f"rows are missing since {_local(time, before.from_s)}")
+    gaps = [(before.until_s, after.from_s) for before, after in series.gaps() if before.value]
+    if not (gaps := [gap for gap in gaps if gap[1] > used_s[0] and gap[0] < used_s[1]]):
+        return []
+    missing = duration(sum(until_s - from_s for from_s, until_s in gaps))
+    return [
+        f"it has {count(len(gaps), 'gap')} of {missing} in all, the first at {_local(time, gaps[0][0])}; the value before holds"
+    ]
+
+
+def _within(steps: list[Step], start_s: float, end_s: float) -> list[Step]:
+    """Return the steps that a run uses, in seconds after its start."""
+    first, last = (bisect_right(steps, (start_s + at_s, inf)) for at_s in (0, end_s))
+    return [(from_s - start_s, value) for from_s, value in steps[max(0, first - 1) : last]]
+
+
+def _repeated(series: Series, until_s: float, time: Time, end_s: float, *, is_solar: bool = False) -> list[Step]:
+    """Give each day of the run the values of one of the file's whole days, by the clock.
+
+    The sun knows neither weekdays nor summer time, so the days of a file with dates are then those of UTC.
+    """
+    steps, start_s = [(each.from_s, each.value) for each in series.entries], time.start.timestamp()
+    if until_s == inf:  # a tariff that lists its changes
+        until_s = steps[-1][0] + _DAY_S
+    zone = UTC if is_solar and until_s - steps[0][0] >= _YEAR_DAYS * _DAY_S else time.zone
+    days = [
+        day
+        for day in _days(steps[0][0], until_s, zone)
+        if steps[0][0] <= _midnight_s(day, zone) and _midnight_s(day, zone, 1) <= until_s
+    ]
+    if not days:
+        raise series.error(
+            series.entries[0], "expected at least one day from midnight to midnight, which can be repeated"
+        )
+    found: list[Step] = []
+    for day in _days(start_s, start_s + end_s, zone):
+        source = _like(day, days, by_weekday=not is_solar)
+        begin_s = _midnight_s(source, zone)
+        first, last = bisect_right(steps, (begin_s, inf)) - 1, bisect_left(steps, (_midnight_s(source, zone, 1), -inf))
+        for from_s, value in steps[first:last]:
+            at_s = max(from_s, begin_s)
+            if source != day:
+                at_s = (datetime.fromtimestamp(at_s, zone) + (day - source)).timestamp()
+            while found and found[-1][0] >= at_s:  # an hour that only one of the two days has
+                found.pop()
+            found.append((at_s, value))
+    return _within(found, start_s, end_s)
+
+
+def _like(day: date, days: list[date], *, by_weekday: bool) -> date:
+    """Return the one of some consecutive days that stands for a day: itself, one of its season, or the next in turn."""
+    if days[0] <= day <= days[-1]:
+        return day
+    if len(days) < _YEAR_DAYS:
+        period = len(days) - len(days) % 7 if by_weekday and len(days) >= 7 else len(days)
+        return days[(day - days[0]).days % period]
+    fitting = (each for each in days[-366:] if not by_weekday or each.weekday() == day.weekday())
+    return min(fitting, key=lambda each: abs(((each - day).days + 182) % 365.2425 - 182))
+
+
+def _days(from_s: float, until_s: float, zone: tzinfo) -> list[date]:
+    first, last = (datetime.fromtimestamp(at_s, zone).date() for at_s in (from_s, until_s))
+    return [first + timedelta(days=later) for later in range((last - first).days + 1)]
+
+
+def _midnight_s(day: date, zone: tzinfo, later: int = 0) -> float:
+    return datetime.combine(day + timedelta(days=later), datetime.min.time(), zone).timestamp()
+
+
+def _local(time: Time, at_s: float) -> str:
+    return f"{datetime.fromtimestamp(at_s, time.zone):%Y-%m-%d %H:%M}"

@@ -1,0 +1,150 @@
+"""The timetable of a site's own vehicles: a row for each duty (docs/guides/charge_a_fleet_by_timetable.md)."""
+
+import re
+from collections.abc import Iterator, Sequence
+from datetime import date, datetime, timedelta
+from itertools import pairwise
+from typing import NamedTuple
+
+from nodes.documents.problems import found, suggestion
+from nodes.documents.table_cells import DecimalMark, date_order, is_total, moment, number
+from nodes.documents.table_json import read_records
+from nodes.documents.tables import Row
+from nodes.series.times import weekdays
+from sim.scenario.schema import Time
+from sim.scenario.vehicle_class import VehicleClass
+from sim.wording import numeral
+
+_NAMES = {
+    "vehicle": ("vehicle", "vehicle_id", "bus", "van", "truck", "car", "block", "fahrzeug", "umlauf", "veiculo"),
+    "out": ("out", "departure", "leaves", "pull_out", "start", "ausfahrt", "abfahrt", "saida"),
+    "back": ("back", "return", "returns", "arrival", "pull_in", "end", "einfahrt", "ankunft", "retorno"),
+    "kwh": ("kwh", "energy_kwh", "energie_kwh", "energia_kwh", "verbrauch_kwh"),
+    "km": ("km", "distance_km", "strecke_km", "distancia_km"),
+    "days": ("days", "day", "weekdays", "tage", "dias"),
+    "date": ("date", "datum", "data"),
+    "class": ("class",),
+}
+_CLOCK = re.compile(r"([0-4]?\d):([0-5]\d)(?::[0-5]\d)?(?: ?([AP])M)?", re.IGNORECASE)
+"""Timetables write 25:10 for ten past one on the next day."""
+_DUTIES_MAX = 1_000_000
+"""In a run: 1,000 vehicles with three a day for a year."""
+_AMOUNT_MAX = 5_000
+"""Of a duty's kWh or km."""
+_MARGIN_DAYS = 8
+"""Duties are made for this long after the run, so that each stay has the next one."""
+
+
+class Duty(NamedTuple):
+    """A time on the road, in seconds after the scenario's start."""
+
+    out_s: float
+    back_s: float
+    line: int
+    energy_wh: float
+    km: float
+    """Of a duty whose energy isn't given."""
+
+
+class Timetable:
+    """The duties of a file around a run, by vehicle and time. Raises ``DocumentError``."""
+
+    def __init__(self, path: str, time: Time, classes: Sequence[VehicleClass]) -> None:
+        self._table = table = read_records(path)
+        self._time = time
+        self._columns = {key: at for key, names in _NAMES.items() if (at := table.find(*names)) is not None}
+        if not {"vehicle", "out", "back"} <= self._columns.keys() or not {"kwh", "km"} & self._columns.keys():
+            message = f"expected the columns vehicle, out, back, and kwh or km; there are {', '.join(table.header)}"
+            raise table.error(table.header_line, None, message)
+        self._order = date_order(table.column(self._columns.get("date", self._columns["out"])))
+        self._marks: dict[str, DecimalMark | None] = {
+            key: table.decimal_mark(at) for key, at in self._columns.items() if key in ("kwh", "km")
+        }
+        first = time.start.astimezone(time.zone).date()
+        self._days = [
+            first + timedelta(days=later) for later in range(-2, int(time.duration_s // 86_400) + _MARGIN_DAYS + 1)
+        ]
+        self.duties: dict[str, list[Duty]] = {}
+        self.classes: dict[str, VehicleClass] = {}
+        """Of the vehicles whose rows name one."""
+        self._at = "vehicle"
+        """The column that was read last."""
+        total = 0
+        for row in (row for row in table.rows() if not is_total(row.cells[0])):
+            try:
+                total += self._add(row, classes)
+            except (ValueError, OverflowError) as error:
+                raise table.error(row.line, self._columns.get(self._at), str(error)) from None
+            if total > _DUTIES_MAX:
+                raise table.error(row.line, None, f"expected at most {_DUTIES_MAX:,} duties in a run")
+        self._check()
+
+    def _cell(self, row: Row, key: str) -> str:
+        """Return a cell, and remember its column for an error."""
+        if key not in self._columns:
+            return ""
+        self._at = key
+        return row.cells[self._columns[key]]
+
+    def _add(self, row: Row, classes: Sequence[VehicleClass]) -> int:
+        """Add the duties of a row, and return their number. Raises ``ValueError``."""
+        if not (vehicle := self._cell(row, "vehicle")):
+            raise ValueError("expected the name or number of a vehicle")
+        if name := self._cell(row, "class"):
+            by_name = {each.name.casefold(): each for each in classes}
+            if name.casefold() not in by_name:
+                raise ValueError(f"the site's vehicles have no class {found(name)}{suggestion(name, by_name)}")
+            if self.classes.setdefault(vehicle, by_name[name.casefold()]) is not by_name[name.casefold()]:
+                raise ValueError(f"{found(vehicle)} has another class in an earlier row")
+        key = "kwh" if self._cell(row, "kwh") or "km" not in self._columns else "km"
+        amount = number(self._cell(row, key), self._marks[key])
+        if not 0 <= amount <= _AMOUNT_MAX:
+            raise ValueError(f"expected 0 to {_AMOUNT_MAX:,} {'kWh' if key == 'kwh' else key}, found {numeral(amount)}")
+        possible = [self.classes[vehicle]] if vehicle in self.classes else classes
+        if key == "km" and (without := next((each for each in possible if each.wh_per_km is None), None)):
+            raise ValueError(f"kilometres need wh_per_km in the class {without.name} of fleet.classes")
+        start_s, amounts = self._time.start.timestamp(), (1000 * amount, 0.0) if key == "kwh" else (0.0, amount)
+        duties = [
+            Duty(out.timestamp() - start_s, back.timestamp() - start_s, row.line, *amounts)
+            for out, back in self._times(row)
+        ]
+        self.duties.setdefault(vehicle, []).extend(duties)
+        return len(duties)
+
+    def _times(self, row: Row) -> Iterator[tuple[datetime, datetime]]:
+        """Yield when the vehicle leaves and returns: once if the row has a date, else on each of its weekdays."""
+        zone, days = self._time.zone, self._days
+        if day_text := self._cell(row, "date"):
+            days = [moment(day_text, zone, self._order).date()]
+        elif not _CLOCK.fullmatch(self._cell(row, "out")):
+            days = [moment(self._cell(row, "out"), zone, self._order).date()]
+        elif (day_text := self._cell(row, "days")).lower() not in ("", "daily"):
+            numbers = weekdays(day_text)
+            days = [day for day in days if day.weekday() in numbers]
+        for day in days:
+            out, back = (self._on(day, self._cell(row, key)) for key in ("out", "back"))
+            if back < out and _CLOCK.fullmatch(self._cell(row, "back")):
+                back += timedelta(days=1)
+            if back <= out:
+                raise ValueError("expected a time after the vehicle has left")
+            yield out, back
+
+    def _on(self, day: date, text: str) -> datetime:
+        if (clock := _CLOCK.fullmatch(text)) is None:
+            return moment(text, self._time.zone, self._order)
+        hours = int(clock[1]) if clock[3] is None else int(clock[1]) % 12 + 12 * (clock[3] in "Pp")
+        return datetime.combine(day, datetime.min.time(), self._time.zone) + timedelta(
+            hours=hours, minutes=int(clock[2])
+        )
+
+    def _check(self) -> None:
+        table = self._table
+        for vehicle, duties in self.duties.items():
+            duties.sort()
+            for before, after in pairwise(duties):
+                if after.out_s < before.back_s:
+                    message = f"{found(vehicle)} is still out on the duty of {table.place(before.line)}"
+                    raise table.error(after.line, self._columns["out"], message)
+        if not any(0 <= duty.back_s < self._time.duration_s for duties in self.duties.values() for duty in duties):
+            message = "no vehicle comes back during the run; check time.start and time.duration_s"
+            raise table.error(table.header_line, self._columns["back"], message)

@@ -1,0 +1,147 @@
+"""What a site's meter shows: with its chargers, without them, and if they charged without control."""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from datetime import datetime, time, timedelta
+from itertools import pairwise
+from math import fsum
+from operator import mul
+
+from sim.battery import Battery
+from sim.measure.balance.meter import Bill, Meter
+from sim.measure.load import Segment, energies_wh, values_at
+from sim.measure.site_log import QUARTER_S, LoadProfile, SiteLog
+from sim.measure.year import year_factor
+from sim.power_log import Json
+
+
+@dataclass(frozen=True, slots=True)
+class BatteryUse:
+    """How a stationary battery was operated (``sim.measure.balance.battery``)."""
+
+    threshold_w: int
+    """The power from the grid above which it discharges."""
+    reserve_share: float
+    """The share of its capacity that it keeps for that."""
+    given_wh: int
+    stored_wh: int
+    """What it has at the end."""
+    optimum_minor: int | None = None
+    """The lowest bill that any rule could reach; None: it was not computed."""
+    optimum_note: str = ""
+    """Why not."""
+
+
+@dataclass(frozen=True, slots=True)
+class Balance:
+    """The energy and the bills at a site's meter."""
+
+    building_wh: int
+    solar_wh: int
+    chargers_wh: int
+    connection_w: int | None
+    bill: Bill
+    building_bill: Bill
+    """With building and solar power alone."""
+    uncontrolled_bill: Bill | None = None
+    """If every vehicle took the same energy at once and at full power, without limit and battery. None: the site has no
+    limit, or a sweep didn't need it."""
+    battery: BatteryUse | None = None
+    worst_day: LoadProfile | None = None
+    """The day with the highest quarter of an hour from the grid, and of equal ones the most energy. None: only
+    chargers are behind the meter."""
+    typical_day: LoadProfile | None = None
+    """Of the other days with charging, the one with the median energy."""
+
+
+def balance_of(meter: Meter, *, is_compared: bool) -> Balance:
+    """Return the balance. ``is_compared``: with uncontrolled charging."""
+    log, starts = meter.log, meter.edges[:-1]
+    building_wh, solar_wh, chargers_wh = (
+        round(fsum(map(mul, powers_w, meter.hours)))
+        for powers_w in (*(values_at(log.curves.get(key, ()), starts) for key in ("load", "solar")), meter.chargers_w)
+    )
+    uncontrolled = battery = None
+    if is_compared and log.limits:
+        segments = [segment for visit in log.visits for segment in uncontrolled_segments(visit)]
+        other = Meter(log, segments, starts[0], has_battery=False)
+        uncontrolled = other.bill(other.grid_w)
+    if "battery" in log.curves:
+        given_wh = -fsum(min(0.0, wh) for wh in map(mul, meter.battery_w, meter.hours))
+        threshold_w, reserve_share = log.site["battery_settings"]
+        battery = BatteryUse(threshold_w, reserve_share, round(given_wh), round(meter.stored_wh()))
+    connection_w = round(log.rated_w) if log.site.get("rated_w") else None
+    bills = meter.bill(meter.grid_w), meter.bill(meter.others_w)
+    return Balance(building_wh, solar_wh, chargers_wh, connection_w, *bills, uncontrolled, battery)
+
+
+def uncontrolled_segments(visit: Json) -> Iterator[Segment]:
+    """Yield how a vehicle would have taken its energy with all the power of its point."""
+    if visit["segments"]:
+        from_s = visit["plugged_s"]
+        yield from _battery_of(visit).segments(visit["max_w"], from_s, from_s + uncontrolled_s(visit))
+
+
+def uncontrolled_s(visit: Json) -> float:
+    """Return how long that would have taken."""
+    return _battery_of(visit).duration_s(visit["max_w"], sum(segment[4] for segment in visit["segments"]))
+
+
+def _battery_of(visit: Json) -> Battery:
+    """Return the vehicle's battery; if it is unknown, as at a station, one that takes full power throughout."""
+    return Battery(*visit.get("battery") or (1e9, 0.0, visit["max_w"], ((0.5, 1.0), (1.0, 0.1))))
+
+
+def saving_per_year_minor(meter: Meter, balance: Balance) -> int | None:
+    """Return what a year costs less than with uncontrolled charging; None if the site pays nothing for power."""
+    log, bill, other = meter.log, balance.bill, balance.uncontrolled_bill
+    until_s = log.scenario.time.duration_s
+    if other is None or not (bill.total_minor or other.total_minor) or meter.edges[0] >= until_s:
+        return None
+    energy = other.for_energy_minor - bill.for_energy_minor + meter.left_in_battery_minor(bill)
+    demand = meter.demand_charge_per_year_minor(other) - meter.demand_charge_per_year_minor(bill)
+    return round(energy * year_factor(log.scenario, log.described, meter.edges[0], until_s) + demand)
+
+
+def with_battery_optimum(meter: Meter, balance: Balance) -> Balance:
+    """Add how far the battery's rule is from the optimum."""
+    from nodes.sites.optimum import NoOptimum  # only sites with a battery need it
+    from sim.measure.balance.optimum import least_cost_minor
+
+    use, battery = balance.battery, meter.log.power.storage
+    if use is None or battery is None:
+        return balance
+    if not balance.bill.total_minor:
+        return replace(balance, battery=replace(use, optimum_note="the site has no prices and no demand charge"))
+    try:
+        least_minor = min(balance.bill.total_minor, least_cost_minor(meter, battery))
+    except NoOptimum as reason:
+        return replace(balance, battery=replace(use, optimum_note=str(reason)))
+    return replace(balance, battery=replace(use, optimum_minor=round(least_minor)))
+
+
+def with_days(meter: Meter, balance: Balance) -> Balance:
+    """Add the worst and a typical day."""
+    log, quarter_wh, edges = meter.log, meter.by_quarter_wh(meter.grid_w), _midnights(meter.log)
+    days = list(zip(energies_wh(log.segments, edges), pairwise(edges), strict=True))
+
+    def strain(span: tuple[float, float]) -> tuple[int, float]:
+        of_day = quarter_wh[bisect_right(meter.quarters, span[0]) - 1 : bisect_left(meter.quarters, span[1])]
+        return round(max(of_day)), sum(of_day)
+
+    worst = max((span for _, span in days), key=strain)
+    others = sorted(day for day in days if day[0] and day[1] != worst and day[1][1] - day[1][0] >= 23 * 3_600)
+    typical = log.profile(*others[len(others) // 2][1], QUARTER_S) if others else None
+    return replace(balance, worst_day=log.profile(*worst, QUARTER_S), typical_day=typical)
+
+
+def _midnights(log: SiteLog) -> list[float]:
+    """Return the start, the local midnights, and the end of the time that the meter counts."""
+    start, zone = log.scenario.time.start, log.scenario.time.zone
+    first = datetime.combine(start.astimezone(zone), time(), zone)
+    later_s = (
+        (first + timedelta(days=days)).timestamp() - start.timestamp()
+        for days in range(1, int(log.end_s // 86_400) + 3)
+    )
+    return [0.0, *(at_s for at_s in later_s if at_s < log.end_s), log.end_s]

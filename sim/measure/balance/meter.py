@@ -1,0 +1,155 @@
+"""A site's meter: what power from the grid comes to in energy, peaks and money."""
+
+from bisect import bisect_left, bisect_right
+from collections.abc import Sequence
+from dataclasses import dataclass
+from datetime import datetime
+from itertools import pairwise
+from math import fsum, inf
+from operator import add, mul
+from statistics import fmean
+
+from nodes.domain.amounts import minor_digits
+from sim.measure.load import Segment, energies_wh, peaks_w, values_at
+from sim.measure.site_log import DAY_S, QUARTER_S, SiteLog
+
+_WHOLE_MONTH_S = 27 * DAY_S
+
+
+@dataclass(frozen=True, slots=True)
+class Bill:
+    """What a meter has counted in a run. Amounts are in the minor unit, unrounded, and 0 without a price."""
+
+    bought_wh: float
+    fed_in_wh: float
+    peaks_w: dict[str, int]
+    """The highest quarter of an hour in each calendar month (``2026-05``). What follows ``time.duration_s`` counts for the last."""
+    energy_cost_minor: float
+    """By the site's ``prices``."""
+    surcharge_minor: float
+    """By ``economics.energy_price_per_kwh``."""
+    feed_in_minor: float
+    demand_charge_minor: float
+
+    @property
+    def for_energy_minor(self) -> float:
+        """All but the demand charge."""
+        return self.energy_cost_minor + self.surcharge_minor - self.feed_in_minor
+
+    @property
+    def total_minor(self) -> float:
+        """What the site pays."""
+        return self.for_energy_minor + self.demand_charge_minor
+
+
+class Meter:
+    """Cuts a run into intervals in which prices, building, sun and limit are constant, and has their mean powers.
+
+    With solar power or a battery, an interval also ends wherever a vehicle's power jumps, so that the site either buys or
+    feeds in during each.
+    """
+
+    def __init__(
+        self, log: SiteLog, segments: Sequence[Segment], from_s: float = 0.0, *, has_battery: bool = True
+    ) -> None:
+        self.log = log
+        self._segments = segments
+        self._minor = 10.0 ** minor_digits(log.currency)
+        curves, end_s = log.curves, max(log.end_s, from_s + 1)
+        self.quarters = log.edges(from_s, end_s, QUARTER_S)
+        times_s = {at_s for steps in (log.prices, log.connection, *curves.values()) for at_s, _ in steps}
+        if "solar" in curves or log.power.storage is not None:
+            times_s.update(round(at_s, 3) for segment in segments for at_s in segment[:2])
+        self.edges = [from_s, *sorted(at_s for at_s in times_s.union(self.quarters) if from_s < at_s < end_s), end_s]
+        starts = self.edges[:-1]
+        self.hours = [(until_s - at_s) / 3_600 for at_s, until_s in pairwise(self.edges)]
+        self.prices = values_at(log.prices, starts)
+        self.others_w = log.others_w(self.edges)
+        """The building's load less the solar power."""
+        self.chargers_w = [wh / hours for wh, hours in zip(energies_wh(segments, self.edges), self.hours, strict=True)]
+        self.battery_w = values_at(curves.get("battery", ()) if has_battery else (), starts)
+        self.grid_w = list(map(add, map(add, self.others_w, self.chargers_w), self.battery_w))
+        self.quarter_of = [bisect_right(self.quarters, at_s) - 1 for at_s in starts]
+        """The number of each interval's quarter of an hour."""
+        self.months, self._whole_months = self._months(from_s)
+        """The quarters of each calendar month."""
+
+    def _months(self, from_s: float) -> tuple[dict[str, range], list[str]]:
+        """Return the quarters of each month, and the months of which the run has nearly all days."""
+        time, quarters = self.log.scenario.time, self.quarters
+        start_s, months, whole = time.start.timestamp(), dict[str, range](), list[str]()
+        while not months or from_s < time.duration_s:
+            first = datetime.fromtimestamp(start_s + from_s, time.zone)
+            until_s = (
+                datetime(first.year + first.month // 12, first.month % 12 + 1, 1, tzinfo=time.zone).timestamp()
+                - start_s
+            )
+            last = bisect_left(quarters, until_s) if until_s < time.duration_s else len(quarters) - 1
+            months[f"{first:%Y-%m}"] = range(bisect_right(quarters, from_s) - 1, last)
+            whole += [f"{first:%Y-%m}"] if min(until_s, time.duration_s) - from_s >= _WHOLE_MONTH_S else []
+            from_s = until_s
+        return months, whole
+
+    def by_quarter_wh(self, powers_w: Sequence[float]) -> list[float]:
+        """Return the energy of each quarter of an hour, of the intervals in which the power is above 0."""
+        found = [0.0] * (len(self.quarters) - 1)
+        for quarter, power_w, hours in zip(self.quarter_of, powers_w, self.hours, strict=True):
+            if power_w > 0:
+                found[quarter] += power_w * hours
+        return found
+
+    def bill(self, grid_w: Sequence[float], most_w: float = inf) -> Bill:
+        """Return the bill for a power in each interval. ``most_w``: no peak counts as higher."""
+        power, quarter_wh = self.log.power, self.by_quarter_wh(grid_w)
+        bought_wh = fsum(quarter_wh)
+        fed_in_wh = -fsum(watts * hours for watts, hours in zip(grid_w, self.hours, strict=True) if watts < 0) + 0
+        peaks = {
+            name: round(min(most_w, max(quarter_wh[each.start : each.stop]) * 3_600 / QUARTER_S))
+            for name, each in self.months.items()
+        }
+        billed_w = sum(peaks.values()) if self.log.demand_charge_period == "month" else max(peaks.values())
+        cost = (
+            fsum(
+                each[0] * each[1] * each[2] for each in zip(grid_w, self.hours, self.prices, strict=True) if each[0] > 0
+            )
+            if self.log.prices
+            else 0.0
+        )
+        amounts = (
+            cost,
+            bought_wh * self.log.surcharge_per_kwh,
+            fed_in_wh * (power.feed_in_per_kwh or 0),
+            billed_w * (self.log.demand_charge_per_kw or 0),
+        )
+        return Bill(
+            round(bought_wh, 3), round(fed_in_wh, 3), peaks, *(round(each * self._minor / 1000, 6) for each in amounts)
+        )
+
+    def peak_w(self) -> float:
+        """Return the highest power from the grid at any instant. A battery follows the vehicles within an interval, too."""
+        if any(self.battery_w):
+            return max(0.0, *self.grid_w)
+        return max(0.0, *map(add, self.others_w, (peak_w for peak_w, _ in peaks_w(self._segments, self.edges))))
+
+    def demand_charge_per_year_minor(self, bill: Bill) -> float:
+        """Return a year's demand charge: a month pays as the run's whole months do on average, or else on the run's peak."""
+        peak_w = max(bill.peaks_w.values())
+        if self.log.demand_charge_period == "year":
+            return self._of_peak(peak_w)
+        return 12 * self._of_peak(fmean([bill.peaks_w[name] for name in self._whole_months] or [peak_w]))
+
+    def _of_peak(self, peak_w: float) -> float:
+        return peak_w * (self.log.demand_charge_per_kw or 0) * self._minor / 1000
+
+    def left_in_battery_minor(self, bill: Bill) -> float:
+        """Return what the energy has cost that is in the battery at the end. A year doesn't pay for that in each of its weeks."""
+        battery = self.log.power.storage
+        if battery is None or not bill.bought_wh:
+            return 0.0
+        taken_wh = max(0.0, self.stored_wh()) / battery.efficiency**0.5
+        return min(1.0, taken_wh / bill.bought_wh) * (bill.energy_cost_minor + bill.surcharge_minor)
+
+    def stored_wh(self) -> float:
+        """Return by how much the energy in the battery has risen."""
+        one_way = 1.0 if self.log.power.storage is None else self.log.power.storage.efficiency**0.5
+        return fsum(wh * one_way if wh > 0 else wh / one_way for wh in map(mul, self.battery_w, self.hours))

@@ -1,0 +1,129 @@
+"""A site's balance at the meter in words and rows, for the page and the terminal; and its audit."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import asdict, replace
+
+from sim.audit.balance import check_balance
+from sim.measure.balance.figures import Balance
+from sim.measure.balance.meter import Bill
+from sim.measure.power import SitePower
+from sim.measure.site_log import SiteLog
+from sim.power_log import Json, by_site
+from sim.report.economics import amount
+from sim.report.model import Report
+from sim.report.wording import count, energy, money, power, share, wait_words
+from sim.scenario.schema import Scenario
+
+
+def balance_problems(scenario: Scenario, records: Sequence[Json], sites: Sequence[SitePower]) -> list[str]:
+    """Return what the audit finds wrong in the balances of sites that have more than chargers behind their meter."""
+    problems = []
+    of_site = by_site(records)
+    for site in (each for each in sites if of_site[each.site][0].get("curves")):
+        battery = SiteLog(scenario, of_site[site.site][:1]).power.storage
+        figures = asdict(replace(site, profile=None, balance=None))
+        found = check_balance(
+            of_site[site.site], None if battery is None else battery.model_dump(), figures, scenario.time.duration_s
+        )
+        problems += [
+            f"The balance of {site.site} doesn't add up: {text}. That is an error in Recarga." for text in found
+        ]
+    return problems
+
+
+def is_shared(site: SitePower) -> bool:
+    """Whether more than chargers are behind the site's meter."""
+    return has_building(site) or (site.balance is not None and site.balance.battery is not None)
+
+
+def has_building(site: SitePower) -> bool:
+    """Whether the site would have a bill without its chargers: for a building, or from its solar power."""
+    return site.balance is not None and bool(site.balance.building_wh or site.balance.solar_wh)
+
+
+def failures(report: Report) -> Iterator[str]:
+    """Yield the duties that were missed and the connections that were overloaded, which come before all other figures."""
+    for site in report.power:
+        if (first := site.first_missed_duty) is not None:
+            yield (
+                f"{count(site.missed_duties or 0, 'duty', 'duties')} at {site.site} could not be driven, because vehicles had too "
+                f"little energy. The first: {first.vehicle} lacked {energy(first.missing_wh)} on {report.run.clock(first.at_ms)}."
+            )
+        if site.overload_w and site.balance is not None and is_shared(site):
+            yield (
+                f"{site.site} overloaded its connection of {power(site.balance.connection_w)} by up to {power(site.overload_w)}. "
+                f"The building alone takes up to {power(max(site.balance.building_bill.peaks_w.values()))} in a quarter of an hour."
+            )
+
+
+def sentences(site: SitePower) -> Iterator[str]:
+    """Yield what the limit cost drivers in time, what control saved, and what became of solar power and battery."""
+    if site.delay_mean_s is not None and site.delay_mean_s >= 1:
+        yield f"Sharing the power made a charge {wait_words(site.delay_mean_s)} longer on average, and {wait_words(site.delay_max_s)} at most."
+    if (found := site.balance) is None:
+        return
+    if site.saving_per_year_minor is not None and found.uncontrolled_bill is not None:
+        what = "Control and battery save" if found.battery else "Control saves"
+        if site.saving_per_year_minor < 0:
+            what = "Control and battery cost" if found.battery else "Control costs"
+        yield (
+            f"{what} {amount(abs(site.saving_per_year_minor), site.currency)} a year against uncontrolled charging of the same "
+            f"energy, which would take up to {power(max(found.uncontrolled_bill.peaks_w.values()))} from the grid in a quarter of an hour."
+        )
+    if found.solar_wh:
+        used = share(site.solar_used_wh or 0, found.solar_wh)
+        yield f"Of {energy(found.solar_wh)} of solar energy, the site used {energy(site.solar_used_wh)} ({used}), and fed in {energy(site.fed_in_wh)}."
+    if found.battery is not None:
+        yield _about_battery(site, found)
+    if has_building(site) and found.bill.total_minor:
+        added = _cost(site, found.bill.total_minor - found.building_bill.total_minor)
+        yield f"{'Chargers and battery' if found.battery else 'The chargers'} add {added} to the site's bill in this run."
+
+
+def _about_battery(site: SitePower, balance: Balance) -> str:
+    use = balance.battery
+    assert use is not None
+    rule = "It took only solar power, and kept no reserve"
+    if use.reserve_share:
+        rule = f"It held the grid at {power(use.threshold_w)}, and kept {share(use.reserve_share, 1)} of its capacity for that"
+    words = f"The battery gave {energy(use.given_wh)}, and lost {energy(site.battery_losses_wh)}. {rule}."
+    if use.optimum_minor is None:
+        return f"{words} Its optimum was not computed: {use.optimum_note}."
+    return (
+        f"{words} That is {_cost(site, balance.bill.total_minor - use.optimum_minor)} from the optimum, a bill of "
+        f"{_cost(site, use.optimum_minor)}, which knows the whole run in advance and also uses the differences of prices."
+    )
+
+
+def _cost(site: SitePower, minor: float) -> str:
+    return money({site.currency: round(minor)})
+
+
+def table(site: SitePower) -> tuple[list[str], list[list[str]]] | None:
+    """Return titles and rows of the run's bills side by side; None if there is only one."""
+    if (found := site.balance) is None:
+        return None
+    named = {
+        "Building alone": found.building_bill if has_building(site) else None,
+        "As simulated": found.bill,
+        "Uncontrolled": found.uncontrolled_bill,
+    }
+    bills: dict[str, Bill] = {title: bill for title, bill in named.items() if bill is not None}
+    rows = [
+        [title, *(energy(wh) for wh in values)]
+        for title, values in (
+            ("Bought", [each.bought_wh for each in bills.values()]),
+            ("Fed in", [each.fed_in_wh for each in bills.values()]),
+        )
+        if any(values)
+    ]
+    rows.append(["Peak of 15 minutes", *(power(max(each.peaks_w.values())) for each in bills.values())])
+    months = len(found.bill.peaks_w)
+    for title, amounts in (
+        ("Cost of energy", [each.energy_cost_minor + each.surcharge_minor for each in bills.values()]),
+        ("Paid for feed-in", [-each.feed_in_minor for each in bills.values()]),
+        ("Demand charge" + f", {months} months" * (months > 1), [each.demand_charge_minor for each in bills.values()]),
+        ("Bill", [each.total_minor for each in bills.values()]),
+    ):
+        rows += [[title, *(_cost(site, minor) for minor in amounts)]] if any(amounts) else []
+    return (["At the meter", *bills], rows) if len(bills) > 1 else None

@@ -1,0 +1,50 @@
+"""What a site's balance rests on: defaults, the length of the run, and what nodes don't know."""
+
+from collections.abc import Iterator, Sequence
+
+from sim.measure.year import YEAR_DAYS
+from sim.report.model import Note
+from sim.report.run_files import RunFiles
+from sim.report.wording import duration
+from sim.scenario.power import Power
+from sim.wording import percent
+
+
+def balance_notes(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
+    """Yield the notes about the sites with a limit."""
+    scenario, has_nodes = files.scenario, files.recording.begin.has_nodes
+    sunny = [power for power in limited if power.solar is not None]
+    batteries = [power.storage for power in limited if power.storage is not None]
+    if any(power.feed_in_per_kwh is None and power.prices is not None for power in sunny):
+        yield Note.assumption(
+            "power.feed_in_per_kwh", "Solar power that is fed in earns nothing, the default of power.feed_in_per_kwh."
+        )
+    if sunny and scenario.time.duration_s < YEAR_DAYS * 86_400:
+        text = f"Figures per year take the sun of these {duration(scenario.time.duration_s)} for all seasons. A year has time.duration_s: 31536000."
+        yield Note.assumption("power.solar", text)
+    if has_nodes and any(power.scheduler == "cheapest" for power in sunny):
+        yield Note(
+            key="power.scheduler.solar",
+            text="In nodes, cheapest doesn't wait for solar power. With --mode model it does.",
+        )
+    if any(power.scheduler == "cheapest" and power.demand_charge_per_kw for power in limited):
+        text = "cheapest ignores the demand charge, and may use the whole limit in a cheap hour. A lower limit can cost less."
+        yield Note.assumption("power.scheduler.demand_charge", text)
+    if has_nodes and batteries:
+        yield Note(
+            key="power.battery",
+            text="Nodes don't know of the battery, so it adds nothing to what the chargers may take. With --mode model it does.",
+        )
+    if batteries:
+        text = "The battery starts empty. Its threshold and reserve are those that suit this run best; on other days they may not hold."
+        yield Note.assumption("power.battery.rule", text)
+    if default := next((each for each in batteries if "efficiency" not in each.model_fields_set), None):
+        text = f"The battery gives back {percent(default.efficiency)} of what it takes, the default of power.battery.efficiency."
+        yield Note.assumption("power.battery.efficiency", text)
+    without_economics = [
+        scenario.network.power,
+        *(site.power for site in scenario.network.sites if site.economics is None),
+    ]
+    if any(power and power.demand_charge_per_kw and power.demand_charge_period is None for power in without_economics):
+        text = "The demand charge is paid for each calendar month that the run touches, the default of power.demand_charge_period."
+        yield Note.assumption("power.demand_charge_period", text)

@@ -1,0 +1,74 @@
+"""Files of prices, load and solar power whose days are repeated over a run."""
+
+from datetime import datetime, timedelta
+from zoneinfo import ZoneInfo
+
+import pytest
+
+from nodes.documents import DocumentError
+from nodes.sites.optimum import value_at
+from sim.fleet.fleet import Fleet
+from tests.sim.measure.planning import scenario
+
+BERLIN = ZoneInfo("Europe/Berlin")
+
+
+def curve(folder, key, text, start, days, **power):
+    """Return a function from a local time to the file's value in the run, and the warnings."""
+    site = {"vehicles_per_day": 1, "power": {"limit_w": 900_000, key: "file.csv"} | power}
+    city = Fleet(scenario(folder, site, {"file.csv": text}, start=start, days=days).scenario).city
+    found = city.power_sites[0]
+    steps = found.prices if key == "prices" else [(found.start_s + at_s, watts) for at_s, watts in found.curves[key]]
+    return lambda time: value_at(steps, datetime.fromisoformat(time).replace(tzinfo=BERLIN).timestamp()), city.warnings
+
+
+def hourly(header, first, hours, value):
+    times = (datetime.fromisoformat(first) + timedelta(hours=n) for n in range(hours))
+    return "\n".join([header, *(f"{at:%Y-%m-%d %H:%M},{value(at)}" for at in times)])
+
+
+def test_a_day_and_night_rate_follows_the_clock_across_its_change(tmp_path):
+    at, warnings = curve(tmp_path, "prices", "time,price\n06:00,0.3\n22:00,0.1\n", "2026-03-28 00:00", 3)
+    assert [at(f"2026-03-{day} {time}") for day in (28, 30) for time in ("05:59", "06:00", "22:00")] == [
+        0.1,
+        0.3,
+        0.1,
+    ] * 2
+    assert warnings == []
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "time,power_kw\nMo-Fr 08:00,30\nMo-Fr 18:00,5\n",
+        "Tag;Uhrzeit;kW\nMo-Fr;08:00;30\nMo-Fr;18:00;5\nSonntag;00:00;5\n",
+    ],
+)
+def test_a_typical_week_keeps_its_weekdays(tmp_path, text):
+    at, _ = curve(tmp_path, "load", text, "2026-06-03 00:00", 14)
+    assert [at(f"2026-06-{day:02} 12:00") for day in (5, 6, 7, 8)] == [30_000, 5_000, 5_000, 30_000]
+    assert at("2026-06-08 07:00") == 5_000
+
+
+def test_the_export_of_a_week_is_repeated_only_on_request(tmp_path):
+    text = hourly("time,power_kw", "2025-01-08", 168, lambda at: 1 + at.weekday())
+    with pytest.raises(DocumentError, match=r"set power\.repeats: \[load\]"):
+        curve(tmp_path, "load", text, "2026-06-01 00:00", 14)
+    at, _ = curve(tmp_path, "load", text, "2026-06-01 00:00", 14, repeats=["load"])
+    assert [at(f"2026-06-{day:02} 12:00") for day in range(1, 15)] == [1_000 * day for day in range(1, 8)] * 2
+
+
+def test_a_year_of_sun_serves_any_year_by_date_and_a_year_of_load_by_weekday(tmp_path):
+    text = hourly("time_utc,power_kw", "2023-01-01", 8_760, lambda at: at.timetuple().tm_yday * (at.hour == 11))
+    sun, warnings = curve(tmp_path, "solar", text, "2026-01-01 00:00", 200)
+    assert (sun("2026-01-10 12:30"), sun("2026-07-01 13:30"), sun("2026-07-01 12:30")) == (10_000, 182_000, 0)
+    assert "the same day of its last year" in warnings[0]
+    load, _ = curve(tmp_path, "load", text, "2026-01-01 00:00", 20)
+    assert load("2026-01-12 12:30") == 9_000, "both are Mondays"
+
+
+def test_missing_rows_of_a_meter_are_named(tmp_path):
+    rows = hourly("time_utc,kWh", "2026-05-31", 72, lambda _: 2).splitlines()
+    at, warnings = curve(tmp_path, "load", "\n".join(rows[:31] + rows[34:]), "2026-06-01 00:00", 1)
+    assert at("2026-06-01 09:00") == 2_000
+    assert "1 gap of 3 h in all, the first at 2026-06-01 08:00" in warnings[0]

@@ -1,0 +1,107 @@
+"""Own vehicles by a timetable, duties that can't be driven, and vehicles on one phase."""
+
+import pytest
+
+from nodes.documents import DocumentError
+from sim.fleet.fleet import Fleet
+from sim.report import power
+from sim.runs.virtual_run import VirtualRun
+from tests.sim.measure.planning import play, report_of, scenario
+
+BUS = {"name": "bus", "wh_per_km": 1_000, "battery": {"capacity_wh": 100_000, "max_power_w": 50_000, "taper_from": 1}}
+SITE = {"own_vehicles": {"duties": "duties.csv"}}
+TWO_A_DAY = "vehicle,out,back,kwh\n7,06:00,10:00,80\n7,13:00,18:00,60\n"
+
+
+def stays(folder, text, **options):
+    plans = Fleet(scenario(folder, SITE, {"duties.csv": text}, classes=[BUS], **options).scenario)._plans()
+    return [(plan.arrival_s / 3_600, plan.leaves_s / 3_600, plan.wanted_wh) for plan in plans]
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        TWO_A_DAY,
+        "Fahrzeug;Tage;Ausfahrt;Einfahrt;km\n7;Mo-Fr;6:00;10:00;80,0\n7;Mo,Di;13:00;18:00;60,0\n7;So;01:00;02:00;5\n",
+        "Plan\n\nBus,Departure,Arrival,Energy (kWh)\n7,1:00 PM,6:00 PM,60\n7,6:00 AM,8:00 AM,30\n7,08:05,10:00,50\nTotal,,,140\n",
+        "vehicle,out,back,kwh\n7,2026-06-01 06:00,2026-06-01 10:00,80\n7,2026-06-01 13:00,18:00,60\n7,2026-06-02 06:00,2026-06-02 10:00,1\n",
+    ],
+)
+def test_a_vehicle_stays_from_each_return_until_its_next_duty(tmp_path, text):
+    assert stays(tmp_path, text) == [(10, 13, 80_000), (18, 30, 60_000)]
+
+
+@pytest.mark.parametrize("back", ["25:30", "01:30"])
+def test_a_duty_may_end_after_midnight(tmp_path, back):
+    assert stays(tmp_path, f"vehicle,out,back,kwh\n7,20:00,{back},10\n") == [(1.5, 20, 10_000)]
+
+
+@pytest.mark.parametrize(
+    ("text", "message"),
+    [
+        ("vehicle,out,kwh\n7,06:00,3\n", "1:1: .*expected the columns vehicle, out, back"),
+        (TWO_A_DAY + "7,09:00,11:00,5\n", "4:2: out: '7' is still out on the duty of line 2"),
+        (TWO_A_DAY + "8,09:00,soon,5\n", "4:3: back: expected a time"),
+        (TWO_A_DAY + "8,09:00,11:00,80000\n", "4:4: kwh: expected 0 to 5,000 kWh"),
+        (TWO_A_DAY + ",09:00,11:00,8\n", "4:1: vehicle: expected the name"),
+        ("vehicle,class,out,back,km\n7,buss,06:00,07:00,3\n", "2:2: class: .*did you mean 'bus'"),
+        ("vehicle,days,out,back,km\n7,Sa,06:00,07:00,3\n", "no vehicle comes back during the run"),
+    ],
+)
+def test_a_flaw_is_named_with_its_place(tmp_path, text, message):
+    with pytest.raises(DocumentError, match=message):
+        stays(tmp_path, text)
+
+
+def test_a_short_break_leaves_too_little_for_the_next_duty(tmp_path):
+    """It comes back with 20 kWh, gets 30 in three hours, and needs 60."""
+    report = play(tmp_path, SITE, {"duties.csv": TWO_A_DAY}, classes=[BUS])
+    assert (report.verdict, report.power[0].missed_duties, report.power[0].first_missed_duty.missing_wh) == (
+        "FAIL",
+        1,
+        10_000,
+    )
+    assert power.explanation(report).startswith("1 duty at Yard could not be driven")
+    faster = SITE | {"chargers": {"count": 1, "max_power_w": 14_000}}
+    report = play(tmp_path, faster, {"duties.csv": TWO_A_DAY}, classes=[BUS])
+    assert (report.verdict, report.power[0].missed_duties, report.power[0].satisfied) == ("PASS", 0, 1)
+
+
+def test_the_duty_after_the_last_night_counts(tmp_path):
+    site = SITE | {"chargers": {"count": 1, "max_power_w": 5_000}}
+    report = play(tmp_path, site, {"duties.csv": "vehicle,out,back,kwh\n7,06:00,20:00,90\n"}, classes=[BUS])
+    assert report.power[0].first_missed_duty.missing_wh == 90_000 - 10_000 - 50_000
+
+
+def test_vehicles_that_need_more_than_their_battery_fail_without_a_timetable_too(tmp_path):
+    bus = {"name": "bus", "ready_by": "06:00", "daily_wh": 150_000, "battery": BUS["battery"]}
+    report = play(tmp_path, {"own_vehicles": {"count": 2, "returns": "18:00-19:00"}}, classes=[bus])
+    assert (report.verdict, report.power[0].missed_duties, report.power[0].satisfied) == ("FAIL", 2, 2)
+
+
+def single_phase(folder, limit, chargers=None, **battery):
+    car = {"name": "car", "battery": {"capacity_wh": 50_000, "max_power_w": 7_400, "taper_from": 1} | battery}
+    duties = "vehicle,out,back,kwh\n" + "".join(f"{n},01:10,00:10,40\n" for n in range(3))
+    site = SITE | {"chargers": {"count": 3, "max_power_w": 11_040} | (chargers or {}), "power": limit}
+    return scenario(folder, site, {"duties.csv": duties}, classes=[car], days=0.02, slo=["missed_duties <= 9"])
+
+
+@pytest.mark.parametrize(
+    ("limit", "battery", "peak_w"),
+    [
+        ({"limit_a": 16}, {}, 3 * 3_680),
+        ({"limit_a": 16, "rotates_phases": False, "min_power_w": 0}, {}, 3_680),
+        ({"limit_a": 32}, {"phases": 3}, 22_080),
+        ({"limit_w": 30_000}, {}, 3 * 7_400),
+        ({"limit_w": 30_000}, {"phases": 1}, 3 * 3_680),
+    ],
+)
+def test_a_car_on_one_phase_takes_that_phases_current(tmp_path, limit, battery, peak_w):
+    assert report_of(tmp_path, single_phase(tmp_path, limit, **battery)).power[0].peak_w == pytest.approx(peak_w, abs=2)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("chargers", [{}, {"ocpp": "1.6"}])
+def test_with_nodes_it_takes_a_third_of_what_it_is_granted(tmp_path, chargers):
+    loaded = single_phase(tmp_path, {"limit_a": 63}, chargers)
+    assert report_of(tmp_path, loaded, VirtualRun).power[0].peak_w == pytest.approx(3 * 3_680, rel=0.01)
