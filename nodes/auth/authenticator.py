@@ -140,6 +140,10 @@ class Authenticator:
         """Return the network's present keys."""
         return self._take(self._source.keys())
 
+    def is_companys(self, node_id: str) -> bool:
+        """Whether a node is among those that a key is limited to."""
+        return any(node_id in (key.nodes or ()) for key in self.keys().keys)
+
     def _reload(self) -> KeySet:
         return self._take(self._source.reload())
 

@@ -94,6 +94,9 @@ class Registrar:
         ring = self._network.ring()
         if ring is None or ring.id != asked.ring or asked.sender not in ring.nodes:
             return HomeReply()
+        if self._network.is_companys(asked.sender):
+            self._handed.pop(asked.sender, None)
+            return HomeReply(takes_part=False)
         if self.has_partners():
             self.withdraw()
         async with self._loading:
@@ -126,7 +129,8 @@ class Registrar:
         """Return the pairs of homes that lists may ask about a mark.
 
         Nodes learn of a new ring at different times. So an earlier ring counts for as long as both of its homes have their
-        handover under it, unless both have been removed.
+        handover under it, unless both have been removed. A company's node without a handover names this owner in every
+        answer, so its pair needn't be told.
         """
         pairs = {ring.homes(mark)} if ring else set()
         for earlier in set(self._handed.values()):
@@ -134,7 +138,8 @@ class Registrar:
             is_in_use = all(self._handed.get(each) == earlier for each in homes)
             if is_in_use and not all(map(self._network.is_removed, homes)):
                 pairs.add(homes)
-        return sorted(pairs)
+        is_companys = self._network.is_companys
+        return sorted(pair for pair in pairs if all(home in self._handed or not is_companys(home) for home in pair))
 
     def _revoke(self) -> None:
         deliveries = [self._deliver(REVOCATION, [home]) for home in self._handed]

@@ -1,5 +1,6 @@
 """Which two nodes are a driver's homes."""
 
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from hashlib import sha256
 
@@ -42,6 +43,8 @@ class Network:
         self.node_id = config.node_id
         self.limits = config.limits
         self.peers = view.nodes
+        self.is_companys: Callable[[str], bool] = lambda _node_id: False
+        """Whether a key is limited to nodes that include this one. Such a node gets no marks, and no answers about them."""
         self._digest = digest
         self._ring: Ring | None = None
         self._ring_version: object = None

@@ -29,21 +29,21 @@ class Homes:
         self, node_actor: NodeActor, store: Store, view: View, digest: MembershipDigest, clock: Clock, ask: Ask
     ) -> None:
         self.calls = Calls(ask)
-        self._network = Network(node_actor.config, view, digest)
-        self.registrar = Registrar(self._network, node_actor, store, self.calls)
-        self._directory = Directory(self._network, clock, self.calls)
+        self.network = Network(node_actor.config, view, digest)
+        self.registrar = Registrar(self.network, node_actor, store, self.calls)
+        self._directory = Directory(self.network, clock, self.calls)
         self._limits = node_actor.config.limits
         self._forwarded: OrderedDict[int, set[str]] = OrderedDict()
         """Owners by mark, oldest first."""
 
     async def locate(self, driver_id: str, caller: Caller | None) -> set[str] | None:
         """Return the nodes that may have something of a driver; None: any."""
-        network, ring = self._network, self._network.ring()
+        network, ring = self.network, self.network.ring()
         is_companys = caller is not None and caller.principal.nodes is not None
         if ring is None or is_companys:  # even the question would reveal the mark
             return None
         mark = mark_of(driver_id)
-        if not all(map(network.life_of, ring.homes(mark))):
+        if not all(network.life_of(home) and not network.is_companys(home) for home in ring.homes(mark)):
             return None
         message, found = AskHome("find", network.node_id, ring.id, (mark,)), {network.node_id}
         asking = (self.calls.send(home, message, self._limits.home_find_ms) for home in ring.homes(mark))
@@ -68,7 +68,7 @@ class Homes:
 
     def on_forwarded(self, request: Request, owner: str) -> None:
         """Remember the owner of a successful booking, which may not have reached a home."""
-        if self._network.ring() is not None and (mark := _booked_mark(request)) is not None:
+        if self.network.ring() is not None and (mark := _booked_mark(request)) is not None:
             self._forwarded[mark] = self._forwarded.pop(mark, set()) | {owner}
             if len(self._forwarded) > _FORWARDED_MAX:
                 self._forwarded.popitem(last=False)
@@ -83,7 +83,7 @@ class Homes:
         """Answer a node's message. Raises ``RequestError`` or ``StoreError``."""
         reply = HomeReply()
         match asked.kind:
-            case "find":
+            case "find" if not self.network.is_companys(asked.sender):  # otherwise its list asks all nodes
                 reply.nodes = self._directory.find(asked.ring, asked.marks)
             case "register":
                 self._directory.add(asked.sender, asked.marks)

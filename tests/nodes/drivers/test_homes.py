@@ -1,6 +1,7 @@
 """In a large network a driver's list asks only their homes and the nodes that have something, and omits nothing silently."""
 
 import asyncio
+import json
 from collections.abc import AsyncIterator, Callable
 from functools import partial
 from itertools import count
@@ -9,6 +10,8 @@ from typing import Any
 
 import pytest
 
+from nodes.auth.key_file import write_key_file
+from nodes.auth.keys import Algorithm, new_key
 from nodes.config import Limits, NodeConfig
 from nodes.drivers.homes import directory, registrar
 from nodes.drivers.homes.ring import Ring, mark_of
@@ -212,3 +215,34 @@ async def test_only_a_node_sends_home_messages_and_only_as_itself(large: Watched
         assert (await caller.send("POST", "/v1/home-messages", {"kind": "revoke", "sender": sender})).status == status
     too_many = {"kind": "register", "sender": OTHER, "marks": list(range(1_001))}
     assert (await node.send("POST", "/v1/home-messages", too_many)).status == 422
+
+
+async def add_company_key(net: Companies, node_id: str) -> None:
+    keys = json.loads(net.keys.read_text())["keys"]
+    write_key_file(net.keys, [*keys, new_key(Algorithm.EDDSA, [Role.OPERATOR], nodes=[node_id])], is_new=False)
+    net.hand_out_keys()
+    await until(lambda: all(node.homes.network.is_companys(node_id) for node in net.nodes.values()))
+
+
+async def test_a_home_doesnt_tell_a_companys_node_where_a_driver_has_booked(large: Watched) -> None:
+    net = large.net
+    booked = await large.book(ANA)
+    await large.settle(ANA, OWNER)
+    ring = net.nodes[LISTER].homes.network.ring()
+    find = {"kind": "find", "sender": LISTER, "ring": ring.id, "marks": [mark_of(ANA)]}
+    rival = net.caller(net.token(Role.NODE, LISTER), "server1")
+    assert (await rival.send("POST", "/v1/home-messages", find)).body["nodes"] == [OWNER]
+    await add_company_key(net, LISTER)
+    assert (await rival.send("POST", "/v1/home-messages", find)).body["nodes"] is None
+    assert await large.ids(ANA) == [booked]
+
+
+async def test_a_companys_node_gets_no_marks_as_a_home(large: Watched) -> None:
+    await add_company_key(large.net, "server1")
+    booked = await large.book(ANA)
+    homes = large.net.nodes["server1"].homes
+    await homes.prepare()
+    assert await large.ids(ANA) == [booked]
+    assert large.messages("pull")
+    assert not homes._directory._owners
+    assert not large.messages("register") + large.messages("find")
