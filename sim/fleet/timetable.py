@@ -1,7 +1,8 @@
 """The timetable of a site's own vehicles: a row for each duty (docs/guides/charge_a_fleet_by_timetable.md)."""
 
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from datetime import date, datetime, timedelta
 from itertools import pairwise
 from typing import NamedTuple
@@ -46,6 +47,15 @@ class Duty(NamedTuple):
     """Of a duty whose energy isn't given."""
 
 
+def _are_weekdays(texts: Iterable[str]) -> bool:
+    """Whether most of a column's cells name weekdays."""
+    filled, named = list(filter(None, texts)), 0
+    for text in filled:
+        with suppress(ValueError):
+            named += bool(weekdays(text))
+    return 2 * named > len(filled)
+
+
 class Timetable:
     """The duties of a file around a run, by vehicle and time. Raises ``DocumentError``."""
 
@@ -56,6 +66,9 @@ class Timetable:
         if not {"vehicle", "out", "back"} <= self._columns.keys() or not {"kwh", "km"} & self._columns.keys():
             message = f"expected the columns vehicle, out, back, and kwh or km; there are {', '.join(table.header)}"
             raise table.error(table.header_line, None, message)
+        if "days" not in self._columns:  # under another name, they must not be taken for "every day"
+            others = (at for at in range(len(table.header)) if at not in self._columns.values())
+            self._columns |= {"days": at for at in others if _are_weekdays(table.column(at))}
         self._order = date_order(table.column(self._columns.get("date", self._columns["out"])))
         self._marks: dict[str, DecimalMark | None] = {
             key: table.decimal_mark(at) for key, at in self._columns.items() if key in ("kwh", "km")

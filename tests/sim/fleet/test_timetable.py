@@ -23,6 +23,7 @@ def stays(folder, text, **options):
     [
         TWO_A_DAY,
         "Fahrzeug;Tage;Ausfahrt;Einfahrt;km\n7;Mo-Fr;6:00;10:00;80,0\n7;Mo,Di;13:00;18:00;60,0\n7;So;01:00;02:00;5\n",
+        "Bus;Linie;Verkehrstage;Ausfahrt;Einfahrt;km\n7;3;Mo-Fr;6:00;10:00;80\n7;3;Mo-Fr;13:00;18:00;60\n7;9;Sa;07:00;09:00;5\n",
         "Plan\n\nBus,Departure,Arrival,Energy (kWh)\n7,1:00 PM,6:00 PM,60\n7,6:00 AM,8:00 AM,30\n7,08:05,10:00,50\nTotal,,,140\n",
         "vehicle,out,back,kwh\n7,2026-06-01 06:00,2026-06-01 10:00,80\n7,2026-06-01 13:00,18:00,60\n7,2026-06-02 06:00,2026-06-02 10:00,1\n",
     ],
