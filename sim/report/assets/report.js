@@ -142,7 +142,10 @@
     following = false;
   };
 
-  const clock = (seconds, withSeconds) => dateOf(seconds).toISOString().slice(11, withSeconds ? 19 : 16);
+  const clock = (seconds, withSeconds) =>
+    dateOf(seconds)
+      .toISOString()
+      .slice(11, withSeconds ? 19 : 16);
   const day = (seconds) =>
     dateOf(seconds).toLocaleDateString("en", { weekday: "short", day: "numeric", timeZone: "UTC" });
   const axisWords = (_, splits, __, ___, step) =>
