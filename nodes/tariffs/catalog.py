@@ -120,7 +120,10 @@ class TariffCatalog:
                     Finding(("groups",), f"{parent.name} gives this tariff to a group, so it can't have any")
                 )
             elif parent.tariff.currency != tariff.currency:
-                message = f"expected {parent.tariff.currency}, as in {parent.name}, which gives this tariff to a group"
+                message = (
+                    f"expected {parent.tariff.currency}, as in {parent.name}, which gives this tariff to a group; to change "
+                    f"the currency of both, first save {parent.name} with groups: {{}}"
+                )
                 findings.append(Finding(("currency",), message))
         if findings:
             return findings

@@ -90,6 +90,8 @@ async def _set(
         raise BadInput("bad.site_unchanged", site=tariff) from error
     _print(context, saved)
     context.print_warnings(saved)
+    if saved.groups and "groups" not in document.data:
+        context.warn(context.localizer("groups_kept", groups=", ".join(map(plain, saved.groups)), none="groups: {}"))
 
 
 async def _assign(

@@ -51,6 +51,8 @@ def test_a_tariff_is_set_assigned_quoted_and_deleted(nodes: tuple[NodeProcess, N
     assert "t.yaml:3:16: idle.per_mn: unknown key" in tariff.run("set", "server2.std", str(file), code=2).stderr
     file.write_text("currency: BRL\nenergy: 1.899\nstart_fee: 2\ngroups: {staff: cheap}\n")
     assert "staff: cheap" in tariff.run("set", "server2.std", str(file)).stdout
+    file.write_text("currency: BRL\nenergy: 1.899\nstart_fee: 2\n")
+    assert "these keep their prices: staff" in tariff.run("set", "server2.std", str(file)).stderr
     tariff.run("assign", "server2.std", "server1.a", code=2)
     line = "R$ 1.899/kWh; R$ 2.00 per session"
     assert line in tariff.run("assign", "server2.std", "server2.a").stdout

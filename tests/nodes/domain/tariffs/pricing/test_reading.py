@@ -15,7 +15,7 @@ def test_the_documented_short_form_in_one_line():
     reading = read_tariff(parse_document(re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[0], "tariff.yaml").data)
     assert reading.warnings == ()
     assert summary_line(reading.tariff) == (
-        "EUR 0.19/kWh (22:00-06:00), else 0.289/kWh; 0.02/min charging; 0.10/min idle after 10 min, up to 20.00; 1.00 per session; "
+        "BRL 0.19/kWh (22:00-06:00), else 0.289/kWh; 0.02/min charging; 0.10/min idle after 10 min, up to 20.00; 1.00 per session; "
         "0.05/min reserved; 1.00 per reservation; 5.00 for a no-show; at least 1.00; at most 80.00"
     )
 
