@@ -10,7 +10,7 @@ from statistics import median_low
 from typing import NamedTuple
 
 from nodes.documents.problems import DocumentError, found
-from nodes.documents.table_cells import is_total, is_value, number
+from nodes.documents.table_cells import DecimalMark, is_total, is_value, number
 from nodes.documents.tables import Row, Table, simplified
 from nodes.series.columns import Columns, columns_of, layout_of
 from nodes.series.layouts import AREAS, OWN_POWER, PRICE, Layout, Quantity
@@ -21,6 +21,7 @@ from nodes.series.units import Unit, power_unit, price_unit, unit_text
 _MISSING = ("", "-", "n/e", "N/A")
 """What downloads have in place of a value that isn't published yet."""
 _HOUR_S = 3_600
+_TWO_MEANINGS = re.compile(r"-?\d{1,3}[.,]\d{3}")
 
 
 class Entry(NamedTuple):
@@ -84,6 +85,8 @@ def read_series(path: str, zone: tzinfo, quantity: Quantity, currency: str = "")
     times = Times(table, rows, columns.time, layout, zone)
     stamped = [(row, written) for row in rows for written in times.written(row)]
     marks = {at: table.decimal_mark(at) for at in factors}
+    is_watts = quantity is not PRICE and unit.factor == 1
+    marks[columns.value] = marks[columns.value] or _likely_mark(table, columns.value, notes, is_watts=is_watts)
 
     def value(row: Row) -> float:
         total = 0.0
@@ -135,6 +138,19 @@ def _rows_of(table: Table, layout: Layout) -> list[Row]:
     rows = [row for row in rows if not any(map(is_total, row.cells[:2]))]
     sequence = table.find("sequence")
     return [row for row in rows if sequence is None or not row.cells[sequence].endswith("2")] or rows
+
+
+def _likely_mark(table: Table, column: int, notes: list[str], *, is_watts: bool) -> DecimalMark | None:
+    """Return the decimal mark of ``1,883`` or ``1.883`` where no other number shows it, and add a note.
+
+    No meter tells thousandths of a watt, and spreadsheets separate by semicolons where the comma is the decimal mark.
+    """
+    text = next(filter(_TWO_MEANINGS.fullmatch, table.column(column)), None)
+    if text is None or not (is_watts or ("," in text and table.separator == ";")):
+        return None
+    mark: DecimalMark = "." if is_watts and "," in text else ","
+    notes.append(f"{found(text)} is read as {number(text, mark):g}")
+    return mark
 
 
 def _are_ends(stamped: Sequence[tuple[Row, datetime]]) -> bool:

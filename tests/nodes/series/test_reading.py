@@ -177,3 +177,17 @@ def test_milliseconds_since_1970_are_no_day_in_1730():
     assert written_time("1730010400000") == written_time("1730010400.0") == datetime.fromtimestamp(1_730_010_400, UTC)
     with pytest.raises(ValueError, match="found the number"):
         iso_time("1730010400000")
+
+
+@pytest.mark.parametrize(
+    ("unit", "text", "watts"),
+    [("kWh", "1,883", 1_883), ("kW", "1.883", 1_883), ("W", "1.883", 1_883), ("Wh", "1,883", 1_883)],
+)
+def test_three_digits_are_decimals_of_kilowatts_and_thousands_of_watts(read, unit, text, watts):
+    series = read(table(f"Zeit;Verbrauch ({unit})", "{a:%d.%m.%Y %H:%M};" + text), LOAD)
+    assert [each.value for each in series.entries] == [watts] * 3
+
+
+def test_three_digits_after_a_comma_stay_ambiguous_between_commas(read):
+    with pytest.raises(DocumentError, match=r"may be 1883 or 1\.883"):
+        read(table("time,power_kw", '{a:%Y-%m-%d %H:%M},"1,883"'), LOAD)
