@@ -130,7 +130,7 @@ def step_warnings(steps: Sequence[Step], plan: CapacityPlan) -> Iterator[str]:
     if failed is not None and (waiting := failed.busy.node_waiting or 0.0) >= _STARVED:
         yield (
             f"{failed.busy.node_id} waited for a core {percent(waiting, 2)} of the time, because other processes share its "
-            "machine; with a core of its own it takes more"
+            "machine; with a core of its own it would handle more requests"
         )
     if missing := [limit.limit for limit in held.limits if limit.verdict == NO_DATA]:
         yield f"not tested, because the step at the capacity has no such requests: {listed(missing)}"

@@ -24,6 +24,7 @@ from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures
 from sim.report.wording import visible
 from sim.runs.run_folder import RunFolder
+from sim.scenario.race import RACES_MAX, RaceSettings
 from sim.wording import count
 
 _NOT_FROM_OUTSIDE = (
@@ -92,10 +93,7 @@ def build_report(name: str, command: str, servers: Servers, abilities: Abilities
     if violations:
         verdict, sentence = FAIL, violations[0].summary
     elif decided:
-        verdict, sentence = (
-            PASS,
-            f"No violation in {count(decided, 'race')}. A rare one may need more: --set race.points=500.",
-        )
+        verdict, sentence = PASS, f"No violation in {count(decided, 'race')}.{_advice(servers.settings, decided)}"
     else:
         verdict, sentence = INVALID, f"This run proves nothing: {abilities.failure or 'no race was decided'}."
     warnings = list(warnings_of(races))
@@ -125,6 +123,13 @@ def build_report(name: str, command: str, servers: Servers, abilities: Abilities
         left_behind=left_behind(servers),
         command=command,
     )
+
+
+def _advice(settings: RaceSettings, decided: int) -> str:
+    """Return how to get more races, if that is possible."""
+    if decided < settings.points:
+        return f" Of the {settings.points:,} that were planned, the others were undecided, or didn't fit into time.duration_s."
+    return f" A rare violation may need more races: --set race.points={RACES_MAX}." * (settings.points < RACES_MAX)
 
 
 def left_behind(servers: Servers) -> str:

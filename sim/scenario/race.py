@@ -6,6 +6,8 @@ from pydantic import Field
 
 from sim.scenario.quantities import ScenarioModel
 
+RACES_MAX = 500
+
 
 class RaceSettings(ScenarioModel):
     """Races against any reservation server, which `--target` names (docs/tutorials/test_your_server.md). Of the other
@@ -15,7 +17,7 @@ class RaceSettings(ScenarioModel):
     adapter: Annotated[str, Field(min_length=1, max_length=1_000)] | None = None
     """Python file that knows the server's routes, relative to the scenario (docs/guides/write_an_adapter.md). It is run as
     a program. Default: the seed API, ``POST /``, ``GET /`` and ``POST /reservar``."""
-    points: Annotated[int, Field(ge=1, le=500)] = 80
+    points: Annotated[int, Field(ge=1, le=RACES_MAX)] = 80
     """Races, each for a fresh point, which stays on the server. A double booking ends them early."""
     crowd: Annotated[int, Field(ge=2, le=100)] = 8
     """Drivers who ask for a point at the same moment."""
