@@ -10,7 +10,7 @@ seed: 1
 time:
   start: 2026-01-12 00:00            # a Monday; local time in time_zone
   time_zone: Europe/Berlin
-  duration_s: 604800                 # a week
+  duration_s: 2419200                # four weeks: the buses start full, and a small shortage takes time to show
 
 network:
   currency: EUR
@@ -37,5 +37,5 @@ fleet:
 
 # Which is the smallest connection that does? 'recarga sweep' tries these.
 sweep:
-  set: {network.sites.0.power.limit_w: 150000..400000:25000}
+  set: {network.sites.0.power.limit_w: 200000..400000:25000}
   replications: 10

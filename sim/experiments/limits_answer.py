@@ -222,7 +222,7 @@ def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], s
         if all(run.figures == cell.runs[0].figures for cell in border for run in cell.runs):
             return f"{first}. All runs are alike, as nothing in them is random.{untried}"
         unseen = share(1 - _UNSEEN_CONFIDENCE ** (1 / runs), 1)
-        return f"{first}. None of {runs:,} runs fell short there, but a shortfall in up to {unseen} of all runs can go unseen with so few.{untried}"
+        return f"{first}. None of {runs:,} runs fell short there, but so few can miss a shortfall in up to {unseen} of all runs; more --replications lower that.{untried}"
     if whole == average:
         return f"{first}, and even {end}.{untried}"
     return f"{first}. {'At no tested setting does this hold' if whole is None else f'{whole} this holds even'} {end}.{untried}"

@@ -149,7 +149,13 @@ _ALL = (
         "energy_cost_minor", "cost of energy", _MINOR, 0, "What the chargers added to the bill for energy, in a run."
     ),
     Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What they added to the charge for peaks, in a run."),
-    Measure("saving_per_year_minor", "saving per year", ESTIMATED_MINOR, 0, "Against uncontrolled charging."),
+    Measure(
+        "saving_per_year_minor",
+        "saving per year against uncontrolled charging",
+        ESTIMATED_MINOR,
+        0,
+        "Of the same energy.",
+    ),
     Measure("grid_peak_w", "peak from the grid", WATTS, 0, "At the meter, with building, solar power and battery."),
     Measure("overload_w", "overload", WATTS, -1, "By how much the peak from the grid was above the connection."),
     Measure("delay_mean_s", "longer charging", SECONDS, 0, "How much longer a charge took than without the limit."),

@@ -123,7 +123,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     panels = _panels(report, series, _by_interest(report))
     main = next(iter(report.measured(_by_interest(report))), None)
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
-    verdict_words = {FAIL: "not enough", PASS: "enough"} if report.scope else {}
+    verdict_words = {FAIL: "missed", PASS: "held"} if report.scope else {}
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     without |= set() if report.measured(OF_A_YEAR) else set(OF_A_YEAR)
     without |= set() if report.measured([TOO_DEAR]) else {TOO_DEAR}

@@ -33,6 +33,10 @@ def _interest(estimates: Mapping[str, Interval]) -> float:
     return estimates[INTEREST].value if INTEREST in estimates else 0.0
 
 
+def _after_interest(cell: CellRow) -> float:
+    return cell.estimates[MARGIN].value - _interest(cell.estimates)
+
+
 def payback_columns(payback: Payback) -> list[float | None]:
     """Return value, low and high for a table: infinity is never, None is no interval."""
     value, low, high = (inf if each is None else each for each in (payback.years, payback.low, payback.high))
@@ -128,8 +132,10 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
             f"Next, with {titled(axes, second.settings)}: {_result(second)}.",
             _lead(best, second, _weights(ranked)),
         ]
-    richest = max(ranked, key=lambda cell: cell.estimates[MARGIN].value - _interest(cell.estimates))
-    if richest is not best:
+    richest = max(ranked, key=_after_interest)
+    if richest is best and others and _interest(best.estimates):
+        found.append("The first also has the highest margin after interest.")
+    elif richest is not best:
         result = "" if richest is others[0] else f": {_result(richest)}"
         what = "the margin less the first year's interest" if _interest(richest.estimates) else "the margin"
         found.append(f"Of these, {what} is highest with {titled(axes, richest.settings)}{result}.")
@@ -153,7 +159,7 @@ def ranking(cells: Sequence[CellRow]) -> Ranking | None:
     ranked = sorted(_ranked(_comparable(cells)), key=lambda cell: not _meets_limits(cell))
     if not ranked:
         return None
-    currency = ranked[0].currency or ""
+    currency, has_interest = ranked[0].currency or "", any(_interest(cell.estimates) for cell in ranked)
 
     def money(cell: CellRow, name: str) -> tuple[str, str]:
         if (found := cell.estimates.get(name)) is None:
@@ -165,9 +171,12 @@ def ranking(cells: Sequence[CellRow]) -> Ranking | None:
         served = cell.estimates.get("served_share")
         return [
             (NOTHING if cell.payback is None else years(cell.payback.years), _interval_words(cell.payback)),
-            *(money(cell, name) for name in (MARGIN, INVESTMENT, YEARLY_REVENUE)),
+            money(cell, MARGIN),
+            *[(amount(_after_interest(cell), currency, is_named=False), "")] * has_interest,
+            *(money(cell, name) for name in (INVESTMENT, YEARLY_REVENUE)),
             (NOTHING if served is None else share(served.value, 1), ""),
         ]
 
-    titles = [f"{title} ({currency})" for title in ("margin per year", "investment", "revenue per year")]
+    names = "margin per year", *["after interest"] * has_interest, "investment", "revenue per year"
+    titles = [f"{name} ({currency})" for name in names]
     return Ranking(["payback", *titles, "charged"], [(cell, figures(cell), _meets_limits(cell)) for cell in ranked])

@@ -60,7 +60,7 @@ def run_curve(power: Power, key: str, time: Time, end_s: float) -> RunSeries:
         message = f"the run is {run}, but the file is {has}; change time.start, or set power.repeats: [{key}]"
         raise series.error(first if first.from_s > start_s else last, message)
     if has_year and not covers:
-        notes.append(f"it is {has}; other days of the run get the same day of its last year")
+        notes.append(f"it is {has}; a day outside of that gets the values of its time of year")
     notes += _about_gaps(series, time, (start_s, start_s + time.duration_s) if covers else (-inf, inf))
     warnings = tuple(f"{series.table.path}: {note}" for note in notes)
     if repeats:

@@ -17,7 +17,19 @@ from sim.scenario.vehicle_class import VehicleClass
 from sim.wording import numeral
 
 _NAMES = {
-    "vehicle": ("vehicle", "vehicle_id", "bus", "van", "truck", "car", "block", "fahrzeug", "umlauf", "veiculo"),
+    "vehicle": (
+        "vehicle",
+        "vehicle_id",
+        "bus",
+        "van",
+        "truck",
+        "car",
+        "block",
+        "fahrzeug",
+        "wagen",
+        "umlauf",
+        "veiculo",
+    ),
     "out": ("out", "departure", "leaves", "pull_out", "start", "ausfahrt", "abfahrt", "saida"),
     "back": ("back", "return", "returns", "arrival", "pull_in", "end", "einfahrt", "ankunft", "retorno"),
     "kwh": ("kwh", "energy_kwh", "energie_kwh", "energia_kwh", "verbrauch_kwh"),
@@ -63,12 +75,13 @@ class Timetable:
         self._table = table = read_records(path)
         self._time = time
         self._columns = {key: at for key, names in _NAMES.items() if (at := table.find(*names)) is not None}
-        if not {"vehicle", "out", "back"} <= self._columns.keys() or not {"kwh", "km"} & self._columns.keys():
-            message = f"expected the columns vehicle, out, back, and kwh or km; there are {', '.join(table.header)}"
+        needed = "vehicle", "out", "back", "kwh or km"
+        if missing := [each for each in needed if self._columns.keys().isdisjoint(each.split(" or "))]:
+            message = f"no column is named {'; '.join(missing)}. There are {', '.join(table.header)}"
             raise table.error(table.header_line, None, message)
-        if "days" not in self._columns:  # under another name, they must not be taken for "every day"
-            others = (at for at in range(len(table.header)) if at not in self._columns.values())
-            self._columns |= {"days": at for at in others if _are_weekdays(table.column(at))}
+        for at in range(len(table.header)):  # weekdays under another name must not be taken for "every day"
+            if "days" not in self._columns and at not in self._columns.values() and _are_weekdays(table.column(at)):
+                self._columns["days"] = at
         self._order = date_order(table.column(self._columns.get("date", self._columns["out"])))
         self._marks: dict[str, DecimalMark | None] = {
             key: table.decimal_mark(at) for key, at in self._columns.items() if key in ("kwh", "km")

@@ -203,9 +203,8 @@ def sites_power(
         site = _site_power(log, from_s, has_optimum=optimum or "optimum_share" in named)
         if log.curves or log.prices or log.surcharge_per_kwh or log.demand_charge_per_kw is not None:
             meters[name] = Meter(log, log.segments, from_s)
-            site = _at_the_meter(
-                site, meters[name], is_compared=charts or bool(log.curves) or "saving_per_year_minor" in named
-            )
+            is_compared = charts or bool(log.curves or log.power.battery) or "saving_per_year_minor" in named
+            site = _at_the_meter(site, meters[name], is_compared=is_compared)
         if optimum and site.balance is not None:
             site = replace(site, balance=with_battery_optimum(meters[name], site.balance))
         found[name] = site
@@ -306,7 +305,7 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
     if not limits or not site.wanted_wh:
         return site
     if battery_w:
-        return replace(site, optimum=OptimalSchedule(note="that of the vehicles' schedule doesn't know batteries"))
+        return replace(site, optimum=OptimalSchedule(note="it doesn't cover sites with a battery"))
     if site.excess_w and has_optimum:
         return replace(site, optimum=OptimalSchedule(note="it keeps to the limit, and this run did not"))
     if not has_optimum:

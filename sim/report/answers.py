@@ -299,7 +299,8 @@ def _about_limits(report: Report) -> Iterator[Reason]:
             yield Reason(MISSED, f"{limit.limit} does not hold: it was {value}. It is not strict, so the run passes.")
     held = sum(limit.verdict == PASS and limit.tested for limit in report.slo)
     if held:
-        yield Reason(PASS, f"{'The limit' if len(report.slo) == 1 else count(held, 'limit')} held.")
+        what = f"The limit {report.slo[0].limit}" if len(report.slo) == 1 else count(held, "limit")
+        yield Reason(PASS, f"{what} held.")
     unchecked = 0 if report.run.mode != MODEL else sum(limit.verdict == NO_DATA for limit in report.slo)
     if unchecked:
         yield Reason(NO_DATA, f"{count(unchecked, 'limit')} had no data, and did not count.")

@@ -41,6 +41,11 @@ def has_building(site: SitePower) -> bool:
     return site.balance is not None and bool(site.balance.building_wh or site.balance.solar_wh)
 
 
+def has_duties(report: Report) -> bool:
+    """Whether the run is judged by duties, as every run with a timetable is."""
+    return any(limit.limit.startswith("missed_duties") for limit in report.slo)
+
+
 def failures(report: Report) -> Iterator[str]:
     """Yield the duties that were missed and the connections that were overloaded, which come before all other figures."""
     for site in report.power:
@@ -85,13 +90,13 @@ def _about_battery(site: SitePower, balance: Balance) -> str:
     assert use is not None
     rule = "It took only solar power, and kept no reserve"
     if use.reserve_share:
-        rule = f"It held the grid at {power(use.threshold_w)}, and kept {share(use.reserve_share, 1)} of its capacity for that"
+        rule = f"It held the grid at {power(use.threshold_w)}, with {share(use.reserve_share, 1)} of its capacity reserved for peaks"
     words = f"The battery gave {energy(use.given_wh)}, and lost {energy(site.battery_losses_wh)}. {rule}."
     if use.optimum_minor is None:
         return f"{words} Its optimum was not computed: {use.optimum_note}."
     return (
-        f"{words} That is {_cost(site, balance.bill.total_minor - use.optimum_minor)} from the optimum, a bill of "
-        f"{_cost(site, use.optimum_minor)}, which knows the whole run in advance and also uses the differences of prices."
+        f"{words} At its optimum, with the whole run and its prices known in advance, the bill would be "
+        f"{_cost(site, balance.bill.total_minor - use.optimum_minor)} lower."
     )
 
 

@@ -2,12 +2,30 @@
 
 from collections.abc import Iterator, Sequence
 
-from sim.measure.year import YEAR_DAYS
+from sim.measure.year import WEEK_S, YEAR_DAYS
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import duration
 from sim.scenario.power import Power
+from sim.scenario.vehicle_class import is_satisfied
 from sim.wording import percent
+
+_SETTLED_S = 4 * WEEK_S
+"""After this long, a fleet that gets a few percent too little has used up the energy that it started with."""
+
+
+def timetable_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning if vehicles with a timetable may be living on their first charge."""
+    sites = {site.name for site in files.scenario.network.sites if site.duties}
+    stays = (each for each in files.power if each["type"] == "charge" and each["site"] in sites)
+    if files.scenario.time.duration_s < _SETTLED_S and not all(
+        is_satisfied(sum(segment[4] for segment in stay["segments"]), stay["wanted_wh"]) for stay in stays
+    ):
+        text = (
+            "The vehicles start full, and don't always leave full. If they run down from day to day, only a longer run "
+            f"misses duties: set time.duration_s to {_SETTLED_S} (four weeks)."
+        )
+        yield Note(key="own_vehicles.duties", text=text)
 
 
 def balance_notes(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:

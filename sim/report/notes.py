@@ -6,7 +6,7 @@ from pathlib import Path
 from nodes.documents.problems import dotted
 from nodes.domain.amounts import NO_CURRENCY
 from sim.power_log import Json
-from sim.report.balance_notes import balance_notes
+from sim.report.balance_notes import balance_notes, timetable_notes
 from sim.report.default_notes import default_notes
 from sim.report.economics_notes import economics_notes
 from sim.report.mode_notes import mode_notes
@@ -151,6 +151,7 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
     yield from _about_departures(limited)
     yield from _about_defaults(limited)
     yield from balance_notes(files, limited)
+    yield from timetable_notes(files)
     curves = [Path(path).name for power in limited for path in (power.load, power.solar) if path is not None]
     if curves and files.recording.begin.has_nodes:
         text = (

@@ -46,6 +46,16 @@ def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
     return found
 
 
+def _first_sentences(report: Report) -> list[str]:
+    """Return what failed or that all duties were driven, and then how many vehicles left with their energy."""
+    found = [*balance.failures(report), *satisfied_sentences(report.power)]
+    if balance.has_duties(report) and not any(site.missed_duties for site in report.power):
+        found.insert(0, "Every duty could be driven.")
+    if balance.has_duties(report) and any(site.satisfied < site.vehicles for site in report.power):
+        found.append("Each return counts as a vehicle, which wants again what it lacked before.")
+    return found
+
+
 def _name(site: SitePower) -> str:
     return "the network" if site.site == "network" else site.site
 
@@ -64,7 +74,7 @@ def explanation(report: Report) -> str:
     if not report.power:
         return report.explanation
     parts = [
-        " ".join([*balance.failures(report), *satisfied_sentences(report.power)]),
+        " ".join(_first_sentences(report)),
         without_repetition(report, report.explanation),
     ]
     is_broken = any(promise.violation_count for promise in report.promises.values())
@@ -149,7 +159,7 @@ def optimum_words(site: SitePower) -> str:
     if best is None:
         return ""
     if best.energy_wh is None:
-        return f"The optimum was not computed: {best.note.removesuffix('.')}."
+        return f"The scheduler's optimum was not computed: {best.note.removesuffix('.')}."
     price = "" if best.cost_minor is None else f" for {cost(site, best.cost_minor)}"
     return (
         f"The scheduler {site.scheduler} delivered {share(site.optimum_share or 0, 1)} of the optimum, which is "
@@ -215,8 +225,8 @@ def page_parts(report: Report) -> Mapping[str, object]:
     return {
         "power_sites": sites,
         "power_covers_the_fleet": covers_the_fleet(report),
-        "power_sentences": satisfied_sentences(sites),
-        "power_failures": list(balance.failures(report)),
+        "power_sentences": _first_sentences(report),
+        "power_has_duties": balance.has_duties(report),
         "power_balance": list(balance.sentences(first)),
         "power_bills": balance.table(first),
         "power_figures": figures(report, first),

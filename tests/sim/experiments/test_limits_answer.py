@@ -102,7 +102,7 @@ def test_runs_without_any_shortfall_dont_prove_that_there_is_none() -> None:
     found = limits_answer([AxisRow(path, [100_000, 200_000], title)], cells)
     assert found.startswith("From battery capacity 200 kWh on, 100 % of the drivers")
     assert "worse end" not in found
-    assert "up to 25.9 % of all runs can go unseen" in found
+    assert "can miss a shortfall in up to 25.9 % of all runs" in found
 
 
 def test_schedulers_are_named_with_their_cost() -> None:

@@ -62,7 +62,7 @@ def test_a_year_of_sun_serves_any_year_by_date_and_a_year_of_load_by_weekday(tmp
     text = hourly("time_utc,power_kw", "2023-01-01", 8_760, lambda at: at.timetuple().tm_yday * (at.hour == 11))
     sun, warnings = curve(tmp_path, "solar", text, "2026-01-01 00:00", 200)
     assert (sun("2026-01-10 12:30"), sun("2026-07-01 13:30"), sun("2026-07-01 12:30")) == (10_000, 182_000, 0)
-    assert "the same day of its last year" in warnings[0]
+    assert "the values of its time of year" in warnings[0]
     load, _ = curve(tmp_path, "load", text, "2026-01-01 00:00", 20)
     assert load("2026-01-12 12:30") == 9_000, "both are Mondays"
 

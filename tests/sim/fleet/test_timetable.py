@@ -40,7 +40,7 @@ def test_a_duty_may_end_after_midnight(tmp_path, back):
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("vehicle,out,kwh\n7,06:00,3\n", "1:1: .*expected the columns vehicle, out, back"),
+        ("vehicle,out,kwh\n7,06:00,3\n", "1:1: .*no column is named back. There are vehicle, out, kwh"),
         (TWO_A_DAY + "7,09:00,11:00,5\n", "4:2: out: '7' is still out on the duty of line 2"),
         (TWO_A_DAY + "8,09:00,soon,5\n", "4:3: back: expected a time"),
         (TWO_A_DAY + "8,09:00,11:00,80000\n", "4:4: kwh: expected 0 to 5,000 kWh"),
@@ -106,3 +106,13 @@ def test_a_car_on_one_phase_takes_that_phases_current(tmp_path, limit, battery, 
 def test_with_nodes_it_takes_a_third_of_what_it_is_granted(tmp_path, chargers):
     loaded = single_phase(tmp_path, {"limit_a": 63}, chargers)
     assert report_of(tmp_path, loaded, VirtualRun).power[0].peak_w == pytest.approx(3 * 3_680, rel=0.01)
+
+
+def test_a_fleet_that_runs_down_is_warned_of_in_a_week_and_fails_in_four(tmp_path):
+    """It uses 52 kWh a day, and gets 50."""
+    site = SITE | {"power": {"limit_w": 5_000, "min_power_w": 1_000}}
+    files = {"duties.csv": "vehicle,out,back,kwh\n7,06:00,20:00,52\n"}
+    week, month = (play(tmp_path, site, files, classes=[BUS], days=days) for days in (7, 28))
+    assert power.explanation(week).startswith("Every duty could be driven.")
+    assert (week.verdict, month.verdict) == ("PASS", "FAIL")
+    assert ["own_vehicles.duties" in [note.key for note in each.notes] for each in (week, month)] == [True, False]
