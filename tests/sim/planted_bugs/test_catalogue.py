@@ -57,7 +57,7 @@ def test_the_settings_of_a_bug_are_valid_and_give_way_to_the_scenarios_own(bug: 
     """So that ``--set`` still works with ``--planted``."""
     assert isinstance(check(Scenario, bug.provoked_in(TINY)), Scenario)
     virtual = bug.provoked_in(TINY | {"virtual": {"boot_s": 7}})["virtual"]
-    assert virtual == bug.settings["virtual"] | {"boot_s": 7}
+    assert virtual == bug.settings.get("virtual", {}) | {"boot_s": 7}
 
 
 def test_what_a_bug_needs_of_a_run_exists() -> None:
