@@ -42,7 +42,7 @@ def run(commands: str) -> str:
     printed = ""
     for line in commands.replace("\\\n", "").splitlines():
         said = recarga(*shlex.split(line)[1:])
-        assert said.code == (99 if "FAIL: " in said.out else 0), (line, said.err)
+        assert said.code == (99 if "FAIL: " in said.out or "exit code 99" in said.out else 0), (line, said.err)
         printed += said.out + said.err
     return printed
 

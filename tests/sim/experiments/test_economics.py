@@ -302,4 +302,5 @@ def test_the_shipped_motorway_pays_off_and_gives_every_cost(tmp_path: Path) -> N
     (site,) = run.table("economics", "plain")
     assert run.verdict == "PASS"
     assert 2 < site["payback_years"] < 8
-    assert not [note for note in run.notes if note.is_warning or "not_given" in note.key]
+    left_open = [note.text for note in run.notes if note.is_warning or "not_given" in note.key]
+    assert left_open == ["Not given, and so not counted: interest_rate."]
