@@ -6,7 +6,7 @@ from itertools import compress
 
 from nodes.sites.fair import by_priority, fair, is_planned, latest_start_s
 from nodes.sites.optimum import Stay, Tiers, changes, solve, value_at
-from nodes.sites.situation import Car, Headroom, Situation, Visit
+from nodes.sites.situation import Car, Headroom, Situation, SolarSituation, Visit
 
 _HOUR_S = 3_600.0
 _DAY_S = 86_400.0
@@ -82,12 +82,13 @@ def _cheaper_later_wh(situation: Situation, cars: list[Car], left_w: list[float]
     """Return what each car can leave for cheaper hours. ``left_w`` is what the other cars leave of the limits."""
     now_s, prices = situation.now_s, situation.prices
     last_s = max(_deadline_s(car, now_s) for car in cars)
-    surplus, price = situation.surplus or [(now_s, 0.0)], value_at(prices, now_s)
+    solar = situation if isinstance(situation, SolarSituation) else SolarSituation(*situation)
+    surplus, price = solar.surplus or [(now_s, 0.0)], value_at(prices, now_s)
 
     def tiers_at(time_s: float, taken_w: float = 0.0) -> Tiers:
-        return Tiers.of(value_at(prices, time_s), value_at(surplus, time_s) - taken_w, situation.surplus_price)
+        return Tiers.of(value_at(prices, time_s), value_at(surplus, time_s) - taken_w, solar.surplus_price)
 
-    ahead_s = (now_s + situation.period_s, *changes(surplus, now_s, last_s)) if situation.surplus else ()
+    ahead_s = (now_s + situation.period_s, *changes(surplus, now_s, last_s)) if solar.surplus else ()
     if all(tiers_at(time_s).cost >= price for time_s in (*changes(prices, now_s, last_s), *ahead_s)):
         return {}
     next_s = now_s + situation.period_s

@@ -10,12 +10,12 @@ from contextlib import contextmanager
 from decimal import Decimal
 from math import inf, isfinite
 from numbers import Real
-from typing import Any, NamedTuple
+from typing import NamedTuple
 
 from nodes.sites.optimum import NoOptimum
 from nodes.sites.own_schedulers import describe_error
 from nodes.sites.schedulers import SCHEDULERS, cheapest, fair
-from nodes.sites.situation import Car, Scheduler, Situation
+from nodes.sites.situation import Car, Scheduler, Situation, SolarSituation
 
 TIME_LIMIT_S = 2.0
 """Real time for one decision: a hundred times what a linear program takes, and little beside a station's reaction."""
@@ -131,10 +131,11 @@ def _fall_back(situation: Situation, reason: str) -> Decision:
 def _copy(situation: Situation) -> Situation:
     """Return the situation with lists of its own, so that a scheduler can't change what it is checked against."""
     ahead = [(from_s, tuple(limits_w)) for from_s, limits_w in situation.limits_ahead]
-    lists: dict[str, Any] = {
-        name: list(getattr(situation, name)) for name in ("cars", "limits_w", "prices", "past", "surplus")
-    }
-    return situation._replace(limits_ahead=ahead, **lists)
+    now_s, period_s, cars, limits_w, _, prices, past, free_points = situation
+    copy = Situation(now_s, period_s, list(cars), list(limits_w), ahead, list(prices), list(past), free_points)
+    if isinstance(situation, SolarSituation):
+        return SolarSituation.of(copy, list(situation.surplus), situation.surplus_price)
+    return copy
 
 
 def _checked(result: object, situation: Situation) -> dict[str, float]:

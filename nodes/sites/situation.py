@@ -56,10 +56,25 @@ class Situation(NamedTuple):
     """The visits of the last eight days, by departure."""
     free_points: int | None = None
     """How many of the site's points have no vehicle; ``None`` if that is not known."""
+
+
+class SolarSituation(Situation):
+    """A situation with solar power, which only runs without nodes know.
+
+    These are attributes and not further fields, because schedulers may unpack a ``Situation``.
+    """
+
     surplus: Sequence[tuple[float, float]] = ()
-    """Pairs of a time and the solar power that the building leaves from then on. Only runs without nodes know it."""
+    """Pairs of a time and the solar power that the building leaves from then on."""
     surplus_price: float = 0.0
     """What a kWh of that costs, to compare with ``prices``: the site would get this for feeding it in."""
+
+    @classmethod
+    def of(cls, situation: Situation, surplus: Sequence[tuple[float, float]], price: float) -> "SolarSituation":
+        """Return a situation with its surplus, and the price of that."""
+        found = cls(*situation)
+        found.surplus, found.surplus_price = surplus, price
+        return found
 
 
 Scheduler = Callable[[Situation], Mapping[str, float]]

@@ -12,7 +12,7 @@ from simpy.events import Event, EventPriority, Timeout
 from nodes.sites.decision import Decider
 from nodes.sites.own_schedulers import load_scheduler
 from nodes.sites.schedulers import SCHEDULERS
-from nodes.sites.situation import Car, Situation, Visit
+from nodes.sites.situation import Car, Situation, SolarSituation, Visit
 from sim.fleet.battery_reserve import BatteryReserve
 from sim.fleet.intake import Intake
 from sim.fleet.power_sites import PowerSite
@@ -202,18 +202,9 @@ class SharedPower:
             )  # fmt: skip
         epoch_s = self._start_s + now_s
         free = max(0, len(self._site.points) - self._occupied)
-        situation = Situation(
-            epoch_s,
-            self._period_s,
-            cars,
-            limits_w,
-            self._ahead,
-            self._site.prices,
-            self._past,
-            free,
-            self._surplus,
-            self._surplus_price,
-        )
+        situation = Situation(epoch_s, self._period_s, cars, limits_w, self._ahead, self._site.prices, self._past, free)
+        if self._surplus:
+            situation = SolarSituation.of(situation, self._surplus, self._surplus_price)
         power_w, problem = self._decider.decide_now(situation)
         if problem is not None and problem not in self._problems and len(self._problems) < _PROBLEMS_MAX:
             self._problems.add(problem)

@@ -192,3 +192,13 @@ def test_times_are_local_after_clocks_have_changed(tmp_path):
     assert report.run.clock(report.power[0].peak_at_ms) == "30 Mar 09:00"
     assert [each.hour for each in report.service_by_hour] == [9]
     assert type(report).model_validate(report.to_json()).run.clock(report.power[0].peak_at_ms) == "30 Mar 09:00"
+
+
+def test_an_own_scheduler_may_unpack_its_situation_at_a_site_with_solar_power(tmp_path):
+    own = (
+        "def half(situation):\n"
+        "    now_s, period_s, cars, limits_w, ahead, prices, past, free_points = situation\n"
+        "    return {car.id: 5_000 for car in cars}\n"
+    )
+    site = {"power": SHARED | {"scheduler": "own.py:half"}}
+    assert play(tmp_path, site, FILES | {"own.py": own}, stays=[(*NOON, 10)]).power[0].peak_w == 5_000
