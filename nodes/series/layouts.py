@@ -28,8 +28,8 @@ PRICE = Quantity(
 )
 LOAD = Quantity("power_kw", _POWER, (OWN_POWER, "wh?$|[km]wh", "verbrauch|consum|load|last", "bezug"))
 SOLAR = Quantity("power_kw", _POWER, (OWN_POWER, "wh?$|[km]wh", "solar|pv|erzeug|produ|generat"))
-FEE = r"fee|entgelt|nettarif|nettleie|networkcharge|gridtariff|surcharge|aufschlag"
-"""A column that is added to the price."""
+FEE = r"fee(?!d)|(?<!einspeise)entgelt|nettarif|nettleie|networkcharge|gridtariff|surcharge|aufschlag"
+"""A column that is added to the price. What is paid for feeding in is none."""
 
 
 @dataclass(frozen=True, slots=True)

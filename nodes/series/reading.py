@@ -146,9 +146,11 @@ def _likely_mark(table: Table, column: int, notes: list[str], *, is_watts: bool)
     No meter tells thousandths of a watt, and spreadsheets separate by semicolons where the comma is the decimal mark.
     """
     text = next(filter(_TWO_MEANINGS.fullmatch, table.column(column)), None)
-    if text is None or not (is_watts or ("," in text and table.separator == ";")):
+    if text is None:
         return None
     mark: DecimalMark = "." if is_watts and "," in text else ","
+    if mark == "," and not (table.separator == ";" and (is_watts or "," in text)):
+        return None
     notes.append(f"{found(text)} is read as {number(text, mark):g}")
     return mark
 

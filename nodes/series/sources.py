@@ -84,7 +84,7 @@ def _from_xml(content: bytes, path: str) -> list[_Object]:
                         fail(path, f"expected at most {_ROWS_MAX:,} prices")
     except ET.ParseError as error:
         fail(path, f"expected ENTSO-E's XML: {error}", Mark(error.position[0], error.position[1] + 1))
-    except (ValueError, OverflowError) as error:
+    except (ValueError, OverflowError, LookupError) as error:  # the last: an unknown encoding
         fail(path, f"expected ENTSO-E's periods with start, end, resolution and positions: {one_line(str(error))}")
     if not objects:  # the platform answers a query without data with a document that gives the reason
         fail(

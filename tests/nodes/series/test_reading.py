@@ -191,3 +191,19 @@ def test_three_digits_are_decimals_of_kilowatts_and_thousands_of_watts(read, uni
 def test_three_digits_after_a_comma_stay_ambiguous_between_commas(read):
     with pytest.raises(DocumentError, match=r"may be 1883 or 1\.883"):
         read(table("time,power_kw", '{a:%Y-%m-%d %H:%M},"1,883"'), LOAD)
+
+
+@pytest.mark.parametrize("name", ["feed_in", "Einspeiseentgelt"])
+def test_what_feeding_in_earns_is_not_added_to_the_price(read, name):
+    series = read(table(f"time,price,grid_fee,{name}", "{a:%Y-%m-%d %H:%M},0.2,0.1,0.07"))
+    assert [each.value for each in series.entries] == [0.3] * 3
+
+
+def test_a_point_between_commas_is_a_decimal_of_watts_too(read):
+    series = read("time,power_w\n2026-02-02 00:00,12.500\n2026-02-02 01:00,5000\n", LOAD)
+    assert [each.value for each in series.entries] == [12.5, 5_000]
+
+
+def test_xml_in_an_unknown_encoding_is_refused(read):
+    with pytest.raises(DocumentError, match="unknown encoding"):
+        read('<?xml version="1.0" encoding="ansi-x"?><a/>')
