@@ -88,7 +88,7 @@ def sentences(site: SitePower) -> Iterator[str]:
 def _about_battery(site: SitePower, balance: Balance) -> str:
     use = balance.battery
     assert use is not None
-    rule = "It took only solar power, and kept no reserve"
+    rule = "It took only solar power, and kept no reserve" if balance.solar_wh else "It was not used"
     if use.reserve_share:
         rule = f"It held the grid at {power(use.threshold_w)}, with {share(use.reserve_share, 1)} of its capacity reserved for peaks"
     words = f"The battery gave {energy(use.given_wh)}, and lost {energy(site.battery_losses_wh)}. {rule}."

@@ -138,6 +138,7 @@ def _span(ends: tuple[float, float], words: Callable[[float], str]) -> str:
 
 def power_notes(files: RunFiles) -> Iterator[Note]:
     """Yield the notes."""
+    yield from timetable_notes(files)
     sections = [power for _, power in files.scenario.network.power_sections()]
     if not sections:
         return
@@ -151,7 +152,6 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
     yield from _about_departures(limited)
     yield from _about_defaults(limited)
     yield from balance_notes(files, limited)
-    yield from timetable_notes(files)
     curves = [Path(path).name for power in limited for path in (power.load, power.solar) if path is not None]
     if curves and files.recording.begin.has_nodes:
         text = (

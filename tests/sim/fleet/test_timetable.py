@@ -116,3 +116,9 @@ def test_a_fleet_that_runs_down_is_warned_of_in_a_week_and_fails_in_four(tmp_pat
     assert power.explanation(week).startswith("Every duty could be driven.")
     assert (week.verdict, month.verdict) == ("PASS", "FAIL")
     assert ["own_vehicles.duties" in [note.key for note in each.notes] for each in (week, month)] == [True, False]
+
+
+def test_a_fleet_that_runs_down_on_slow_chargers_is_warned_of_without_a_limit_too(tmp_path):
+    site = SITE | {"chargers": {"count": 1, "max_power_w": 5_000}}
+    report = play(tmp_path, site, {"duties.csv": "vehicle,out,back,kwh\n7,06:00,20:00,52\n"}, classes=[BUS], days=7)
+    assert "own_vehicles.duties" in [note.key for note in report.notes]
