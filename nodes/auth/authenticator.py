@@ -140,7 +140,7 @@ class Authenticator:
         """Return the network's present keys."""
         return self._take(self._source.keys())
 
-    def is_companys(self, node_id: str) -> bool:
+    def is_company_node(self, node_id: str) -> bool:
         """Whether a node is among those that a key is limited to."""
         return any(node_id in (key.nodes or ()) for key in self.keys().keys)
 

@@ -25,7 +25,8 @@ _SHARE_WORDS = {
 }
 IMPLIED = {"missed_duties <= 0": "every duty is driven", "overload_w <= 0": "the connection is not overloaded"}
 """Limits that a run has only where they can fail (``sim.measure.power.limits_of_run``), with their words."""
-_UNSEEN_CONFIDENCE = 0.05
+_SIGNIFICANCE = 0.05
+"""Of the bound on the share of failing runs, if none of those tried has failed."""
 _SATISFIED = f" {_SHARE_WORDS['satisfied_share']} on average"
 
 
@@ -221,7 +222,7 @@ def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], s
         runs = min(len(cell.runs) for cell in border)
         if all(run.figures == cell.runs[0].figures for cell in border for run in cell.runs):
             return f"{first}. All runs are alike, as nothing in them is random.{untried}"
-        unseen = share(1 - _UNSEEN_CONFIDENCE ** (1 / runs), 1)
+        unseen = share(1 - _SIGNIFICANCE ** (1 / runs), 1)
         return f"{first}. None of {runs:,} runs fell short there, but so few can miss a shortfall in up to {unseen} of all runs; more --replications lower that.{untried}"
     if whole == average:
         return f"{first}, and even {end}.{untried}"

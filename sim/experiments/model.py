@@ -155,7 +155,7 @@ class SweepReport:
         if not self.answer or not is_enough or self.has_nodes or self.verdict != FAIL:
             return ""
         missed = sum(cell.verdicts.get(FAIL, 0) for cell in self.cells)
-        return f"{missed:,} of the {self.runs:,} runs missed a limit, as is usual when a sweep looks for the border."
+        return f"{missed:,} of the {self.runs:,} runs missed a limit, which is expected: a sweep tries settings on both sides of it."
 
     @property
     def has_nodes(self) -> bool:

@@ -18,7 +18,7 @@ class BatteryReserve:
         self.chargers_w = 0.0
         """What the vehicles may take until the next decision."""
         self._battery = battery
-        self._one_way = battery.efficiency**0.5
+        self._one_way = battery.one_way_efficiency
         self._period_h = period_s / 3_600
         self._shares = site.connection_shares
         self._stored_wh = self._now_s = 0.0

@@ -58,18 +58,19 @@ class Charge:
     @property
     def duration_s(self) -> float:
         """Time until ``target_wh`` is charged."""
-        return self._battery.duration_s(self.power_w, self.target_wh)
+        return self.battery.duration_s(self.power_w, self.target_wh)
 
     def energy_wh(self, elapsed_s: float) -> int:
         """Return the energy charged after some time, in whole Wh rounded down."""
-        return min(int(self._battery.energy_wh(self.power_w, elapsed_s) + _ROUNDING_WH), self.target_wh)
+        return min(int(self.battery.energy_wh(self.power_w, elapsed_s) + _ROUNDING_WH), self.target_wh)
 
     def intake(self, now_s: float) -> Intake:
         """Return the charge as it begins now, with power that may change."""
-        return Intake(self._battery, self.power_w, self.target_wh, now_s)
+        return Intake(self.battery, self.power_w, self.target_wh, now_s)
 
     @property
-    def _battery(self) -> Battery:
+    def battery(self) -> Battery:
+        """The vehicle's battery as it is plugged in."""
         if self.taper_from is None:
             return Battery(self.capacity_wh, self.soc, self.vehicle_w, self.curve)
         return Battery(self.capacity_wh, self.soc, self.power_w, linear_taper(self.taper_from))
@@ -196,7 +197,7 @@ class Stay:
         charge, plugged_s = self.charge_of(point_id), driver.now_s
         came_s = min(plugged_s, plan.wished_s if self._came_s is None else self._came_s)
         visit = Visit(plan.vehicle, plan.class_name, charge.target_wh, came_s, window_end_s)
-        stay = StationStay(driver, point_id, charge._battery, visit, charge.phases)  # noqa: SLF001 - of the same module
+        stay = StationStay(driver, point_id, charge.battery, visit, charge.phases)
         avoids_fee = not when_full and plan.idle_fee_delay_s < math.inf and point_id in driver.client.city.prices
         leaves_idle_s = partial(self._leaves_idle_s, point_id, plugged_s, leaves_s) if avoids_fee else None
         yield from stay.run(leaves_s, when_full=when_full, leaves_idle_s=leaves_idle_s)
@@ -326,7 +327,7 @@ class Stay:
         unplugged_s: float,
         segments: list[Segment],
     ) -> None:
-        plan, client, battery = self.driver.plan, self.driver.client, charge._battery  # noqa: SLF001 - of the same module
+        plan, client, battery = self.driver.plan, self.driver.client, charge.battery
         self.driver.has_charged = True
         if (site := client.city.power_site_of.get(point_id)) is not None:
             client.power_log.charge(

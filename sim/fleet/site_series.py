@@ -83,7 +83,10 @@ def _check_watts(series: Series) -> None:
 
 
 def _about_gaps(series: Series, time: Time, used_s: tuple[float, float]) -> list[str]:
-    """Return a warning about missing rows in the time that is used. Raises ``DocumentError`` if 24 steps and a day are."""
+    """Return a warning about missing rows in the time that is used.
+
+    Raises ``DocumentError`` at a gap that is longer than a day and than 24 usual steps.
+    """
     entries = series.entries
     steps_s = [(after.from_s - before.from_s, before, after) for before, after in pairwise(entries)]
     usual_s = sorted(step_s for step_s, _, _ in steps_s)[(len(steps_s) - 1) // 2] if steps_s else inf
@@ -113,7 +116,7 @@ def _within(steps: list[Step], start_s: float, end_s: float) -> list[Step]:
 def _repeated(series: Series, until_s: float, time: Time, end_s: float, *, is_solar: bool = False) -> list[Step]:
     """Give each day of the run the values of one of the file's whole days, by the clock.
 
-    The sun knows neither weekdays nor summer time, so the days of a file with dates are then those of UTC.
+    Solar power doesn't depend on weekdays or summer time, so a year of it is divided into days of UTC.
     """
     steps, start_s = [(each.from_s, each.value) for each in series.entries], time.start.timestamp()
     if until_s == inf:  # a tariff that lists its changes

@@ -166,7 +166,7 @@ def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
 
 
 def limits_of_run(scenario: Scenario, records: Sequence[Json]) -> list[Limit]:
-    """Return the scenario's limits, and those that go without saying, unless it names their figure.
+    """Return the scenario's limits, and the implied ones, unless it names their figure.
 
     No duty may be missed, and no building may overload its connection. Where neither can have happened, they are left out.
     """

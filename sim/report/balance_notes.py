@@ -15,7 +15,7 @@ _SETTLED_S = 4 * WEEK_S
 
 
 def timetable_notes(files: RunFiles) -> Iterator[Note]:
-    """Yield a warning if vehicles with a timetable may be living on their first charge."""
+    """Yield a warning if vehicles with a timetable may get through the run only because they start full."""
     sites = {site.name for site in files.scenario.network.sites if site.duties}
     stays = (each for each in files.power if each["type"] == "charge" and each["site"] in sites)
     if files.scenario.time.duration_s < _SETTLED_S and not all(

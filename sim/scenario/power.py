@@ -1,6 +1,7 @@
 """The key ``power`` of a site, and ``network.power``: a grid connection that chargers share, and what its energy costs."""
 
 from collections.abc import Iterator
+from math import sqrt
 from pathlib import Path
 from typing import Annotated, Any, Literal
 
@@ -93,6 +94,11 @@ class SiteBattery(ScenarioModel):
     """What each kWh of its capacity costs, installed, for the site's ``economics``."""
     life_years: Annotated[float, Field(ge=1, le=100)] | None = None
     """After how many years it is bought again, for the site's ``economics``."""
+
+    @property
+    def one_way_efficiency(self) -> float:
+        """Of charging, and of discharging."""
+        return sqrt(self.efficiency)
 
     @model_validator(mode="after")
     def _is_in_watt_hours(self) -> "SiteBattery":

@@ -94,7 +94,7 @@ class Registrar:
         ring = self._network.ring()
         if ring is None or ring.id != asked.ring or asked.sender not in ring.nodes:
             return HomeReply()
-        if self._network.is_companys(asked.sender):
+        if self._network.is_company_node(asked.sender):
             self._handed.pop(asked.sender, None)
             return HomeReply(takes_part=False)
         if self.has_partners():
@@ -138,8 +138,8 @@ class Registrar:
             is_in_use = all(self._handed.get(each) == earlier for each in homes)
             if is_in_use and not all(map(self._network.is_removed, homes)):
                 pairs.add(homes)
-        is_companys = self._network.is_companys
-        return sorted(pair for pair in pairs if all(home in self._handed or not is_companys(home) for home in pair))
+        is_company_node = self._network.is_company_node
+        return sorted(pair for pair in pairs if all(home in self._handed or not is_company_node(home) for home in pair))
 
     def _revoke(self) -> None:
         deliveries = [self._deliver(REVOCATION, [home]) for home in self._handed]

@@ -43,7 +43,7 @@ class Network:
         self.node_id = config.node_id
         self.limits = config.limits
         self.peers = view.nodes
-        self.is_companys: Callable[[str], bool] = lambda _node_id: False
+        self.is_company_node: Callable[[str], bool] = lambda _node_id: False
         """Whether a key is limited to nodes that include this one. Such a node gets no marks, and no answers about them."""
         self._digest = digest
         self._ring: Ring | None = None

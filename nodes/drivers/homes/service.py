@@ -43,7 +43,7 @@ class Homes:
         if ring is None or is_companys:  # even the question would reveal the mark
             return None
         mark = mark_of(driver_id)
-        if not all(network.life_of(home) and not network.is_companys(home) for home in ring.homes(mark)):
+        if not all(network.life_of(home) and not network.is_company_node(home) for home in ring.homes(mark)):
             return None
         message, found = AskHome("find", network.node_id, ring.id, (mark,)), {network.node_id}
         asking = (self.calls.send(home, message, self._limits.home_find_ms) for home in ring.homes(mark))
@@ -83,7 +83,7 @@ class Homes:
         """Answer a node's message. Raises ``RequestError`` or ``StoreError``."""
         reply = HomeReply()
         match asked.kind:
-            case "find" if not self.network.is_companys(asked.sender):  # otherwise its list asks all nodes
+            case "find" if not self.network.is_company_node(asked.sender):  # otherwise its list asks all nodes
                 reply.nodes = self._directory.find(asked.ring, asked.marks)
             case "register":
                 self._directory.add(asked.sender, asked.marks)

@@ -41,7 +41,7 @@ class _Site:
         capacity_wh, most_w, one_way = (
             self._battery.capacity_wh,
             self._battery.max_power_w,
-            self._battery.efficiency**0.5,
+            self._battery.one_way_efficiency,
         )
         reserve_wh, stored_wh, unmet_wh, powers_w = reserve_share * capacity_wh, 0.0, 0.0, []
         for load_w, limit_w, hours in zip(self.load_w, self.limits_w, self._hours, strict=True):

@@ -102,7 +102,7 @@ class Meter:
         """Return the bill for a power in each interval. ``most_w``: no peak counts as higher."""
         power, quarter_wh = self.log.power, self.by_quarter_wh(grid_w)
         bought_wh = fsum(quarter_wh)
-        fed_in_wh = -fsum(watts * hours for watts, hours in zip(grid_w, self.hours, strict=True) if watts < 0) + 0
+        fed_in_wh = fsum(-watts * hours for watts, hours in zip(grid_w, self.hours, strict=True) if watts < 0)
         peaks = {
             name: round(min(most_w, max(quarter_wh[each.start : each.stop]) * 3_600 / QUARTER_S))
             for name, each in self.months.items()
@@ -110,7 +110,9 @@ class Meter:
         billed_w = sum(peaks.values()) if self.log.demand_charge_period == "month" else max(peaks.values())
         cost = (
             fsum(
-                each[0] * each[1] * each[2] for each in zip(grid_w, self.hours, self.prices, strict=True) if each[0] > 0
+                watts * hours * price
+                for watts, hours, price in zip(grid_w, self.hours, self.prices, strict=True)
+                if watts > 0
             )
             if self.log.prices
             else 0.0
@@ -146,10 +148,10 @@ class Meter:
         battery = self.log.power.storage
         if battery is None or not bill.bought_wh:
             return 0.0
-        taken_wh = max(0.0, self.stored_wh()) / battery.efficiency**0.5
+        taken_wh = max(0.0, self.stored_wh()) / battery.one_way_efficiency
         return min(1.0, taken_wh / bill.bought_wh) * (bill.energy_cost_minor + bill.surcharge_minor)
 
     def stored_wh(self) -> float:
         """Return by how much the energy in the battery has risen."""
-        one_way = 1.0 if self.log.power.storage is None else self.log.power.storage.efficiency**0.5
+        one_way = 1.0 if self.log.power.storage is None else self.log.power.storage.one_way_efficiency
         return fsum(wh * one_way if wh > 0 else wh / one_way for wh in map(mul, self.battery_w, self.hours))

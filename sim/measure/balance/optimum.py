@@ -28,7 +28,7 @@ def least_cost_minor(meter: Meter, battery: SiteBattery) -> float:
         for powers_w in (load_w, [-each for each in load_w], meter.grid_w)
     )
     prices = [mean + log.surcharge_per_kwh for _, mean, _ in levels(log.prices or [(0, 0)], meter.quarters)]
-    feed_in, one_way = log.power.feed_in_per_kwh or 0.0, battery.efficiency**0.5
+    feed_in, one_way = log.power.feed_in_per_kwh or 0.0, battery.one_way_efficiency
     most_kwh = battery.max_power_w * _QUARTER_H / 1000
     objective: list[float] = []
     upper: list[float] = []

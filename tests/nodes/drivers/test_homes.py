@@ -221,7 +221,7 @@ async def add_company_key(net: Companies, node_id: str) -> None:
     keys = json.loads(net.keys.read_text())["keys"]
     write_key_file(net.keys, [*keys, new_key(Algorithm.EDDSA, [Role.OPERATOR], nodes=[node_id])], is_new=False)
     net.hand_out_keys()
-    await until(lambda: all(node.homes.network.is_companys(node_id) for node in net.nodes.values()))
+    await until(lambda: all(node.homes.network.is_company_node(node_id) for node in net.nodes.values()))
 
 
 async def test_a_home_doesnt_tell_a_companys_node_where_a_driver_has_booked(large: Watched) -> None:
