@@ -246,3 +246,10 @@ async def test_a_companys_node_gets_no_marks_as_a_home(large: Watched) -> None:
     assert large.messages("pull")
     assert not homes._directory._owners
     assert not large.messages("register") + large.messages("find")
+
+
+async def test_a_list_stays_complete_at_a_node_that_doesnt_know_a_homes_new_key_yet(large: Watched) -> None:
+    await large.settle(ANA)
+    large.net.nodes[OWNER].homes.network.is_company_node = lambda node_id: node_id == "server1"
+    booked = await large.book(ANA)
+    assert await large.ids(ANA) == [booked]

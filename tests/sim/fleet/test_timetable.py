@@ -122,3 +122,10 @@ def test_a_fleet_that_runs_down_on_slow_chargers_is_warned_of_without_a_limit_to
     site = SITE | {"chargers": {"count": 1, "max_power_w": 5_000}}
     report = play(tmp_path, site, {"duties.csv": "vehicle,out,back,kwh\n7,06:00,20:00,52\n"}, classes=[BUS], days=7)
     assert "own_vehicles.duties" in [note.key for note in report.notes]
+
+
+@pytest.mark.slow
+def test_with_nodes_a_car_on_one_phase_keeps_to_the_granted_current(tmp_path):
+    """10 A are granted as 6,900 W on three phases. On one phase, the car would take 16 A of that."""
+    loaded = single_phase(tmp_path, {"limit_a": 10, "rotates_phases": False})
+    assert report_of(tmp_path, loaded, VirtualRun).power[0].peak_w == pytest.approx(2_300, rel=0.01)

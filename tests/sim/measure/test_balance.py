@@ -202,3 +202,11 @@ def test_an_own_scheduler_may_unpack_its_situation_at_a_site_with_solar_power(tm
     )
     site = {"power": SHARED | {"scheduler": "own.py:half"}}
     assert play(tmp_path, site, FILES | {"own.py": own}, stays=[(*NOON, 10)]).power[0].peak_w == 5_000
+
+
+def test_vehicles_get_only_the_batterys_power_that_the_building_leaves(tmp_path):
+    """The building takes 10 kW more than the connection has, so 10 of the battery's 20 kW are left."""
+    files = {"house.csv": "time,power_kw\n00:00,5\n18:00,30\n19:00,5\n"}
+    site = {"limit_w": 20_000, "load": "house.csv", "battery": BATTERY | {"capacity_wh": 60_000}}
+    (found,) = play(tmp_path, {"power": site}, files, stays=[("2026-06-01 18:00", "2026-06-01 19:00", 10)] * 2).power
+    assert (found.peak_w, found.overload_w) == (10_000, 0)
