@@ -11,6 +11,7 @@ from sqlalchemy import make_url
 
 from bench.history_database import write_history
 from nodes.store.backup import back_up
+from nodes.store.schema_version import SCHEMA_VERSION
 from tests.nodes.commands import run_command
 from tests.nodes.running import running_node
 from tests.nodes.store.older_databases import DUMPS, connected, write_older
@@ -93,7 +94,8 @@ def test_an_older_schema_is_checked_without_an_upgrade(tmp_path: Path, version: 
     write_older(tmp_path, version)
     before = (tmp_path / "server1.db").read_bytes()
     code, said = check(tmp_path / "server1.db")
-    assert (code, said["findings"], len(said["left_out"])) == (0, [], 1)
+    assert (code, said["findings"]) == (0, [])
+    assert len(said["left_out"]) == (1 if version < SCHEMA_VERSION else 0)
     assert (tmp_path / "server1.db").read_bytes() == before
 
 
