@@ -1,6 +1,7 @@
 """The command ``recarga explore``. What it needs to play is imported once its options are valid, so that ``--help`` is quick."""
 
 import os
+import secrets
 import shlex
 import shutil
 from dataclasses import replace
@@ -9,11 +10,13 @@ from typing import Annotated
 
 import typer
 
-from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, stopping_in_order
+from sim.cli.terminal import BadOption, CommandError, JsonOption, console, foreseen, say, stopping_in_order
 from sim.cli.workers import EngineOption, check_engine
 from sim.processes.dask import LOCAL
 
 _ALL = "all"
+_NEW_SEEDS = range(10**9, 10**12)
+"""Where new seeds begin: above those that people type, and exact in every reader of JSON."""
 
 
 def explore(
@@ -57,6 +60,12 @@ def explore(
     ] = None,
     json: JsonOption = False,
     engine: EngineOption = LOCAL,
+    new_seeds: Annotated[
+        int | None,
+        typer.Option(
+            metavar="COUNT", min=1, max=1_000_000, help="Run this many seeds from a random range, and print it."
+        ),
+    ] = None,
 ) -> None:
     """Run a scenario in virtual time with many seeds, each with random faults and settings, and audit every run.
 
@@ -75,8 +84,12 @@ def explore(
             raise BadOption("--twice and --planted all cannot be combined")
         if python is not None and engine != LOCAL:
             raise BadOption("--python names a program on this machine, and cannot be combined with --engine")
+        if seeds is not None and new_seeds is not None:
+            raise BadOption("--seeds and --new-seeds cannot be combined")
         check_engine(engine)
         _check(seeds, planted)
+        if new_seeds is not None:
+            seeds = _draw_seeds(new_seeds, json=json)
         exploring = Exploring(
             scenario=scenario,
             changes=change or [],
@@ -99,7 +112,20 @@ def explore(
                     code = exploring.seeds(seeds or "1..100", keep_going=keep_going, shrink_s=limit_s)
         except KeyboardInterrupt:
             raise CommandError("interrupted") from None
+        if new_seeds is not None and not json:
+            console().print(f"run these seeds again: {exploring.again} --seeds {seeds}{' --twice' if twice else ''}")
         raise typer.Exit(int(code))
+
+
+def _draw_seeds(count: int, *, json: bool) -> str:
+    """Return a random range as ``--seeds`` takes it. It is printed at once, so that a killed run can be repeated."""
+    first = secrets.choice(_NEW_SEEDS)
+    seeds = f"{first}..{first + count - 1}"
+    if json:
+        say(event="new_seeds", seeds=seeds)
+    else:
+        console().print(f"new seeds: --seeds {seeds}")
+    return seeds
 
 
 def _check(seeds: str | None, planted: str | None) -> None:

@@ -11,6 +11,7 @@ import pytest
 from sim.errors import WorkerDied
 from sim.explore.exploration import Plan, explore_seeds
 from sim.explore.outcome import SeedOutcome
+from sim.explore.task import parse_seeds
 from sim.explore.workers import Workers
 from sim.planted_bugs import find
 from tests.sim.cli.commands import command, recarga, running, wait_until
@@ -44,6 +45,20 @@ def test_seeds_that_keep_their_promises(tiny: Path, tmp_path: Path) -> None:
     assert re.match(r"\d+ crash(es)?, \d+ partitions?; ", sums[4])
     assert sums[5].startswith("all promises were checked except P3, ") and "P1," not in sums[5]
     assert [path.name for path in tmp_path.iterdir()] == ["tiny.yaml"]
+
+
+def test_new_seeds_are_printed_first_and_last_and_differ_in_every_call(tiny: Path) -> None:
+    said = recarga("explore", tiny, "--new-seeds", "2", "--workers", "1")
+    assert (said.code, said.err) == (0, "")
+    lines = said.out.splitlines()
+    printed = lines[0].removeprefix("new seeds: --seeds ")
+    assert len(parse_seeds(printed)) == 2
+    assert lines[-1] == f"run these seeds again: recarga explore {tiny} --seeds {printed}"
+
+    drawn, played, _ = recarga("explore", tiny, "--new-seeds", "1", "--workers", "1", "--json").events
+    assert drawn == {"event": "new_seeds", "seeds": f"{played['seed']}..{played['seed']}"}
+    assert played["seed"] >= 10**9
+    assert played["seed"] not in parse_seeds(printed)
 
 
 @pytest.mark.long
@@ -89,6 +104,7 @@ def test_bad_options_are_a_line_and_exit_code_2(tiny: Path, tmp_path: Path) -> N
         (["--seeds", "x"], "--seeds x: expected A..B"),
         (["--seeds=-1..3"], "--seeds -1..3: expected A..B"),
         (["--planted", "nope"], "--planted nope: there is no planted bug 'nope'; there are "),
+        (["--seeds", "1", "--new-seeds", "2"], "--seeds and --new-seeds cannot be combined"),
         (["--python", "python3"], "--python requires --twice"),
         (["--twice", "--planted", "all"], "--twice and --planted all cannot be combined"),
         (["--set", "virtual.shuffle=7"], "virtual.shuffle: expected true or false, found 7"),
