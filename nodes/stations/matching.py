@@ -207,6 +207,8 @@ class Matcher:
             point, closed = self._connectors.point(None), await self._closed_at(self._connectors.points())
             session, _ = ended_by(self._connectors, report, closed, self._used_ids())
             if session is not None and (refused := self._refused_before(session, report, closed)) is not None:
+                if report.stop_wh == session.meter_stop_wh:  # that much is billed already
+                    return await self._up_to_end(refused, report)
                 return [Match(name, report, cause=UnassignedCause.NO_CHARGE, former=refused)]
             if (pending := self._pending_ended_by(report, session)) is not None:
                 return [Match(pending, report)]
@@ -219,14 +221,15 @@ class Matcher:
 
     def _refused_before(self, session: Session, stop: TransactionReport, closed: list[Session]) -> Session | None:
         """Return the refused charge before a running one, if a stop without an id may be its second: the station knows the ids
-        of accepted charges, and the connector still charges. Where each charge counts from 0, registers don't show that.
+        of accepted charges, and the connector still charges. Registers don't show that where both charges begin at the same.
         """
         is_charging = session.reason is None and self._connectors.status_of(session.point_id) in IN_USE
-        if not (self._knows_ids and is_charging and stop.transaction_id in NO_IDS and session.meter_start_wh == 0):
+        if not (self._knows_ids and is_charging and stop.transaction_id in NO_IDS):
             return None
         last = max((each for each in closed if each.point_id == session.point_id), key=_order, default=None)
         has_own_card = stop.id_tag is not None and canonical_tag(stop.id_tag) == session.id_tag
-        return last if last is not None and last.reason == NOT_RESERVED and not has_own_card else None
+        may_be_refused = stop.reason == "DeAuthorized" or (session.meter_start_wh == 0 and not has_own_card)
+        return last if last is not None and last.reason == NOT_RESERVED and may_be_refused else None
 
     def _pending_ended_by(self, stop: TransactionReport, session: Session | None) -> str | None:
         """Return the transaction without a session that a stop ends, unless that session fits better."""

@@ -93,9 +93,10 @@ def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Seque
     connector begins at the same register: then the time has to be equal, too.
     """
     register_wh = _register_of(stop)
-    has_running_start = any(_has_start_of(stop, each) for each in running)
+    begun = _begun_as(stop, [*running, *closed])
+    has_running_start = any(each in begun for each in running)
     for session in closed:
-        has_its_start = _has_start_of(stop, session)
+        has_its_start = session in begun
         if has_its_start and not has_running_start:
             return session
         if has_running_start and not has_its_start:
@@ -121,7 +122,7 @@ def _evidence(
     used_id = sample_ids.get(session.id)
     starts_ms = (each.started_ms for each in known if each.point_id == session.point_id)
     return _Evidence(
-        has_its_start=_has_start_of(stop, session),
+        has_its_start=session in _begun_as(stop, known),
         register_fits=register_wh is not None and continues(session, stop.at_ms, register_wh, by_the_clock=False),
         card=_card(stop, session),
         is_latest=not any(session.started_ms < each < stop.at_ms for each in starts_ms),
@@ -133,6 +134,19 @@ def _evidence(
         register_fits_the_time=register_wh is not None
         and continues(session, stop.at_ms, register_wh, by_the_clock=True),
     )
+
+
+def _begun_as(stop: TransactionReport, sessions: Sequence[Session]) -> list[Session]:
+    """Return the charges whose start may be a stop's first sample. One that took nothing has the same register as the next,
+    so the nearest time decides, unless the station's clock is too wrong for that.
+    """
+
+    def distance_ms(session: Session) -> int:
+        return min(abs(session.started_ms - stop.readings[0][0]), _CLOCK_MS)
+
+    fitting = [session for session in sessions if _has_start_of(stop, session)]
+    least_ms = min(map(distance_ms, fitting), default=0)
+    return [session for session in fitting if distance_ms(session) == least_ms]
 
 
 def _has_start_of(stop: TransactionReport, session: Session) -> bool:

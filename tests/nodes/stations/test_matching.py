@@ -276,6 +276,28 @@ async def test_the_second_stop_of_a_refused_charge_leaves_the_next_one_where_eac
     assert "at connector 1 (1,800 Wh) is not billed" in garage.place.warning()
 
 
+@pytest.mark.parametrize(
+    ("ahead_s", "reason"), [(0, "Local"), (5, "Local"), (7_200, "DeAuthorized")], ids=["by time", "nearly", "by reason"]
+)
+@story
+async def test_the_second_stop_of_a_refused_charge_leaves_the_next_one_with_its_card_and_register(
+    garage, ahead_s, reason
+):
+    elsewhere = await garage.start("ANA1", 500_000, 2)
+    await garage.start("ANA1", 700_000)
+    begin = {
+        "timestamp": time_text(garage.place.clock.now_ms() + ahead_s * 1000),
+        "sampledValue": [{"value": "700000"}],
+    }
+    await garage.stop(-1, 700_000, idTag="ANA1", reason=reason)
+    await garage.stop(elsewhere, 501_000)
+    running = await garage.start("ANA1", 700_000)
+    await garage.sample(running, 700_400)
+    await garage.stop(-1, 700_400, idTag="ANA1", reason=reason, transactionData=[begin])
+    await garage.stop(running, 702_000)
+    assert (await garage.bills(), garage.unassigned()) == ([("ana", 0), ("ana", 2_000)], [])
+
+
 @story
 async def test_a_forgotten_charge_does_not_take_a_later_stop_of_the_other_connector(garage):
     await garage.start("ANA1", 5_000)
