@@ -347,7 +347,7 @@ class StationActor:
         if isinstance(message, TransactionReport):
             self._lags_ms.append(now_ms - (message.readings[-1][0] if message.readings else message.at_ms))
             self.lag_ms = min(self._lags_ms)
-            self._host.on_report(self, message, payload)
+            self._host.on_report(self, await self.transactions.matcher.with_connector(message), payload)
         return await self._answer_accepted(dialect, message)
 
     async def _answer_not_accepted(self, dialect: Dialect, action: str, message: _Report) -> Json:

@@ -111,6 +111,19 @@ class Matcher:
                 self._sample_ids[named.point_id] = named.id, name
         return await self._up_to_end(named, report)
 
+    async def with_connector(self, report: TransactionReport) -> TransactionReport:
+        """Give a sample that only names a closed charge the connector of that: it may be of the next car there.
+
+        Its charging state is the closed charge's, and is dropped.
+        """
+        if report.phase is not Phase.UPDATED or report.connector is not None or report.transaction_id is None:
+            return report
+        named = await self._session_named(report.transaction_id)
+        if named is None or named.is_open or self._uses_id_again(named, report):
+            return report
+        connector = self._connectors.number_of(named.point_id)
+        return replace(report, connector=connector, charging_state=None, is_suspended_by_car=False)
+
     def id_at_station(self, session: Session) -> str | None:
         """Return the id that the station itself uses for a session's transaction, unless it may also mean another running
         charge: some stations have one id for all. Otherwise the id that it was given.

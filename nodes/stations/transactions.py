@@ -64,7 +64,7 @@ class Transactions:
         self.stopping: dict[str, str] = {}
         """By point, the last session that a card has stopped. It lasts until the cable is pulled."""
         self.unassigned = Unassigned(connectors, registry, warnings)
-        self._matcher = Matcher(connectors, cards, node_actor, store)
+        self.matcher = Matcher(connectors, cards, node_actor, store)
         self._station_clock = StationClock(connectors, cards, warnings, clock)
         self._id = connectors.id
         self._connectors = connectors
@@ -86,7 +86,7 @@ class Transactions:
             charging = (each.session.id_tag for each in self._connectors.points() if each.session is not None)
             if report.phase is Phase.STARTED or canonical_tag(report.id_tag) not in charging:
                 await self._cards.ask_partners(report.id_tag, has_begun=True)
-        first, *others = await self._matcher.match(report)
+        first, *others = await self.matcher.match(report)
         answer = await self._record(first, may_begin)
         for each in others:
             await self._record(each, may_begin)
@@ -98,11 +98,11 @@ class Transactions:
 
     def id_at_station(self, session: Session) -> str | None:
         """Return the id that the station itself uses for a session's transaction: it may not be the one that it was given."""
-        return self._matcher.id_at_station(session)
+        return self.matcher.id_at_station(session)
 
     def id_in_samples(self, session: Session) -> str | None:
         """Return the id that a session's last sample had, if it is known. Other charges may have the same."""
-        return self._matcher.sample_id(session)
+        return self.matcher.sample_id(session)
 
     async def _record(self, match: Match, may_begin: bool) -> TransactionAnswer:
         name, report, session = match.name, match.report, match.session
@@ -140,7 +140,7 @@ class Transactions:
 
     async def _keep_lost_stop(self, new: PendingTransaction) -> None:
         """Show the operator what a connector has counted since the last reading of a charge whose stop hasn't come."""
-        if (point := self._point_of(new)) and (former := await self._matcher.last_if_open(point)):
+        if (point := self._point_of(new)) and (former := await self.matcher.last_if_open(point)):
             self.unassigned.keep_lost_stop(former, *new.readings[0])
 
     async def _record_new(self, match: Match, known: PendingTransaction, *, is_pending: bool) -> TransactionAnswer:

@@ -191,6 +191,22 @@ def test_every_reading_that_shows_an_excess_is_used(tmp_path: Path, quirks: str,
     play(tmp_path, story, points=1)
 
 
+@pytest.mark.parametrize("version", VERSIONS)
+def test_readings_that_name_the_previous_transaction_show_an_excess(tmp_path: Path, version: Version) -> None:
+    async def story(garage: Garage) -> None:
+        odd = await _add(garage, "ignores-profiles stale-id", version)
+        await _join(garage, limit_w=None, limit_a=8)
+        await odd.arrive()
+        await garage.wait(10)
+        odd.station.unplug(1)
+        await garage.wait(10)
+        await odd.arrive()
+        await garage.wait(OVERLOAD_MS / 1000 - 60)
+        assert garage.of_points("state") == ["DISOBEYING"]
+
+    play(tmp_path, story, points=1)
+
+
 @pytest.mark.parametrize(("quirk", "state"), [("", "CHARGING"), ("ignores-profiles", "DISOBEYING")])
 def test_watt_hours_that_are_labelled_as_kwh_are_understood(tmp_path: Path, quirk: str, state: str) -> None:
     async def story(garage: Garage) -> None:
