@@ -65,7 +65,8 @@ class Timer(Protocol):
 class Clock(Protocol):
     """Two kinds of time: *civil* time for reservations, and *process* time for timeouts.
 
-    A laboratory may run civil time faster than process time; otherwise both run at the same speed.
+    A laboratory may run civil time faster than process time; otherwise both run at the same speed. A clock says so
+    with the optional attribute ``runs_in_process_time``, and a node then bills no time that civil time has skipped.
     """
 
     def now_ms(self) -> int:

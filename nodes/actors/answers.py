@@ -15,6 +15,7 @@ from nodes.domain.commands import (
     CreatePoint,
     Meter,
     MoveReservation,
+    NoteClock,
     PlugIn,
     PrepareStop,
     ReportChargeState,
@@ -39,7 +40,7 @@ from nodes.responses.answer import Answer, CachedResponse, Witness
 from nodes.responses.problems import KEY_REUSED, problem, refusal_answer
 from nodes.responses.record_json import affected_json, encode, json_bytes, point_json, reservation_json, windows_json
 
-POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStationState, ReportChargeState)
+POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStationState, ReportChargeState, NoteClock)
 """Commands whose response is the point itself."""
 
 _AFFECTED_MAX = 100

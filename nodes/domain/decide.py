@@ -107,7 +107,8 @@ def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
         case BeginTransaction() | ReportTransaction() | DropSession():
             return transaction_rules.decide_transaction(point, command, now_ms)
         case ReportChargeState() | NoteClock():
-            return [command.event] if isinstance(command, NoteClock) else []  # ``with_usage`` adds a state's event
+            # ``with_usage`` adds a state's event
+            return _clock_noted(point, command) if isinstance(command, NoteClock) else []
         case PrepareStop() | CommitStop() | AbortStop():
             return stop_rules.decide_stop(point, command, now_ms)
         case CreatePoint() | ChangePoint() | ReportFault() | ClearFault() | ReportStationState():
@@ -124,6 +125,12 @@ def point_time_ms(point: Point, clock_ms: int) -> int:
 
 def _one(outcome: Event | Refusal) -> Decision:
     return outcome if isinstance(outcome, Refusal) else [outcome]
+
+
+def _clock_noted(point: Point, command: NoteClock) -> Decision:
+    """A session that has ended leaves the memory when the next one ends, maybe while this command waited."""
+    in_memory = filter(None, (point.session, point.ended_session, *point.open_sessions.values()))
+    return [command.event] if any(session.id == command.event.session_id for session in in_memory) else []
 
 
 def _of_reservation(point: Point, command: Cancel | MoveReservation, now_ms: int) -> Decision:

@@ -251,7 +251,7 @@ class SessionStateChanged:
 
 @statically_frozen
 class SessionClockNoted:
-    """The reports of a session under a tariff have shown how far its station's clock is behind, or that it was set."""
+    """The reports of a session under a tariff have shown how far its station's clock is behind, or that a clock was set."""
 
     type: ClassVar[str] = "session.clock"
     session_id: str

@@ -345,7 +345,9 @@ class StationActor:
                 self.recorder.on_not_accepted(action, payload)
                 raise
         if isinstance(message, TransactionReport):
-            self._lags_ms.append(now_ms - (message.readings[-1][0] if message.readings else message.at_ms))
+            at_ms = message.readings[-1][0] if message.readings else message.at_ms
+            await self.states.skip_clock_step(at_ms)
+            self._lags_ms.append(now_ms - at_ms)
             self.lag_ms = min(self._lags_ms)
             self._host.on_report(self, await self.transactions.matcher.with_connector(message), payload)
         return await self._answer_accepted(dialect, message)
@@ -389,6 +391,7 @@ class StationActor:
                 await self.bays.on_report(message)
                 return dialect.recorded(message, answer)
             case StatusReport():
+                await self.states.skip_clock_step(message.at_ms or self.heard_ms)
                 await self._report_status(message)
                 await self.states.on_status(message, is_16=dialect.version is Version.V1_6)
                 await self.bays.on_status(message)

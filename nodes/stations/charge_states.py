@@ -4,7 +4,8 @@ from collections.abc import Iterator
 
 from nodes.domain.billing.running_cost import new_state
 from nodes.domain.billing.usage import is_running
-from nodes.domain.commands import ReportChargeState
+from nodes.domain.commands import NoteClock, ReportChargeState
+from nodes.domain.events import SessionClockNoted
 from nodes.domain.point import Point
 from nodes.domain.session import ChargeState, Session
 from nodes.ocpp.messages import Phase, StatusReport, TransactionReport
@@ -16,6 +17,8 @@ _STATES = {"Charging": ChargeState.CHARGING, "SuspendedEV": ChargeState.IDLE}
 _BY_LIMIT = "SuspendedEVSE"
 _TRANSACTIONS_MAX = 1_000
 """More than a station has connectors. The end of some transactions is never reported."""
+_STEP_MS = 2_000
+"""A smaller step of the node's clock waits for the next one."""
 
 
 class ChargeStates:
@@ -33,6 +36,8 @@ class ChargeStates:
         self._clock = clock
         self._suspended: dict[int, StatusReport] = {}
         """By connector, its last status if that is a suspension: it may have overtaken the start of its transaction."""
+        self._origin_ms = clock.now_ms() - round(1000 * clock.monotonic_s())
+        """The civil time at process time 0, without the steps forward that no report has shown yet."""
 
     def on_connected(self, heard_ms: int) -> None:
         """The station has a new connection."""
@@ -58,6 +63,25 @@ class ChargeStates:
         for point, session in self.at_bays() if is_boot else ():
             await self._tell(point, session, ChargeState.CLEARED, None)
         self.silent_ms = None
+
+    async def skip_clock_step(self, at_ms: int) -> None:
+        """Keep a step forward of the node's own clock out of the bills, before a report with that time is recorded.
+
+        The step gets into a report whose time is missing or ahead, and is replaced by its arrival.
+        """
+        if not getattr(self._clock, "runs_in_process_time", False):  # a laboratory's clock may be faster
+            return
+        process_ms = round(1000 * self._clock.monotonic_s())
+        self._origin_ms = min(self._origin_ms, self._clock.now_ms() - process_ms)
+        expected_ms = self._origin_ms + process_ms
+        step_ms = at_ms - expected_ms
+        if step_ms <= _STEP_MS:
+            return
+        for point, session in (*self.sessions(), *self.at_bays()):
+            is_steady = bool(session.is_lag_steady)
+            noted = SessionClockNoted(session.id, session.lag_ms, is_steady, until_ms=expected_ms, skipped_ms=step_ms)
+            await self._connectors.command(point.id, NoteClock(noted))
+        self._origin_ms += step_ms
 
     async def on_status(self, report: StatusReport, *, is_16: bool) -> None:
         """A connector has reported its status. Of the whole station, and in 2.0.1, only a fault says anything of a charge."""

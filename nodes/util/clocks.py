@@ -106,6 +106,7 @@ class LiveClock:
         self._loop = asyncio.get_running_loop()
         self._civil = civil or MachineTime()
         self.now_ms = self._civil.now_ms
+        self.runs_in_process_time = isinstance(self._civil, MachineTime)
 
     def call_at_ms(self, when_ms: int, callback: Callable[[], None]) -> Timer:
         """See ``Clock.call_at_ms``."""

@@ -17,6 +17,8 @@ _ROUNDING_MS = 1e-6
 class VirtualClock:
     """The ``Clock`` port in virtual time. ``start_ms`` is the civil time at virtual time 0."""
 
+    runs_in_process_time = True
+
     def __init__(self, loop: VirtualLoop, start_ms: int, rng: Random, *, skew_ms: float = 0.0) -> None:
         self._loop = loop
         self._environment = loop.environment

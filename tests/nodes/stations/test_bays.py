@@ -49,6 +49,17 @@ def test_a_car_that_stays_after_the_stop_pays_in_one_bill_at_most_for_the_wait(
     play(tmp_path, story)
 
 
+def test_a_car_that_stays_pays_nothing_for_time_that_the_nodes_clock_skips(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, _ = await stopped(place, Version.V1_6)
+        await asyncio.sleep(1_200)
+        place.clock.jump(3_600_000)
+        await box.shows("Available")
+        assert await totals(place) == [200 + 100]
+
+    play(tmp_path, story)
+
+
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("way", ["card", "app", "status first"])
 def test_the_idle_time_before_and_after_a_stop_has_one_grace_period(tmp_path: Path, version: Version, way: str) -> None:

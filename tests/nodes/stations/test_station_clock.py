@@ -5,10 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from nodes.domain.commands import ChangePoint, Stop
+from nodes.domain.commands import ChangePoint, NoteClock, Stop
+from nodes.domain.events import SessionClockNoted
 from nodes.ocpp.schemas import Version
 from tests.nodes.billing.test_issuing import DAY_S, bills, with_tariff
-from tests.nodes.stations.virtual_site import START_MS, VERSIONS, Box, VirtualSite, play
+from tests.nodes.stations.virtual_site import POINT, START_MS, VERSIONS, Box, VirtualSite, play
 
 HOUR_S = 3_600
 
@@ -162,5 +163,40 @@ def test_a_first_sample_on_another_scale_does_not_hide_that_the_clock_was_set(
         await sample(box, registers[before:], 0)
         await box.end(4_000)
         assert await total(place) == pytest.approx(400 + 200, abs=1)
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("behind_s", [0, HOUR_S], ids=["reports count from their arrival", "the station is right"])
+def test_an_hour_that_the_nodes_clock_skips_is_not_billed(tmp_path: Path, version: Version, behind_s: int) -> None:
+    async def story(place: VirtualSite) -> None:
+        box, _ = await begun(place, version, 0)
+        await sample(box, range(2_000, 4_000, 1_000), 0)
+        place.clock.jump(HOUR_S * 1000)
+        await sample(box, range(4_000, 6_000, 1_000), behind_s)
+        await box.end(5_000, ago_s=behind_s)
+        assert await total(place) == pytest.approx(400 + 200, abs=1)
+
+    play(tmp_path, story)
+
+
+def test_time_that_a_laboratory_runs_faster_is_billed(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        place.clock.runs_in_process_time = False
+        box, _ = await begun(place, Version.V1_6, 0)
+        place.clock.jump(1_200_000)
+        await box.end(5_000)
+        assert await total(place) == pytest.approx(400 + 200, abs=1)
+
+    play(tmp_path, story)
+
+
+def test_a_step_changes_nothing_for_a_session_that_has_left_the_memory(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        point = place.node.actor.point(POINT)
+        seq = point.seq
+        await place.ask(NoteClock(SessionClockNoted("server1.p1.s1-3", None, skipped_ms=60_000)))
+        assert point.seq == seq
 
     play(tmp_path, story)
