@@ -93,8 +93,7 @@ class Network(ScenarioModel):
     area: Area = Area()
     strategy: Literal["mailbox", "row_lock", "optimistic", "none"] = "mailbox"
     """How nodes serialize concurrent requests for the same point (docs/explanation/concurrency.md). All but ``mailbox`` are for
-    comparison. ``none`` has no concurrency control; it works in virtual runs without faults only, because a node
-    that has sold a window twice can't be restarted."""
+    comparison. ``none`` has no concurrency control; it works in virtual runs only."""
     keep_history_s: Annotated[int, Field(ge=1, le=10**9)] | None = None
     """Age at which nodes move their history to an archive in the run's folder (docs/guides/archive_history.md). Default: never."""
     points_files: dict[NodeId, str] = {}

@@ -282,8 +282,6 @@ class Scenario(ScenarioModel):
             raise ValueError(f"network.stations.per_node: expected at most {2 * POINTS_MAX} connectors")
         if self.network.companies and self.virtual.through_api:
             raise ValueError("virtual.through_api: expected false with network.companies: simulated nodes have no keys")
-        if self.network.strategy == "none" and self._may_end_nodes():
-            raise ValueError("network.strategy: none plays without faults: a node could not be started again")
         return self
 
     @model_validator(mode="after")
@@ -295,11 +293,6 @@ class Scenario(ScenarioModel):
             except ValueError as error:
                 raise ValueError(f"slo[{number}]: {error}") from error
         return self
-
-    def _may_end_nodes(self) -> bool:
-        """Whether a node may be restarted or stop because of a fault."""
-        at_random = any(rate.per_hour for _, rate in self.random_faults.rates())
-        return bool(self.faults or at_random or self.virtual.crash_at_commit_share or self.virtual.archive_fault_share)
 
     def _named_hosts(self) -> Iterator[tuple[str, str, bool]]:
         """Yield ``(path, host, whether it may be broker or vehicles)`` for every host in the scenario."""

@@ -32,6 +32,7 @@ from sim.worlds.virtual.network import Addresses, Network
 from sim.worlds.virtual.node_adapter import ApiAdapter, DirectAdapter, NodeAdapter
 from sim.worlds.virtual.peers import VirtualPeers
 from sim.worlds.virtual.store import VirtualStore
+from sim.worlds.virtual.unserialised import Unserialised, UnserialisedStore
 
 T = TypeVar("T")
 Json = dict[str, Any]
@@ -310,7 +311,8 @@ class Host:
         process = self._process
         assert process is not None
         rng = shared.randomness.stream("jitter", process.name)
-        store = self._store = VirtualStore(self.disk, shared.buggify)
+        store_class = UnserialisedStore if shared.transactions is Unserialised else VirtualStore
+        store = self._store = store_class(self.disk, shared.buggify)
         network, broker, machine = shared.network, shared.broker, self.machine
         client = self.id
         if shared.has_standbys:

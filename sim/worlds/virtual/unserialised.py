@@ -2,17 +2,19 @@
 that the audit detects them.
 """
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from unittest.mock import patch
 
 from nodes.actors.mailbox import Envelope
 from nodes.actors.point_actor import PointActor
 from nodes.config import Limits
 from nodes.domain.calendar import Calendar, Entry, Window
 from nodes.domain.reservation import Reservation
-from nodes.ports import Store
+from nodes.ports import Loader, Recovered, Store
 from nodes.store.journal import Journal
 from nodes.store.queries import in_force
+from sim.worlds.virtual.store import VirtualStore
 
 
 class Unserialised:
@@ -32,6 +34,18 @@ class Unserialised:
         # The number of the next version comes from the point itself, as a database's sequence gives each row its own.
         envelope.assumed = replace(point, reservations=assumed, calendar=Overlapping(assumed))
         actor.handle(envelope)
+
+
+class UnserialisedStore(VirtualStore):
+    """Opens a database that has double bookings, so that a node can be restarted. A real node refuses to."""
+
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
+        """See ``Store.open``."""
+        with patch.object(Calendar, "from_sorted", lambda _entries: Calendar()):
+            recovered = super().open(now_ms, loaders)
+        for point in recovered.points.values():
+            point.calendar = Overlapping(point.reservations)
+        return recovered
 
 
 class Overlapping(Calendar):

@@ -30,6 +30,7 @@ def test_strategies_with_concurrency_control_keep_every_promise(tmp_path: Path, 
 
 @pytest.mark.slow
 def test_without_concurrency_control_the_audit_finds_double_bookings(tmp_path: Path) -> None:
-    found = play(tmp_path / "run", "none")
+    """Also across restarts, with double bookings in the database."""
+    found = play(tmp_path / "run", "none", *BROKEN)
     assert found.promises["P1"].verdict is Verdict.FAIL
     assert found.promises["P1"].violation_count > 1

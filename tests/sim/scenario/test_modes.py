@@ -62,20 +62,6 @@ def test_chargers_that_fail_are_rejected(tmp_path: Path) -> None:
     ]  # fmt: skip
 
 
-def test_the_strategy_none_allows_no_faults(tmp_path: Path) -> None:
-    """A node that has sold a window twice can't be started again."""
-    path = tmp_path / "none.yaml"
-    text = "name: none\ntime: {duration_s: 600}\nnetwork: {nodes: 2, strategy: none}\n"
-    for more in (
-        "faults: [{at_s: 1, kind: crash, node: server1}]",
-        "random_faults: {crash: {per_hour: 1}}",
-        "virtual: {crash_at_commit_share: 0.1}",
-    ):
-        path.write_text(text + more)
-        with pytest.raises(DocumentError, match=r"network\.strategy: none plays without faults"):
-            load_scenario(path)
-
-
 @pytest.mark.parametrize("kind", ["broker_pause", "partition, groups: [[server1], [server2]]"])
 def test_faults_of_local_runs_are_accepted(tmp_path: Path, kind: str) -> None:
     path = tmp_path / "real.yaml"
