@@ -94,6 +94,8 @@ class Plan:
     """Of an own vehicle: what it lacked for the duty from which it returns."""
     last_duty_wh: float = 0.0
     """What it needs for its next duty, if it doesn't return from that within the run."""
+    watches: bool = False
+    """Whether the driver waits for a taken point to be freed, instead of trying another point or time."""
 
     def end_of_stay_s(self, start_s: float) -> float:
         """Return when a stay ends that starts then."""
@@ -187,6 +189,7 @@ def draw_visit(
         priority=kind.priority,
         group=kind.group,
         phases=kind.battery.phases,
+        watches=_is_drawn(kind.watch_share, randomness, "watch", stream),
     )
     if kind.accepted_price_per_kwh is not None:
         plan = replaced(plan, accepted_price=kind.accepted_price_per_kwh.draw(randomness.stream("price", stream)))

@@ -51,6 +51,8 @@ class PointQueue:
         self._numbers = count()
         self._vacated: dict[str, None] = {}
         """Points that were left while no waiting driver accepted them, oldest first, and that are still free."""
+        self._watched: dict[str, Event] = {}
+        """See ``watch``."""
 
     def __len__(self) -> int:
         return sum(map(len, self._lanes.values()))
@@ -96,8 +98,14 @@ class PointQueue:
         if called_to is not None and called_to != took:
             self.freed(called_to)
 
+    def watch(self, environment: Environment, point_id: str) -> Event:
+        """Return an event that triggers when a vehicle next leaves a point: for all who watch it, in no order."""
+        return self._watched.setdefault(point_id, environment.event())
+
     def freed(self, point_id: str) -> None:
         """Report that a vehicle has left a point."""
+        if point_id in self._watched:
+            self._watched.pop(point_id).succeed()
         first = None
         for lane in self._lanes_at.get(point_id, _NO_LANES).values():
             if (front := _front(lane)) is not None and (first is None or _rank(front) < _rank(first)):

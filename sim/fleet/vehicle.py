@@ -18,6 +18,7 @@ from sim.fleet.walk_in import WalkIn
 from sim.history import Json
 
 _MS = 1000
+_WINDOW_TAKEN = "window-taken"
 _LATER_SHARE, _EARLIER_SHARE = 0.5, 0.25
 """Of the moves; the others extend."""
 _AGAIN_SHARE = 0.5
@@ -140,6 +141,11 @@ class Vehicle:
             if outcome.kind == "ok":
                 body: Json = outcome.body
                 return body
+            if plan.watches and outcome.error == _WINDOW_TAKEN:
+                retry = yield from self._watch(point_id, wished_s)
+                if retry is None:
+                    return None
+                continue
             retry = self._same_point_later(point_id, outcome, wished_s)
             if retry is None and plan.station is None:
                 yield from driver.think()
@@ -165,6 +171,15 @@ class Vehicle:
         value = {"driver_id": driver.id, "start_ms": start_ms, "end_ms": end_ms}
         request = Request(point_id, Reserve(driver.id, start_ms, end_ms), driver.new_key())
         return (yield from driver.request("reserve", request, value, patient=False))
+
+    def _watch(self, point_id: str, wished_s: float) -> Generator[Event, Any, tuple[str, float] | None]:
+        """Wait until a vehicle leaves the point. Return it with the start to ask for; None: the patience ended first."""
+        client, driver = self._client, self._driver
+        freed = client.queue.watch(client.environment, point_id)
+        patience_left_s = max(0.0, wished_s + self._plan.patience_s - driver.now_s)
+        if not client.closing.triggered:
+            yield from client.pause_until(freed, patience_left_s)
+        return (point_id, max(wished_s, driver.now_s)) if freed.triggered else None
 
     def _same_point_later(self, point_id: str, outcome: RequestOutcome, wished_s: float) -> tuple[str, float] | None:
         """Return the refused point and its next free time, if that is soon enough and the driver accepts it."""

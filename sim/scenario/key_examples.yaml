@@ -128,7 +128,7 @@
     classes:
       - {name: customer, elsewhere_share: 0.3, move_share: 0.1, wanted_wh: 20000}
       - {name: van, connectors: [CCS2, Type 2], ready_by: 06:00}
-      - {name: taxi, wanted_soc: 0.8}
+      - {name: taxi, wanted_soc: 0.8, watch_share: 0.5}
 - network: {sites: [{name: Garage, chargers: {count: 20, ocpp: 2.0.1}}], kinds: [{ocpp: 2.0.1}]}
   fleet: {replay: {path: sessions.csv, site: Garage, patience_s: 1800, leaves_when_full: true}}
 - time: {duration_s: 86400}

@@ -10,7 +10,16 @@ from sim.scenario.schema import Scenario
 
 _GENERATED_VEHICLES = ("vehicles", "rate_per_h", "ramp", "arrivals", "classes", "candidates", "look_radius_m")
 """Keys of ``fleet`` that only generated vehicles use."""
-_RESERVING = ("lead_s", "insists_share", "no_show_share", "cancel_share", "move_share", "lateness_s", "overstay_share")
+_RESERVING = (
+    "lead_s",
+    "insists_share",
+    "watch_share",
+    "no_show_share",
+    "cancel_share",
+    "move_share",
+    "lateness_s",
+    "overstay_share",
+)
 """Keys of a class that, at a site, only drivers with a reservation use."""
 _SITE_INSTEAD = "replace fleet.replay by a site with chargers and vehicles_per_day (recarga init writes one)"
 

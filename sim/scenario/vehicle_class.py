@@ -84,6 +84,9 @@ class VehicleClass(ScenarioModel):
     """Share of those who come without a reservation and don't say for how long they charge."""
     insists_share: Share = 0.0
     """Share of drivers who accept their favourite point only."""
+    watch_share: Share = 0.0
+    """Share of drivers whose app watches a point that has refused their reservation, and asks again the moment that a
+    vehicle leaves it. Several who watch one point race for it."""
     no_show_share: Share = 0.05
     """Share of drivers who reserve and don't come."""
     cancel_share: Share = 0.05
