@@ -69,10 +69,11 @@ class AuditResult:
         return {name: _promise_json(result) for name, result in self.promises.items()}
 
 
-def audit(run_dir: Path, on_line: OnLine = lambda _: None) -> AuditResult:
+def audit(run_dir: Path, on_line: OnLine = lambda _: None, *, only: str | None = None) -> AuditResult:
     """Check every promise over a run's folder: ``history.jsonl`` and ``nodes/*.db``.
 
     ``on_line`` is called with every line of the history that is read; a run without nodes needs none.
+    ``only``: the one promise to check in a run with nodes.
     Raises ``AuditError`` with file and line if one of them cannot be read.
     """
     if not has_nodes(run_dir / "history.jsonl"):
@@ -81,7 +82,8 @@ def audit(run_dir: Path, on_line: OnLine = lambda _: None) -> AuditResult:
             notes = dict.fromkeys(CHECKS, _NOT_VISIBLE) | {"P11": _NO_BILLS}
         return AuditResult({name: PromiseResult(name, Verdict.NO_DATA, 0, note=notes[name]) for name in CHECKS})
     audit_input = read_audit_input(run_dir, on_line)
-    return AuditResult({name: _result(name, check, audit_input) for name, check in CHECKS.items()})
+    names = CHECKS if only is None else [only]
+    return AuditResult({name: _result(name, CHECKS[name], audit_input) for name in names})
 
 
 def _result(name: str, check: Check, audit_input: AuditInput) -> PromiseResult:
@@ -99,6 +101,7 @@ def _promise_json(result: PromiseResult) -> dict[str, Any]:
         "verdict": result.verdict.value,
         "checked": result.checked,
         "violation_count": result.violation_count,
+        "double_bookings": result.double_bookings,
         "note": result.note,
         "violations": [
             {

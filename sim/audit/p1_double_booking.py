@@ -38,6 +38,7 @@ def _check_journal(audit_input: AuditInput, findings: Findings) -> None:
     """Check every moment: no overlap in force, at most one session, and no window in the past."""
     for log in audit_input.logs.values():
         findings.checked += sum(event.type in _GRANTS for event in log.events)
+        findings.double_bookings += _double_bookings(log)
         for anomaly in log.anomalies:
             if anomaly.kind not in {"overlap", "second-session", "past"}:
                 continue
@@ -50,6 +51,15 @@ def _check_journal(audit_input: AuditInput, findings: Findings) -> None:
                 operations=audit_input.askers(*anomaly.subjects),
                 events=[event for event in makers if event.ver < anomaly.event.ver] + [anomaly.event],
             )
+
+
+def _double_bookings(log: PointLog) -> int:
+    """Return how many events made reservations overlap. The same two overlap again when one starts or is extended."""
+    first_events: dict[frozenset[str], int] = {}
+    for anomaly in log.anomalies:
+        if anomaly.kind == "overlap":
+            first_events.setdefault(frozenset(anomaly.subjects), anomaly.event.ver)
+    return len(set(first_events.values()))
 
 
 def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:

@@ -48,6 +48,8 @@ class PromiseResult:
     """Number of all violations; ``violations`` has the first ones."""
     note: str | None = None
     """What was not checked, and why."""
+    double_bookings: int = 0
+    """Of P1: windows that were granted over another one. Each is several violations, as P1 has three sources."""
 
 
 class Findings:
@@ -59,6 +61,7 @@ class Findings:
         self.violations: list[Violation] = []
         self.violation_count = 0
         self.notes: list[str] = []
+        self.double_bookings = 0
 
     def violated(
         self,
@@ -81,4 +84,6 @@ class Findings:
         """Return the result. Without any comparison it is ``NO DATA``."""
         verdict = Verdict.FAIL if self.violation_count else Verdict.PASS if self.checked else Verdict.NO_DATA
         note = "; ".join(self.notes) or None
-        return PromiseResult(self.promise, verdict, self.checked, self.violations, self.violation_count, note)
+        return PromiseResult(
+            self.promise, verdict, self.checked, self.violations, self.violation_count, note, self.double_bookings
+        )

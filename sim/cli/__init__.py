@@ -195,7 +195,8 @@ def _empty_application() -> typer.Typer:
         no_args_is_help=True,
         add_completion=False,
         pretty_exceptions_enable=False,
-        help="A network of EV-charging servers, and the laboratory that tests it under load.",
+        help="A network of EV-charging servers, and the laboratory that tests it under load. The laboratory also finds "
+        "double bookings in a reservation server of your own: recarga init --from adapter.",
     )
 
 

@@ -17,6 +17,7 @@ from sim.cli.progress import ProgressDisplay
 from sim.cli.terminal import (
     BadOption,
     CommandError,
+    DetailsOption,
     ExitCode,
     JsonOption,
     console,
@@ -148,6 +149,14 @@ def run(
             "The variable RECARGA_CHARGER_PASSWORD is a password for all."
         ),
     ] = None,
+    control: Annotated[
+        bool,
+        typer.Option(
+            "--control",
+            help="Virtual runs: also run the same drivers without concurrency control, and count the double bookings.",
+        ),
+    ] = False,
+    details: DetailsOption = False,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
 
@@ -165,12 +174,7 @@ def run(
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster, stations)
         mode = _mode(mode, remote.targets)
         _check_central_system(remote)
-        if mode is Mode.MODEL and (through_api or broker is BrokerKind.MOSQUITTO):
-            raise BadOption(f"{'--through-api' if through_api else '--broker'} needs nodes; --mode model has none")
-        if through_api and mode is not Mode.VIRTUAL:
-            raise BadOption("--through-api is for virtual runs; local runs always go through the API")
-        if broker is BrokerKind.MOSQUITTO and mode is not Mode.LOCAL:
-            raise BadOption("--broker is for local runs; virtual ones simulate it")
+        _check_options_of_mode(mode, broker, through_api=through_api)
         spread = Spread.checked(workers, engine, is_live=mode in (Mode.LOCAL, Mode.REMOTE))
         changes = [*(change or ()), *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
@@ -181,6 +185,10 @@ def run(
             check_race_options(loaded.scenario.name, remote.targets, [*remote.words(), *spread.words()])
         if mode is Mode.LOCAL:
             check_local(loaded)
+        if control:
+            from sim.cli.control import check_control
+
+            check_control(loaded.scenario, is_virtual=mode is Mode.VIRTUAL)
         try:
             folder = RunFolder.unused(out, loaded.scenario.name)
         except FileExistsError as error:
@@ -191,7 +199,8 @@ def run(
         command = rerun_command(
             scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
         )
-        command = " ".join([command, *map(shlex.quote, spread.words())])
+        alone = " ".join([command, *map(shlex.quote, spread.words())])
+        command = f"{alone} --control" if control else alone
         if loaded.scenario.race is not None:
             from sim.cli.outside import race
 
@@ -206,7 +215,11 @@ def run(
             _play_remote(scenario, changes, remote, folder, command, spread, json=json)
         else:
             _play(loaded, folder, command, mode, broker, spread, json=json)
-        raise typer.Exit(int(report_on(folder, json=json)))
+        if control:
+            from sim.cli.control import run_control
+
+            run_control(scenario, changes, loaded.scenario.network.strategy, folder, alone, json=json)
+        raise typer.Exit(int(report_on(folder, json=json, details=details)))
 
 
 def _mode(mode: Mode, targets: Sequence[str]) -> Mode:
@@ -219,6 +232,15 @@ def _mode(mode: Mode, targets: Sequence[str]) -> Mode:
         if not url.startswith(_WEBSOCKETS) and (not url.startswith(("http://", "https://")) or "@" in url):
             raise BadOption("--target: expected http://host:port or https://host:port, or ws://… of a central system")
     return Mode.REMOTE if targets else mode
+
+
+def _check_options_of_mode(mode: Mode, broker: BrokerKind, *, through_api: bool) -> None:
+    if mode is Mode.MODEL and (through_api or broker is BrokerKind.MOSQUITTO):
+        raise BadOption(f"{'--through-api' if through_api else '--broker'} needs nodes; --mode model has none")
+    if through_api and mode is not Mode.VIRTUAL:
+        raise BadOption("--through-api is for virtual runs; local runs always go through the API")
+    if broker is BrokerKind.MOSQUITTO and mode is not Mode.LOCAL:
+        raise BadOption("--broker is for local runs; virtual ones simulate it")
 
 
 def _check_central_system(remote: RemoteOptions) -> None:
@@ -358,7 +380,7 @@ def _play_virtual(
         raise CodeFinding(f"{what}\n{about}") from error
 
 
-def report_on(folder: "RunFolder", *, json: bool) -> ExitCode:
+def report_on(folder: "RunFolder", *, json: bool, details: bool = False) -> ExitCode:
     """Audit a run, write its report, print the summary, and return the exit code."""
     from sim.report.audited import audit_and_report
     from sim.report.terminal import print_report
@@ -366,9 +388,13 @@ def report_on(folder: "RunFolder", *, json: bool) -> ExitCode:
     report = audit_and_report(folder.path)
     if json:
         paths = {"folder": str(folder.path), "report": str(folder.report_html)}
-        say(event="result", verdict=report.verdict, **paths, warnings=report.warnings)
+        contention = {
+            "races": None if report.races is None else report.races.count,
+            "control_double_bookings": None if report.control is None else report.control.double_bookings,
+        }
+        say(event="result", verdict=report.verdict, **paths, warnings=report.warnings, **contention)
     else:
-        print_report(report, folder.path, console())
+        print_report(report, folder.path, console(), details=details)
     return _EXIT_CODES[report.verdict]
 
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Annotated, Any
 
 import typer
 
-from sim.cli.terminal import BadOption, CommandError, ExitCode, JsonOption, console, foreseen, say
+from sim.cli.terminal import BadOption, CommandError, DetailsOption, ExitCode, JsonOption, console, foreseen, say
 
 if TYPE_CHECKING:
     from sim.explore.replay import ReplayResult
@@ -88,6 +88,7 @@ def _ended(lines: Iterator[str]) -> Iterator[str]:
 def report(
     run_dir: Annotated[Path, typer.Argument(help="A run folder: history.jsonl, scenario.yaml, nodes/*.db.")],
     json: JsonOption = False,
+    details: DetailsOption = False,
 ) -> None:
     """Audit a run again, and rewrite report.html, report.json and the tables.
 
@@ -99,7 +100,7 @@ def report(
     with foreseen(json=json):
         if not run_dir.is_dir():
             raise CommandError(f"{run_dir}: there is no such folder")
-        raise typer.Exit(int(report_on(RunFolder(run_dir), json=json)))
+        raise typer.Exit(int(report_on(RunFolder(run_dir), json=json, details=details)))
 
 
 def replay(

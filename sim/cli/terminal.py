@@ -20,6 +20,9 @@ if TYPE_CHECKING:
     from rich.console import Console
 
 JsonOption = Annotated[bool, typer.Option("--json", help="Print only JSON, one object per line.")]
+DetailsOption = Annotated[
+    bool, typer.Option("--details", help="Also print the tables, the assumptions and the evidence of violations.")
+]
 
 
 class ExitCode(IntEnum):

@@ -157,6 +157,13 @@ class Fault:
     """The scenario's parameters: ``share``, ``groups``, …"""
     waiting: Waiting | None = None
     """Of a takeover or failover: how long it kept drivers waiting."""
+    interrupted: int = 0
+    """Requests that were under way when it began, and got no decision."""
+
+    @property
+    def lasted_s(self) -> float | None:
+        """The time from its beginning to recovery; None: it never recovered."""
+        return None if self.mended is None else self.mended.at_s - self.broken.at_s
 
     @property
     def recovery_s(self) -> float | None:
@@ -224,6 +231,7 @@ class Faults:
                 reasons=_reasons(fault, operations),
                 views=None if told is None else _views(fault, told),
                 waiting=_waiting(fault, operations),
+                interrupted=_interrupted(fault, operations),
             )
             for fault in self._found
         ]
@@ -240,6 +248,12 @@ def _reasons(fault: Mapping[str, Any], operations: Operations) -> dict[str, int]
         if operations.outcome[row] in (Outcome.UNAVAILABLE, Outcome.UNKNOWN):
             counts[operations.error[row]] += 1
     return {names[error] or "no error named": count for error, count in counts.most_common(_REASONS_MAX)}
+
+
+def _interrupted(fault: Mapping[str, Any], operations: Operations) -> int:
+    begin_ns = round(fault["broken"].at_s * 1e9)
+    sent_before = (row for row in _rows_meanwhile(fault, operations) if operations.sent_ns[row] <= begin_ns)
+    return sum(operations.outcome[row] in (Outcome.UNAVAILABLE, Outcome.UNKNOWN) for row in sent_before)
 
 
 def _waiting(fault: Mapping[str, Any], operations: Operations) -> Waiting | None:

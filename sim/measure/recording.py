@@ -11,6 +11,7 @@ from sim.history import HistoryError, Json, read_history
 from sim.measure.columns import Operations, Outcome, Wishes, fates_of, outcome_of, refused_point, wishes_of
 from sim.measure.faults import Faults
 from sim.measure.outages import OutageLog
+from sim.measure.race_count import Claims
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
 from sim.measure.vehicle_outcomes import VehicleOutcomes
@@ -51,6 +52,9 @@ class Recording:
     outages: OutageLog = field(default_factory=OutageLog)
     refused_by_terms: Counter[str] = field(default_factory=Counter)
     """By point: requested windows that its terms don't allow."""
+    claims: Claims = field(default_factory=Claims)
+    repeats: int = 0
+    """Requests that were sent again although they may have had their effect, by their sender or by the network."""
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -148,6 +152,8 @@ class Recorder:
             self._take_request(line)
         elif line["f"] == "fate":
             recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"))
+        elif line["f"] == "copy":
+            recording.repeats += 1
         elif line["f"] == "gauges":
             recording.gauges.add(line["node"], line["value"]["gauges"])
         elif line["f"] == "agreement":
@@ -163,6 +169,8 @@ class Recorder:
         operations, f, point, key = self.recording.operations, line["f"], line.get("point"), line.get("key")
         identity = (line["process"], f, point, key)
         if line["type"] == "invoke":
+            if key in self._undecided and operations.outcome[self._undecided[key]] == Outcome.UNKNOWN:
+                self.recording.repeats += 1
             if line.get("vehicle", 0) < 0 and line.get("class") in OBSERVERS:
                 self._open[identity] = None, -1, line
                 return
@@ -177,6 +185,8 @@ class Recorder:
             )
             if key in self._undecided and line["process"] not in _AFTERMATH:
                 operations.retry_of[row] = self._undecided[key]
+            if self.recording.begin.has_nodes:
+                self.recording.claims.add(operations, row, line, self.recording.civil_ms(line["time_ns"]))
             first_stop = operations.stop_at(wishes_of(line.get("value") or {})) if f == _TRIP else -1
             self._open[identity] = row, first_stop, line
             return

@@ -1,18 +1,21 @@
 """The answers at the top of a report: were the drivers served, did the servers hold, and why the verdict is what it is."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime
+from math import inf
 
 from sim.measure.columns import Tally
 from sim.measure.drivers import UNFINISHED, Slot
+from sim.measure.faults import Fault
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS, VIRTUAL
 from sim.measure.vehicle_outcomes import GOT_ONE
+from sim.report.challenges import untested_sentence
 from sim.report.model import Report
 from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
-from sim.report.verdict import NOTHING_DECIDED, PROMISES, failed_words, limit_value
+from sim.report.verdict import NOTHING_DECIDED, PROMISES, Promise, failed_words, limit_value
 from sim.report.wording import (
     count,
     duration,
@@ -22,7 +25,6 @@ from sim.report.wording import (
     request_name,
     sentence,
     share,
-    times,
     wait_words,
     whole,
 )
@@ -184,9 +186,8 @@ def server_figures(report: Report) -> list[Figure]:
     total = all_requests(report)
     decided = total.accepted + total.refused
     found = [Figure(share(decided, total.offered), "of the requests answered", f"{decided:,} of {total.offered:,}")]
-    if broken := {name: each.violation_count for name, each in report.promises.items() if each.verdict == FAIL}:
-        violations = count(sum(broken.values()), "violation")
-        found.insert(0, Figure("No", f"{count(len(broken), 'promise')} broken", f"{violations} of {listed(broken)}"))
+    if broken := broken_promises(report):
+        found.insert(0, Figure("No", f"{count(len(broken), 'promise')} broken", listed(broken)))
     pair = report.latency_ms.get(report.main_booking, {}).get(ALL)
     if pair is None and report.latency_ms:
         pair = max((pairs[ALL] for pairs in report.latency_ms.values()), key=lambda pair: pair.count)
@@ -195,15 +196,26 @@ def server_figures(report: Report) -> list[Figure]:
         kind = request_name(report.main_booking) if report.main_booking in report.latency_ms else "all kinds"
         simulated = ", simulated" if report.run.is_virtual else ""
         found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{simulated}"))
-    ended = [fault.recovery_s for fault in report.faults]
-    if ended:
-        longest = max((each for each in ended if each is not None), default=None)
-        words = "never" if None in ended else duration(longest)
-        found.append(Figure(words, "longest recovery", f"after {count(len(ended), 'fault')}"))
+    if report.faults:
+        found.append(_recovery(report.faults))
     elif report.run.duration_s and not report.run.is_virtual:
         per_s = total.offered / report.run.duration_s
         found.append(Figure(numeral(per_s, 3), "requests per second", f"mean over {duration(report.run.duration_s)}"))
     return found
+
+
+def _recovery(faults: Sequence[Fault]) -> Figure:
+    """Return the longest recovery, with the fault that came before it."""
+    slowest = max(faults, key=lambda fault: inf if fault.recovery_s is None else fault.recovery_s)
+    if slowest.mending is None or slowest.recovery_s is None:
+        return Figure("never", "longest recovery", f"after the {slowest.words}")
+    outage = duration(slowest.mending.at_s - slowest.broken.at_s)
+    return Figure(duration(slowest.recovery_s), "longest recovery", f"after the {slowest.words}, which lasted {outage}")
+
+
+def broken_promises(report: Report) -> list[str]:
+    """Return the names of the promises that were broken."""
+    return [name for name, promise in report.promises.items() if promise.verdict == FAIL]
 
 
 def undecided_sentence(report: Report) -> str:
@@ -272,17 +284,24 @@ def _about_promises(report: Report) -> Iterator[Reason]:
         return
     for name, promise in report.promises.items():
         if promise.verdict == FAIL:
-            yield Reason(FAIL, f"{name} “{PROMISES[name].title}” was broken {times(promise.violation_count)}.")
+            yield Reason(FAIL, f"{name} “{PROMISES[name].title}” was broken: {promise.damage}.")
     if report.explanation == NOTHING_DECIDED:
         yield Reason(INVALID, NOTHING_DECIDED)
         return
     kept = [name for name, promise in report.promises.items() if promise.verdict == PASS]
     if kept:
-        examples = listed(PROMISES[name].kept for name in kept[:2])
+        examples = listed(_kept_words(name, report.promises[name]) for name in kept[:2])
         promises = "The promise that was checked was kept" if len(kept) == 1 else f"{len(kept)} promises were kept"
-        yield Reason(PASS, f"{promises}: {examples}.")
+        yield Reason(PASS, f"{promises}." if report.verdict == FAIL else f"{promises}: {examples}.")
+        if untested := untested_sentence(report):
+            yield Reason(NO_DATA, untested)
     elif not any(promise.verdict == FAIL for promise in report.promises.values()):
         yield Reason(INVALID, "No promise could be checked.")
+
+
+def _kept_words(name: str, promise: Promise) -> str:
+    """``no charger was booked twice (58 races)``."""
+    return PROMISES[name].kept + ("" if promise.challenge is None else f" ({promise.challenge.words})")
 
 
 def _about_limits(report: Report) -> Iterator[Reason]:

@@ -28,15 +28,18 @@ from sim.measure.points import (
     use_by_point,
 )
 from sim.measure.power import limits_of_run, sites_power
+from sim.measure.race_count import count_races
 from sim.measure.recording import OnLines, Recording
 from sim.measure.run_metadata import INVALID, PASS, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
 from sim.measure.timeline import heatmap, timeline
 from sim.report.balance import balance_problems
+from sim.report.challenges import with_challenges
+from sim.report.control import read_control
 from sim.report.mode_notes import ignored_in_run
 from sim.report.model import SCHEMA_VERSION, Report, Run
-from sim.report.notes import notes_of
+from sim.report.notes import control_notes, notes_of
 from sim.report.random_day import sweep_command, vehicles_expected
 from sim.report.run_files import RunFiles, read_run_files
 from sim.report.sequences import diagrams
@@ -123,7 +126,8 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
     if problems := balance_problems(scenario, files.power, power):
         verdict, explanation = INVALID if verdict == PASS else verdict, f"{' '.join(problems)} {explanation}"
     faults = recording.faults.with_requests(operations, view_staleness)
-    return Report(
+    control = read_control(files.folder.control)
+    report = Report(
         schema_version=SCHEMA_VERSION,
         run=run,
         verdict=verdict,
@@ -167,9 +171,12 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         balance_problems=problems,
         economics=economics,
         companies=company_charges(scenario.network.companies, files.folder.nodes),
-        notes=notes_of(files),
+        notes=[*control_notes(control), *notes_of(files)],
         diagrams=diagrams(files, promises, faults),
+        races=count_races(recording.claims, operations) if run.has_nodes else None,
+        control=control,
     )
+    return report.model_copy(update={"promises": with_challenges(report, recording)})
 
 
 def _run(scenario: Scenario, recording: Recording, played: Interval, nodes: int, ignored: list[str]) -> Run:

@@ -1,11 +1,13 @@
 """Titles of the report's charts: a fixed name with the chart's main figures, and the lines of figures beside them."""
 
 from collections.abc import Sequence
+from math import inf
 
 from sim.measure.faults import Fault
 from sim.measure.latency import ALL
 from sim.measure.latency_breakdown import WaySpread
 from sim.measure.points import PointFigures
+from sim.measure.race_count import Races
 from sim.report.answers import DayRow
 from sim.report.figures.demand import rate_of
 from sim.report.model import Report
@@ -89,6 +91,28 @@ def first_faults(report: Report) -> str:
     shown = [f"{fault.words} at {report.run.clock(fault.broken.civil_ms)}" for fault in report.faults[:_FAULTS_SHOWN]]
     more = len(report.faults) - len(shown)
     return ", ".join([*shown, f"{more:,} more"] if more else shown)
+
+
+def longest_fault(report: Report) -> str:
+    """Return the longest fault in a sentence, with its duration beside its recovery; empty if there was none."""
+    if not report.faults:
+        return ""
+    fault = max(report.faults, key=lambda each: inf if each.lasted_s is None else each.lasted_s)
+    which = f"Longest of {len(report.faults):,} faults" if report.faults[1:] else "Fault"
+    cut = f", {count(fault.interrupted, 'request')} cut off" if fault.interrupted else ""
+    begun = f"{which}: {fault.words} at {report.run.clock(fault.broken.civil_ms)}{cut}"
+    if fault.mending is None or fault.recovery_s is None:
+        return f"{begun}; no recovery."
+    return f"{begun}; for {duration(fault.mending.at_s - fault.broken.at_s)}, then {duration(fault.recovery_s)} to recover."
+
+
+def races_words(report: Report) -> str:
+    """Return how many races there were, and what a race is."""
+    races = report.races or Races()
+    meaning = "requests for one point and overlapping times that were under way at once"
+    if not races.count:
+        return f"There was no race: no {meaning}."
+    return f"{count(races.count, 'race')}: {races.requests:,} {meaning}. {races.won:,} of the races had a winner."
 
 
 def world_words(report: Report) -> str:

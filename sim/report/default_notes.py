@@ -1,7 +1,8 @@
 """Notes that say which limits and defaults changed the run's answer, and the keys that change them.
 
 Vehicles record the keys that limited their visits (``limited_by``). A rule that keeps drivers from charging as the scenario
-describes is a warning, unless the scenario sets it to cut off a few stragglers. What drivers do by default is an assumption.
+describes is a warning, unless it hits only a few and the scenario asks for it. What drivers do by default is an
+assumption.
 """
 
 from collections import Counter
@@ -128,9 +129,10 @@ def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Itera
             ),
         ),
     }
+    is_asked_for = {"drain_s": is_given, "client": bool(scenario.faults)}
     for name, (key, what) in limits.items():
         if totals[name]:
-            is_intended = name == "drain_s" and is_given and totals[name] <= few
+            is_intended = is_asked_for.get(name, False) and totals[name] <= few
             text = f"{count(totals[name], 'vehicle')} {what}"
             yield Note(key=key, text=text, vehicles=totals[name], is_warning=not is_intended)
 

@@ -167,6 +167,11 @@ def lines(report: Report) -> list[str]:
     return [*found, "These amounts assume:", *(f"  {text}" for text in assumptions(report)), ""]
 
 
+def headlines(report: Report) -> list[str]:
+    """Return that text without the accounts: of one site its result, of several their sum."""
+    return [_together(report)] if len(report.economics) > 1 else [sentences(site) for site in report.economics]
+
+
 def page_parts(report: Report) -> Mapping[str, object]:
     """Return what the templates show about economics."""
     return {

@@ -23,7 +23,9 @@ from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
 from sim.report import answers, captions, companies, economics, key_figures, power, stations, takeovers, wording
 from sim.report.captions import WAY_PARTS
+from sim.report.challenges import challenge_words
 from sim.report.charts import chart_data, drawings, first_charts
+from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures, step_time
 from sim.report.model import Report
 from sim.report.random_day import random_day
@@ -185,6 +187,7 @@ def _environment() -> Environment:
     }
     environment.filters |= {
         "story": story_of,
+        "challenge_words": challenge_words,
         "meaning": meaning_of,
         "limit_value": limit_value,
         "limit_margin": _limit_margin,
@@ -225,6 +228,8 @@ def _context(report: Report) -> Mapping[str, object]:
         "sections": _sections(report),
         "section_titles": _TITLES,
         "first_charts": first_charts(report),
+        "first_race": _first_race(report),
+        "further_diagrams": _further_diagrams(report),
         "states": _states(report),
         **_answers(report),
         "promise_texts": PROMISES,
@@ -249,6 +254,19 @@ def _context(report: Report) -> Mapping[str, object]:
     }
 
 
+def _first_race(report: Report) -> Diagram | None:
+    """Return the race for the top of the page. The diagram of a violation takes its place."""
+    if report.races is None or not report.races.won or answers.broken_promises(report):
+        return None
+    return next((diagram for diagram in report.diagrams if diagram.kind == "race"), None)
+
+
+def _further_diagrams(report: Report) -> list[Diagram]:
+    """Return the other races, and a trip."""
+    first = _first_race(report)
+    return [diagram for diagram in report.diagrams if diagram.kind in ("race", "trip") and diagram is not first]
+
+
 def _sections(report: Report) -> list[str]:
     if report.run.mode == "ocpp":
         return ["stations", "verdicts"] if report.stations else ["verdicts"]
@@ -263,20 +281,22 @@ def _sections(report: Report) -> list[str]:
     shown["power"] = bool(report.power)
     shown["companies"] = bool(report.companies)
     shown["stations"] = report.stations is not None
-    shown["races"] = any(diagram.kind in ("race", "trip") for diagram in report.diagrams)
+    shown["races"] = bool(_further_diagrams(report))
     return [name for name in order if shown.get(name, True)]
 
 
 def _answers(report: Report) -> Mapping[str, object]:
     """Return what the page says first."""
     asked = ["answer_drivers", "answer_servers"] if report.run.has_nodes else ["answer_drivers"]
-    asked = asked[::-1] if answers.is_about_servers(report) else asked
+    is_broken = bool(answers.broken_promises(report))
+    asked = asked[::-1] if is_broken or answers.is_about_servers(report) else asked
     if report.stations is not None and (not report.run.vehicles or answers.is_about_servers(report)):
         asked = [*(asked if report.run.vehicles else ()), "answer_stations"]
     outcomes, days = report.drivers.outcomes, answers.day_rows(report)
     order = sorted(outcomes, key=lambda name: (name != "served", -outcomes[name], name))
     return {
         "answers": asked,
+        "is_broken": is_broken,
         "reasons": answers.reasons(report),
         "shortage": answers.shortage(report),
         "outage_words": answers.outage_words(report),

@@ -21,10 +21,12 @@ from sim.measure.operation_table import OperationCounts, bookings, main_booking
 from sim.measure.outages import Outages
 from sim.measure.points import Occupancy, PointFigures
 from sim.measure.power import SitePower
+from sim.measure.race_count import Races
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.staleness import RefusedByView, StalenessFigures
 from sim.measure.timeline import Heatmap, Timeline
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
+from sim.report.control import Control
 from sim.report.diagram import Diagram
 from sim.report.verdict import Promise
 from sim.report.wording import clock
@@ -209,6 +211,10 @@ class Report(BaseModel):
     """Sequence diagrams: violations, the fiercest races, a trip."""
     balance_problems: list[str] = []
     """What the audit has found wrong in the sites' balances. The verdict is then not ``PASS``."""
+    races: Races | None = None
+    """None: the run had no nodes, or the file is of an older version."""
+    control: Control | None = None
+    """With ``--control``: what the same drivers cause without concurrency control."""
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""

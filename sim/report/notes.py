@@ -7,6 +7,7 @@ from nodes.documents.problems import dotted
 from nodes.domain.amounts import NO_CURRENCY
 from sim.power_log import Json
 from sim.report.balance_notes import balance_notes, timetable_notes
+from sim.report.control import Control
 from sim.report.default_notes import default_notes
 from sim.report.economics_notes import economics_notes
 from sim.report.mode_notes import mode_notes
@@ -44,6 +45,16 @@ def notes_of(files: RunFiles) -> list[Note]:
         ],
         key=lambda note: not note.is_warning,
     )
+
+
+def control_notes(control: Control | None) -> Iterator[Note]:
+    """Yield a warning if the control run has found nothing."""
+    if control is not None and not control.double_bookings:
+        text = (
+            "The control run has no double booking, so this run doesn't show that concurrency control works. "
+            "Add races with virtual.crowds_per_hour, or watch_share in fleet.classes."
+        )
+        yield Note(key="virtual.crowds_per_hour", text=text)
 
 
 def input_notes(files: RunFiles) -> Iterator[Note]:

@@ -46,7 +46,7 @@ def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
     return found
 
 
-def _first_sentences(report: Report) -> list[str]:
+def first_sentences(report: Report) -> list[str]:
     """Return what failed or that all duties were driven, and then how many vehicles left with their energy."""
     found = [*balance.failures(report), *satisfied_sentences(report.power)]
     if balance.has_duties(report) and not any(site.missed_duties for site in report.power):
@@ -65,20 +65,6 @@ def covers_the_fleet(report: Report) -> bool:
     service, sites = report.service, report.power
     counts = sum(each.vehicles for each in sites), sum(each.satisfied for each in sites)
     return bool(sites) and service is not None and counts == (service.vehicles, service.satisfied)
-
-
-def explanation(report: Report) -> str:
-    """Return the explanation of the verdict; with sites, after how many vehicles left with their energy, unless a
-    promise was broken.
-    """
-    if not report.power:
-        return report.explanation
-    parts = [
-        " ".join(_first_sentences(report)),
-        without_repetition(report, report.explanation),
-    ]
-    is_broken = any(promise.violation_count for promise in report.promises.values())
-    return " ".join(reversed(parts) if is_broken else parts)
 
 
 def without_repetition(report: Report, text: str) -> str:
@@ -225,7 +211,7 @@ def page_parts(report: Report) -> Mapping[str, object]:
     return {
         "power_sites": sites,
         "power_covers_the_fleet": covers_the_fleet(report),
-        "power_sentences": _first_sentences(report),
+        "power_sentences": first_sentences(report),
         "power_has_duties": balance.has_duties(report),
         "power_balance": list(balance.sentences(first)),
         "power_bills": balance.table(first),

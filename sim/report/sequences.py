@@ -3,7 +3,6 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from datetime import UTC
 from itertools import islice
 from string import ascii_uppercase
 from typing import Any, NamedTuple
@@ -23,7 +22,7 @@ from sim.measure.races import (
 from sim.report.diagram import Diagram, Draft, Lane, Step
 from sim.report.run_files import RunFiles
 from sim.report.verdict import Promise
-from sim.report.wording import clock, count, duration, listed, meaning_of, milliseconds, request_name
+from sim.report.wording import clock, count, duration, in_zone, listed, meaning_of, milliseconds, request_name
 
 _DIAGRAMS_MAX = 3
 """Of races, and of violations."""
@@ -161,6 +160,11 @@ def diagrams(files: RunFiles, promises: Mapping[str, Promise], faults: Sequence[
     return found
 
 
+def violation_diagram(files: RunFiles, name: str, promise: Promise) -> Diagram | None:
+    """Return the diagram of a promise's first violation, without faults; None if there is none to draw."""
+    return _Writer(files, ()).violation(name, promise.violations)
+
+
 class _Writer:
     """Writes the steps of one run's diagrams."""
 
@@ -218,9 +222,7 @@ class _Writer:
         ]
         everybody = sorted(exchanges_of(lines), key=lambda each: each.sent_ns)
         title = f"How {promise} was broken: {violation.get('check')}"
-        summary = (
-            f"The audit found{'' if self._zone == UTC else ' (its times are UTC)'}: {violation.get('message', '')}."
-        )
+        summary = f"The audit found: {in_zone(violation.get('message', ''), self._zone)}."
         ends = process_ends(self._folder.history)
         trip = next((each for each in reversed(everybody) if each.invoke["f"] == "trip"), None)
         if promise == "P3" and trip is not None:

@@ -1,4 +1,4 @@
-"""The summary after a run: coloured in a terminal, plain text otherwise."""
+"""The summary after a run, which fits one screen, and its details: coloured in a terminal, plain text otherwise."""
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
@@ -6,27 +6,33 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from rich import box
 from rich.console import Console
-from rich.panel import Panel
-from rich.table import Table
 from rich.text import Text
 
 from sim.audit.trimmed import NOT_CHECKED
 from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
-from sim.report import balance, companies, economics, power, stations
-from sim.report.answers import outage_words, shortage
-from sim.report.captions import first_faults
+from sim.report import balance, companies, economics, key_figures, power, stations, takeovers
+from sim.report.answers import (
+    all_requests,
+    broken_promises,
+    is_about_servers,
+    outage_words,
+    reasons,
+    shortage,
+    undecided_sentence,
+)
+from sim.report.captions import first_faults, longest_fault
+from sim.report.challenges import challenge_words
 from sim.report.model import Report
 from sim.report.random_day import random_day
-from sim.report.takeovers import TITLES, takeover_rows
 from sim.report.verdict import PROMISES, Promise, limit_value, promises_from, served_sentences, story_of
 from sim.report.wording import (
     NOTHING,
+    count,
     decimal,
-    duration,
+    in_zone,
     listed,
     milliseconds,
     request_name,
@@ -55,78 +61,68 @@ class _Section:
     words: int = 1
 
 
-def print_report(report: Report, run_dir: Path, console: Console | None = None) -> None:
-    """Print the summary of the report in ``run_dir``, to standard output by default."""
+def print_report(report: Report, run_dir: Path, console: Console | None = None, *, details: bool = True) -> None:
+    """Print the summary of the report in ``run_dir``, to standard output by default. The verdict is last.
+
+    ``details``: print the tables, the assumptions and the evidence of violations before it.
+    """
     console = console or Console()
-    generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
-    promises = [_promises(report.promises, [generator])] if report.run.has_nodes else []
-    requests = [_requests(report)] if report.operations or report.stations is None else []
-    sections = [*_bills(report), *_sites(report), *promises, *_limits(report), *_takeovers(report), *requests]
-    sections += [*_contended(report), *_ocpp(report)]
-    sections += [_Section(*table, words=2) for table in companies.tables(report)]
-    warnings, answers = [f"WARNING: {text}" for text in report.warnings], [*_answers(report), *_assumptions(report)]
-    answers += [] if report.stations is None else [" ".join(stations.sentences(report.stations))]
-    answers = [*economics.lines(report), *power.lines(report), *answers]
-    if console.is_terminal:
-        console.print(_banner(report))
-        for warning in warnings:
-            console.print(Text(visible(warning), style="bold yellow"))
-        console.print(Text(visible("\n".join(answers))))
-    else:
-        _plain(console, f"{report.verdict}: {report.run.name}: {power.explanation(report)}", *warnings, *answers, "")
-    _print(console, sections, report.promises)
-    for name, text in _last_lines(report, run_dir):
-        if console.is_terminal:
-            console.print(Text.assemble((f"{name}  ", "bold"), visible(text)), soft_wrap=True)
-        else:
-            _plain(console, f"{name}: {text}")
+    if details:
+        for section in _tables(report):
+            _print_section(console, section)
+        _print_stories(console, report.promises)
+        _print(console, *_further_lines(report, run_dir), "")
+    _print(console, *_answers(report, details))
+    if report.run.has_nodes:
+        _print_rows(console, _promises(report.promises, report.run.mode))
+    _print(console, *_first_violations(report), style="red")
+    _print(console, *(f"WARNING: {text}" for text in report.warnings), style="yellow")
+    _print(console, *_last_lines(report, run_dir, details))
+    verdict = " ".join(reason.words for reason in reasons(report))
+    _print(console, f"{report.verdict}: {report.run.name}: {verdict}", style=f"bold {_STYLES[report.verdict]}")
 
 
 def print_promises(audit: Mapping[str, Any], console: Console | None = None) -> None:
     """Print an audit's result, given as JSON data, to standard output by default."""
+    console = console or Console()
     promises = promises_from(audit)
-    _print(console or Console(), [_promises(promises)], promises)
+    _print_section(console, _compared(promises))
+    _print_stories(console, promises)
 
 
-def _print(console: Console, sections: Sequence[_Section], promises: Mapping[str, Promise]) -> None:
-    for section in sections:
-        if console.is_terminal:
-            console.print(_table(section))
-        else:
-            _plain(console, section.title, *_aligned(section), "")
-    for story in _stories(promises):
-        if console.is_terminal:
-            console.print(Text(visible(story[0]), style="red"))
-            console.print(Text(visible("\n".join(story[1:]))))
-        else:
-            _plain(console, *story, "")
-
-
-def _plain(console: Console, *lines: str) -> None:
+def _print(console: Console, *lines: str, style: str = "") -> None:
+    """Print lines as they are. Only a terminal wraps them."""
     for line in lines:
-        console.print(visible(line), markup=False, highlight=False, soft_wrap=True)
+        console.print(Text(visible(line), style=style), soft_wrap=True)
 
 
-def _banner(report: Report) -> Panel:
-    style = _STYLES.get(report.verdict, "")
-    run = report.run
-    of_time = "of virtual time" if run.is_virtual else f"({run.mode})"
-    return Panel(
-        Text(visible(power.explanation(report))),
-        title=Text(f" {report.verdict} ", style=f"bold reverse {style}"),
-        title_align="left",
-        subtitle=Text(f"{run.name}, seed {run.seed}, {duration(run.duration_s)} {of_time}"),
-        border_style=style,
-    )
+def _print_section(console: Console, section: _Section) -> None:
+    _print(console, section.title, style="bold")
+    _print_rows(console, section)
+    _print(console, "")
 
 
-def _table(section: _Section) -> Table:
-    table = Table(title=Text(section.title), title_justify="left", title_style="bold", box=box.SIMPLE_HEAD)
-    for at, name in enumerate(section.columns):
-        table.add_column(name, justify="left" if at < section.words else "right", overflow="fold")
-    for row in section.rows:
-        table.add_row(*(Text(visible(cell), style=_STYLES.get(cell, "")) for cell in row))
-    return table
+def _print_rows(console: Console, section: _Section) -> None:
+    for line in _aligned(section):
+        text = Text(visible(line))
+        for verdict, style in _STYLES.items():
+            text.highlight_words([f"  {verdict}"], style)
+        console.print(text, soft_wrap=True)
+
+
+def _print_stories(console: Console, promises: Mapping[str, Promise]) -> None:
+    for title, *lines in _stories(promises):
+        _print(console, title, style="red")
+        _print(console, *lines, "")
+
+
+def _tables(report: Report) -> list[_Section]:
+    generator = ["", "Load generator", report.generator.verdict, _lateness(report)]
+    compared = [_compared(report.promises, [generator])] if report.run.has_nodes else []
+    requests = [_requests(report)] if report.operations or report.stations is None else []
+    sections = [*_bills(report), *_sites(report), *compared, *_limits(report), *_takeovers(report), *requests]
+    sections += [*_contended(report), *_ocpp(report)]
+    return [*sections, *(_Section(*table, words=2) for table in companies.tables(report))]
 
 
 def _bills(report: Report) -> list[_Section]:
@@ -134,41 +130,76 @@ def _bills(report: Report) -> list[_Section]:
     return [] if found is None else [_Section("The run's bill", *found)]
 
 
-def _answers(report: Report) -> list[str]:
+def _answers(report: Report, details: bool) -> list[str]:
+    """Return what the run says about money, power, drivers, load and faults. If a promise was broken, only the faults."""
+    faults = list(filter(None, (longest_fault(report), takeovers.sentence(report))))
+    if broken_promises(report) and not details:
+        return faults
+    money = economics.lines(report) if details else economics.headlines(report)
+    satisfied = [" ".join(power.first_sentences(report))] if report.power else []
+    is_for_planners = bool(report.power) or not report.run.has_nodes
+    drivers = _drivers(report, shows_shortage=details or is_for_planners)
+    return [*satisfied, *money, *power.lines(report), *drivers, *_load(report), *faults]
+
+
+def _load(report: Report) -> Iterator[str]:
+    """Yield how real servers answered the requests, and what stations saw."""
+    if is_about_servers(report) and report.operations:
+        requests = count(all_requests(report).offered, "request")
+        yield f"{requests}; {key_figures.latency(report)}. {undecided_sentence(report)}"
+    if report.stations is not None:
+        yield " ".join(stations.sentences(report.stations))
+
+
+def _drivers(report: Report, *, shows_shortage: bool) -> list[str]:
     """Return how many vehicles charged, whether another day may differ, and when and where chargers were short or out of
     service.
     """
     outages = [words] if (words := outage_words(report)) else []
     if report.service is None or not report.service.vehicles:
         return outages
-    vehicles = " ".join(served_sentences(report.service))
-    chance = random_day(report.run)
-    return [
-        *([] if vehicles in report.explanation else [power.without_repetition(report, vehicles)]),
-        *([] if chance is None else [" ".join(chance)]),
-        *shortage(report),
-        *outages,
-    ]
+    served = " ".join(served_sentences(report.service))
+    lines = [power.without_repetition(report, served)]
+    if (chance := random_day(report.run)) is not None:
+        lines.append(" ".join(chance))
+    return [*lines, *(shortage(report) if shows_shortage else []), *outages]
 
 
-def _assumptions(report: Report) -> list[str]:
-    lines = [f"  {text}" for text in economics.other_assumptions(report)]
-    return ["Defaults and terms that shaped these figures:", *lines] if lines else []
-
-
-def _last_lines(report: Report, run_dir: Path) -> Iterator[tuple[str, str]]:
-    """Yield name and text of the last lines: faults, the path of the report, the commands to repeat the run."""
+def _further_lines(report: Report, run_dir: Path) -> Iterator[str]:
+    """Yield the details that are no tables: assumptions, faults, and the commands that repeat the run."""
     run = report.run
+    if assumptions := economics.other_assumptions(report):
+        yield "Defaults and terms that shaped these figures:"
+        yield from (f"  {text}" for text in assumptions)
     if report.faults:
-        yield "Faults", first_faults(report)
-    if run.planted is not None:
-        yield "Planted", f"the bug {run.planted}, in the nodes' code"
-    if run.mode == "ocpp" and report.stations is not None and report.stations.transactions:
-        yield "Energy", str(RunFolder(run_dir).tables / "transactions.csv")
-    yield "Report", str(RunFolder(run_dir).report_html)
-    yield "Again", run.command
+        yield f"Faults: {first_faults(report)}"
+    yield f"Again: {run.command}"
     if run.trace_hash is not None:
-        yield "Replay", f"recarga replay {shlex.quote(str(run_dir))} (trace hash {run.trace_hash})"
+        yield f"Replay: recarga replay {shlex.quote(str(run_dir))} (trace hash {run.trace_hash})"
+
+
+def _first_violations(report: Report) -> Iterator[str]:
+    """Yield the first violation of the first broken promises."""
+    for name in broken_promises(report)[:_VIOLATIONS_MAX]:
+        for violation in report.promises[name].violations[:1]:
+            yield f"{name}: {in_zone(story_of(violation).title, report.run.zone)}"
+
+
+def _last_lines(report: Report, run_dir: Path, details: bool) -> Iterator[str]:
+    """Yield the result of the control run, and where the rest is."""
+    run, folder = report.run, RunFolder(run_dir)
+    if report.control is not None:
+        yield report.control.words
+    if run.planted is not None:
+        yield f"Planted: the bug {run.planted}, in the nodes' code"
+    if run.mode == "ocpp" and report.stations is not None and report.stations.transactions:
+        yield f"Energy: {folder.tables / 'transactions.csv'}"
+    if not details:
+        keys = dict.fromkeys(note.key.rpartition(".")[2] for note in report.notes if not note.is_warning)
+        if keys and not broken_promises(report):
+            yield f"The figures rest on: {', '.join(keys)}"
+        yield f"Details: recarga show {shlex.quote(str(run_dir))}"
+    yield f"Report: {folder.report_html}"
 
 
 def _lateness(report: Report) -> str:
@@ -178,14 +209,27 @@ def _lateness(report: Report) -> str:
     return "never late" if report.run.is_virtual else f"{milliseconds(late_ms)} ms late (p99)"
 
 
-def _promises(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = ()) -> _Section:
+def _promises(promises: Mapping[str, Promise], mode: str) -> _Section:
+    rows = [
+        [name, PROMISES[name].title, promise.verdict, challenge_words(promise, mode)]
+        for name, promise in promises.items()
+        if promise.verdict != NO_DATA
+    ]
+    return _Section("", ["", "Promise", "Verdict", "Put to the test by"], rows, words=4)
+
+
+def _compared(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = ()) -> _Section:
     checked = {name: promise for name, promise in promises.items() if promise.verdict != NO_DATA}
-    rows = [[name, PROMISES[name].title, promise.verdict, whole(promise.checked)] for name, promise in checked.items()]
+    rows = [[name, PROMISES[name].title, promise.verdict, _evidence(promise)] for name, promise in checked.items()]
     unchecked = listed(name for name in promises if name not in checked)
     title = f"Promises ({unchecked}: no data)" if unchecked else "Promises"
     if partly := {name: each.note for name, each in promises.items() if (each.note or "").startswith(NOT_CHECKED)}:
         title += f". {listed(partly)} were {str(next(iter(partly.values()))).partition('; ')[0]}"
-    return _Section(title, ["", "Promise", "Verdict", "Facts compared"], [*rows, *more], words=3)
+    return _Section(title, ["", "Promise", "Verdict", "Evidence"], [*rows, *more], words=3)
+
+
+def _evidence(promise: Promise) -> str:
+    return promise.damage if promise.violation_count else f"{count(promise.checked, 'fact')} compared"
 
 
 def _sites(report: Report) -> list[_Section]:
@@ -199,10 +243,10 @@ def _sites(report: Report) -> list[_Section]:
 
 
 def _takeovers(report: Report) -> list[_Section]:
-    rows = takeover_rows(report, _TAKEOVERS_MAX)
+    rows = takeovers.takeover_rows(report, _TAKEOVERS_MAX)
     total = sum(fault.waiting is not None for fault in report.faults)
     more = f" (the {len(rows)} longest waits of {total:,})" if total > len(rows) else ""
-    return [_Section(f"Takeovers{more}", TITLES, rows)] if rows else []
+    return [_Section(f"Takeovers{more}", takeovers.TITLES, rows)] if rows else []
 
 
 def _limits(report: Report) -> list[_Section]:

@@ -11,7 +11,7 @@ from sim.measure.columns import Tally
 from sim.measure.limits import NEVER, LimitVerdict
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS, GeneratorHealth
 from sim.measure.vehicle_outcomes import Service
-from sim.report.wording import count, figure, listed, sentence, share, times, wait_words
+from sim.report.wording import count, figure, listed, sentence, share, wait_words
 from sim.wording import percent
 
 _TITLES = ("title", "message", "text", "summary", "check")
@@ -157,6 +157,24 @@ PROMISES: dict[str, PromiseText] = {
 }
 
 
+@dataclass(frozen=True, slots=True)
+class Challenge:
+    """The events of a run that put a promise to the test."""
+
+    event: str
+    """Their kind, such as ``race``."""
+    count: int
+    key: str
+    """The key of the scenario that adds some."""
+
+    @property
+    def words(self) -> str:
+        """``58 races``, ``2 crashes``, ``no race``."""
+        if not self.count:
+            return f"no {self.event}"
+        return count(self.count, self.event, f"{self.event}es" if self.event.endswith("sh") else "")
+
+
 class Promise(BaseModel):
     """The audit's result for one promise. ``verdict``: ``PASS``, ``FAIL`` or ``NO DATA``."""
 
@@ -170,6 +188,22 @@ class Promise(BaseModel):
     violation_count: int
     note: str | None
     """What was not checked, and why."""
+    double_bookings: int = 0
+    """Of P1: windows that were granted over another one. Each is several violations, as P1 has three sources."""
+    challenge: Challenge | None = None
+    """None: the promise was not checked, or the file is of an older version."""
+
+    @property
+    def is_untested(self) -> bool:
+        """Whether nothing put it to the test."""
+        return self.challenge is not None and not self.challenge.count
+
+    @property
+    def damage(self) -> str:
+        """How badly it was broken: ``41 double bookings``, ``3 violations``."""
+        if self.double_bookings:
+            return count(self.double_bookings, "double booking")
+        return count(self.violation_count, "violation")
 
 
 def promises_from(audit: Mapping[str, Any]) -> dict[str, Promise]:
@@ -190,6 +224,7 @@ def _promise(found: Any) -> Promise:
         violations=violations,
         violation_count=max(len(violations), int(result.get("violation_count") or 0), int(verdict == FAIL)),
         note=None if note is None else str(note),
+        double_bookings=int(result.get("double_bookings") or 0),
     )
 
 
@@ -355,7 +390,7 @@ def limit_value(limit: LimitVerdict, value: float | None) -> str:
 
 
 def _broken(broken: Mapping[str, Promise]) -> str:
-    parts = [f"{name} “{PROMISES[name].title}” {times(promise.violation_count)}" for name, promise in broken.items()]
+    parts = [f"{name} “{PROMISES[name].title}” ({promise.damage})" for name, promise in broken.items()]
     what = "A promise was broken" if len(parts) == 1 else f"{len(parts)} promises were broken"
     return f"{what}: {listed(parts)}."
 

@@ -156,6 +156,21 @@ def clock(civil_ms: int, zone: tzinfo, *, seconds: bool = False, date: bool = Fa
     return moment(civil_ms, zone).strftime(("%d %b " if date else "") + ("%H:%M:%S" if seconds else "%H:%M"))
 
 
+_AUDIT_TIMES = re.compile(r"(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d\.\d{3})(?:, (\d\d:\d\d:\d\d\.\d{3})(?=\)))?")
+"""A date and time as ``sim.audit.violation_story`` writes it, in UTC; of a window, with its end on the same day."""
+
+
+def in_zone(message: str, zone: tzinfo) -> str:
+    """Return a message of the audit with its times in the scenario's time zone, without dates."""
+
+    def localise(found: re.Match[str]) -> str:
+        day, *times_of_day = filter(None, found.groups())
+        moments = (datetime.fromisoformat(f"{day}T{time}Z").astimezone(zone) for time in times_of_day)
+        return ", ".join(each.time().isoformat("milliseconds") for each in moments)
+
+    return _AUDIT_TIMES.sub(localise, message)
+
+
 def moment(civil_ms: int, zone: tzinfo) -> datetime:
     """Return a time of the scenario in its time zone."""
     return (datetime.fromtimestamp(0, UTC) + timedelta(milliseconds=civil_ms)).astimezone(zone)

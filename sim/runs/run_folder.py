@@ -8,6 +8,7 @@
 ``ocpp.jsonl``        their connections and calls
 ``power.jsonl``       limits and charges of each site (``sim.power_log``)
 ``bills.jsonl``       what an operator of bills asked and saw, if there is one
+``control.json``      the result of the control run, if there was one
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
@@ -108,6 +109,11 @@ class RunFolder:
     def received(self) -> Path:
         """What drivers, readers and subscribers of the broker received."""
         return self.path / "received.tsv.gz"
+
+    @property
+    def control(self) -> Path:
+        """The result of the control run."""
+        return self.path / "control.json"
 
     @property
     def report_json(self) -> Path:

@@ -34,7 +34,7 @@ from sim.runs.liveness_phase import LivenessPhase
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.run_folder import RunFolder, RunRecord
 from sim.runs.scheduler_problems import log_scheduler_problems
-from sim.scenario.faults import Fault
+from sim.scenario.faults import Crash, Fault
 from sim.scenario.load import LoadedScenario
 from sim.worlds.virtual.billing_operator import BillingOperator
 from sim.worlds.virtual.convergence import holds, measure_convergence
@@ -76,6 +76,8 @@ _FINAL_POINTS_MAX = 500
 _UNPLUG_S = 300.0
 """Virtual time that vehicles have to unplug after ``closing``."""
 _CONCURRENT_READS = 50
+_COMMIT_WAIT_S = 10.0
+"""See ``Crash.during_commit``."""
 _RECOVERY_S = 60.0
 """Virtual time that nodes have to recover after the last fault. Afterwards every request must be answered
 (``sim.audit.p8_leaks``)."""
@@ -115,8 +117,20 @@ class VirtualRun:
        exchanged their bills; then stop the nodes.
     """
 
-    def __init__(self, loaded: LoadedScenario, folder: RunFolder, command: str, on_progress: OnProgress) -> None:
-        """Plan the fleet and the faults. Raises ``DocumentError`` for invalid files that the scenario names."""
+    def __init__(
+        self,
+        loaded: LoadedScenario,
+        folder: RunFolder,
+        command: str,
+        on_progress: OnProgress,
+        *,
+        is_control: bool = False,
+    ) -> None:
+        """Plan the fleet and the faults. Raises ``DocumentError`` for invalid files that the scenario names.
+
+        ``is_control``: only P1 will be audited, so the run leaves out stage 6, and doesn't log what clients receive.
+        """
+        self._is_control = is_control
         self._loaded = loaded
         self._scenario = loaded.scenario
         self._folder = folder
@@ -172,7 +186,8 @@ class VirtualRun:
 
         world = VirtualWorld(self._scenario, self._fleet.city, self._folder.nodes, self._loop, on_gauges, on_copy)
         received = ReceivedLog(self._folder.received, self._loop.time, has_companies=world.partners is not None)
-        world.record_received(received)
+        if not self._is_control:
+            world.record_received(received)
         rng = self._randomness.stream("billing_operator")
         billing = BillingOperator(self._scenario, self._fleet.city, world.hosts, received, rng)
         try:
@@ -190,13 +205,8 @@ class VirtualRun:
             liveness_phase = LivenessPhase(client, self._randomness.stream("aftermath"))
             phases = self._environment.process(self._phases(world, client, record, liveness_phase, billing))
             await self._loop.future_of(phases)
-            for node_id, listed in await world.members():
-                record.members(node_id, listed)
-            await self._final_view_reads(client, world)
-            await liveness_phase.read_all_points()
-            await world.visit_as_stranger(received)
-            if world.partners is not None:
-                await world.partners.drain()
+            if not self._is_control:
+                await self._inspect(world, client, record, liveness_phase, received)
             await world.stop()
             if self._fleet.city.stations:
                 self._folder.stations.write_bytes(orjson.dumps(world.stations.record(), option=orjson.OPT_INDENT_2))
@@ -214,6 +224,23 @@ class VirtualRun:
                 self._folder.bills.write_bytes(billing.log)
             if world.stations.log:
                 (self._folder.nodes / "stations.log").write_text("\n".join(world.stations.log) + "\n", encoding="utf-8")
+
+    async def _inspect(
+        self,
+        world: VirtualWorld,
+        client: FleetClient,
+        record: RunRecord,
+        liveness_phase: LivenessPhase,
+        received: ReceivedLog,
+    ) -> None:
+        """Stage 6: collect what the audit needs of the nodes' final state."""
+        for node_id, listed in await world.members():
+            record.members(node_id, listed)
+        await self._final_view_reads(client, world)
+        await liveness_phase.read_all_points()
+        await world.visit_as_stranger(received)
+        if world.partners is not None:
+            await world.partners.drain()
 
     def _fleet_client(self, history: HistoryWriter, power_log: PowerLog, world: VirtualWorld) -> FleetClient:
         return FleetClient(
@@ -299,6 +326,8 @@ class VirtualRun:
         yield self._limits.or_aborted(self._environment.timeout(fault.at_s))
         if self._limits.aborted_by is not None:
             return
+        if isinstance(fault, Crash) and fault.during_commit:
+            yield self._loop.event_of(world.until_commit(fault.node, _COMMIT_WAIT_S))
         yield self._loop.event_of(world.inject(fault, hold))
         record.fault(fault, "mended", self._environment.now)
 

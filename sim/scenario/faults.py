@@ -60,6 +60,8 @@ class Crash(NodeFault):
     """A node is killed (SIGKILL) and restarted. In virtual runs its last disk write may be torn."""
 
     kind: Literal["crash"]
+    during_commit: bool | None = None
+    """Virtual runs: wait up to 10 s after ``at_s`` until the node writes to its disk, so that requests are under way."""
 
 
 class Pause(NodeFault):

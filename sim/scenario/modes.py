@@ -101,10 +101,10 @@ _WHY_IGNORED = {
 def without_effect(paths: Iterable[str], *, has_nodes: bool, is_local: bool = False) -> list[str]:
     """Return the settings, given by path, that change nothing in a virtual or local run, or in one without nodes."""
     mode = "local" if is_local else "virtual" if has_nodes else "model"
-    return [path for path in paths if _is_ignored(re.sub(r"\.\d+\b", "[]", path), mode)]
+    return [path for path in paths if is_ignored(re.sub(r"\.\d+\b", "[]", path), mode)]
 
 
-def _is_ignored(path: str, mode: str) -> bool:
+def is_ignored(path: str, mode: str) -> bool:
     """Whether a mode plays nothing of a key or a part of the scenario."""
     own = f"{path}.".replace("[]", "")
     keys = ((f"{key}.".replace("[]", ""), modes) for key, modes in _PLAYED_IN.items())
@@ -137,7 +137,7 @@ def _ignored_in(part: BaseModel, path: str, mode: str) -> Iterator[str]:
         value, key = getattr(part, name), f"{path}.{name}".removeprefix(".")
         if name not in part.model_fields_set or value is None or value == field.default:
             continue
-        if _is_ignored(key, mode):
+        if is_ignored(key, mode):
             yield key
         elif key not in _PLAYED_IN:
             for each in value if isinstance(value, list) else [value]:

@@ -5,7 +5,7 @@ time.
 import asyncio
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterator
-from contextlib import ExitStack, contextmanager
+from contextlib import ExitStack, contextmanager, suppress
 from pathlib import Path
 from typing import Any
 
@@ -81,6 +81,8 @@ class VirtualWorld:
         self._commit_rng = randomness.stream("crash_at_commit")
         self._answer_rng = randomness.stream("crash_at_answer")
         self._crash_share = virtual.crash_at_commit_share
+        self._awaited_commits: dict[str, asyncio.Event] = {}
+        """By node: see ``until_commit``."""
         add_meters(city, scenario)
         self.machines = Machines(scenario, city, folder, self._shared, self._on_commit)
         self.hosts = self.machines.hosts
@@ -204,8 +206,15 @@ class VirtualWorld:
             counted["agreement_end"] = self.partners.ended
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
 
+    async def until_commit(self, node_id: str, at_most_s: float) -> None:
+        """Wait until a node begins its next commit."""
+        with suppress(TimeoutError):
+            await asyncio.wait_for(self._awaited_commits.setdefault(node_id, asyncio.Event()).wait(), at_most_s)
+
     def _on_commit(self, host: Host, takes_s: float) -> None:
         """Kill a node, with some probability, during a commit or right after it, before it can answer."""
+        if host.id in self._awaited_commits:
+            self._awaited_commits.pop(host.id).set()
         if self._crash_share and self._commit_rng.random() < self._crash_share:
             self.counts["crash_at_commit"] += 1
             delay_s = self._commit_rng.uniform(0, 1.2) * takes_s

@@ -140,7 +140,7 @@ def table(name: str) -> dict[str, str]:
 @pytest.mark.parametrize("network", ["{nodes: 1}", "{nodes: 1, currency: EUR, kinds: [{max_power_w: 50000}]}"])
 def test_a_replay_without_prices_has_no_revenue(network: str) -> None:
     write_replay(network)
-    said = recarga("run", "plaza.yaml", "--mode", "virtual", "--out", "r")
+    said = recarga("run", "plaza.yaml", "--mode", "virtual", "--out", "r", "--details")
     assert (said.code, "No revenue is reported for 1 charger without a price" in said.out) == (0, True)
     report = json.loads(Path("r/report.json").read_bytes())
     assert [each["revenue_minor"] for each in (*report["points"], *report["nodes"])] == [{}, {}]

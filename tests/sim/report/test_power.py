@@ -103,9 +103,9 @@ def test_the_load_profile_has_the_energy_and_the_peaks(played: tuple[Report, Run
 def test_the_page_and_the_terminal_begin_with_the_satisfied_vehicles(played: tuple[Report, RunFolder]) -> None:
     report, folder = played
     page, out = folder.report_html.read_text(), StringIO()
-    print_report(report, folder.path, Console(file=out))
+    print_report(report, folder.path, Console(file=out), details=False)
     order = ["at the 2 sites left with the energy they wanted", "Depot drew up to 10 kW, within its limit of 10 kW"]
-    for text, last in ((page, "Were the drivers served?"), (out.getvalue(), "Limits")):
+    for text, last in ((page, "Were the drivers served?"), (out.getvalue(), "Report: ")):
         places = [text.index(words) for words in (*order, last)]
         assert places == sorted(places)
     assert NAME not in page

@@ -167,7 +167,7 @@ def test_a_violation_shows_the_crash_after_the_response(tmp_path: Path, crash_s:
     violation = {"check": "lost", "message": "it is not on disk", "history": lines, "journal": []}
     broken = {"verdict": "FAIL", "checked": 1, "violation_count": 1, "violations": [violation]}
     (diagram,) = _report(tmp_path, run, KEPT | {"P2": broken}).diagrams
-    assert (diagram.kind, diagram.summary) == ("P2", "The audit found (its times are UTC): it is not on disk.")
+    assert (diagram.kind, diagram.summary) == ("P2", "The audit found: it is not on disk.")
     assert diagram.steps[-1].text.startswith("The process of server1 ends")
 
 

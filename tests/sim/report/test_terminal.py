@@ -28,10 +28,11 @@ def _summary(report: Report, folder: Path, *, terminal: bool, width: int = 100) 
 
 
 def test_plain_output_can_be_read_by_programs(tmp_path: Path) -> None:
-    """No escape codes, no wrapped lines; the verdict is the first word."""
+    """No escape codes, no wrapped lines; the verdict begins the last line."""
     text = _printed(tmp_path, ordinary(), KEPT, terminal=False, width=40)
     lines = text.splitlines()
-    assert lines[0].startswith("PASS: made: No charger was booked twice: ")
+    assert lines[-1].startswith("PASS: made: ")
+    assert "5 promises were kept: no charger was booked twice" in lines[-1]
     assert "\x1b" not in text
     assert f"Report: {tmp_path / 'run' / 'report.html'}" in lines
     assert "Again: recarga run made.yaml --seed 7" in lines
@@ -112,5 +113,19 @@ def test_what_could_not_be_measured_is_told_and_fails(reported: Reported) -> Non
     report, folder = reported("everything_fails")
     text = _summary(report, folder, terminal=False)
     assert report.verdict == "FAIL"
-    assert "recovery_s < 10 (no data)" in text
-    assert "3 limits did not hold" in text
+    assert "recovery_s < 10 has no data" in text
+    assert text.splitlines()[-1].count("The limit ") == 3
+
+
+def test_races_that_nobody_could_win_test_nothing(tmp_path: Path) -> None:
+    run = MadeRun()
+    run.refused(1.0)
+    run.refused(1.001)
+    assert "no race with a winner: set virtual.crowds_per_hour" in _printed(tmp_path, run, KEPT, terminal=False)
+
+
+def test_the_summary_of_real_servers_has_their_latency_and_no_table_of_requests(reported: Reported) -> None:
+    file = io.StringIO()
+    print_report(*reported("ordinary"), Console(file=file), details=False)
+    assert "2,800 requests; reserve: p50 " in file.getvalue()
+    assert "Offered" not in file.getvalue()

@@ -1,6 +1,7 @@
 """Numbers, times and money as people write them."""
 
 from datetime import timedelta, timezone
+from zoneinfo import ZoneInfo
 
 import pytest
 from hypothesis import given
@@ -12,6 +13,7 @@ from sim.report.wording import (
     duration,
     energy,
     figure,
+    in_zone,
     listed,
     margin,
     milliseconds,
@@ -135,3 +137,15 @@ def test_sizes_are_megabytes() -> None:
 def test_both_quotes_around_a_name_are_typeset() -> None:
     left, right = "\N{LEFT SINGLE QUOTATION MARK}", "\N{RIGHT SINGLE QUOTATION MARK}"
     assert typeset("the points' names ('1')") == f"the points{right} names ({left}1{right})"
+
+
+@pytest.mark.parametrize(
+    ("message", "expected"),
+    [
+        ("r1 [2026-05-04 20:06:20.423, 20:12:21.000) overlaps", "r1 [17:06:20.423, 17:12:21.000) overlaps"),
+        ("[2026-05-04 23:50:00.000, 2026-05-05 00:10:00.000)", "[20:50:00.000, 21:10:00.000)"),
+        ("ended at 2026-05-05 01:00:00.001, 5 ms late", "ended at 22:00:00.001, 5 ms late"),
+    ],
+)
+def test_times_of_the_audit_become_local(message: str, expected: str) -> None:
+    assert in_zone(message, ZoneInfo("America/Recife")) == expected

@@ -1,0 +1,80 @@
+"""What put each promise to the test. Without such an event in the run, its ``PASS`` says little."""
+
+from sim.measure.columns import Operations
+from sim.measure.race_count import Races
+from sim.measure.recording import Recording
+from sim.measure.run_metadata import NO_DATA, PASS, VIRTUAL
+from sim.report.model import Report
+from sim.report.verdict import Challenge, Promise
+from sim.report.wording import listed
+from sim.scenario.modes import is_ignored
+
+_KILLS = ("crash", "takeover", "failover", "restore")
+"""Kinds of fault that end a node's process."""
+_OVERLOAD_ERRORS = ("point-busy", "node-busy", "too-many-requests", "deadline-passed")
+
+
+def with_challenges(report: Report, recording: Recording) -> dict[str, Promise]:
+    """Return the report's promises; those that were checked have their challenge."""
+    challenges = _challenges(report, recording)
+    return {
+        name: promise if promise.verdict == NO_DATA else promise.model_copy(update={"challenge": challenges[name]})
+        for name, promise in report.promises.items()
+    }
+
+
+def _challenges(report: Report, recording: Recording) -> dict[str, Challenge]:
+    operations = recording.operations
+    injected_kills = sum(report.run.figures.get(name, 0) for name in ("crash_at_commit", "crash_at_answer"))
+    kills = injected_kills + sum(fault.kind in _KILLS for fault in report.faults)
+    races = _races(report.races or Races())
+    overloads = sum(operations.error.count(operations.errors.get(error, -1)) for error in _OVERLOAD_ERRORS)
+    tight_sites = sum(
+        site.lowest_limit_w < site.installed_w for site in report.power if site.lowest_limit_w is not None
+    )
+    roaming = sum(pair.charges for pair in report.companies if pair.home != pair.owner)
+    return {
+        "P1": races,
+        "P2": Challenge("crash", kills, "faults"),
+        "P3": Challenge("failed trip", report.trips.offered - report.trips.accepted, "faults"),
+        "P4": Challenge("repeated request", recording.repeats, "virtual.repeat_share"),
+        "P5": races,
+        "P6": Challenge("forwarded request", _forwarded(operations), "network.nodes"),
+        "P7": Challenge("fault", injected_kills + len(report.faults), "faults"),
+        "P8": Challenge("absent driver", report.drivers.outcomes.get("no_show", 0), "fleet.classes[].no_show_share"),
+        "P9": Challenge("charge", sum(node.sessions for node in report.nodes), "fleet.vehicles"),
+        "P10": Challenge("overload", overloads, "virtual.limits"),
+        "P11": Challenge("lost connection", 0 if report.stations is None else report.stations.lost, "faults"),
+        "P12": Challenge("inspected message", report.promises["P12"].checked, "fleet.vehicles"),
+        "P13": Challenge("limited site", tight_sites, "network.power"),
+        "P14": Challenge("roaming charge", roaming, "network.companies"),
+    }
+
+
+def _races(races: Races) -> Challenge:
+    """Races for times that were all taken before can't end in a double booking."""
+    if races.count and not races.won:
+        return Challenge("race with a winner", 0, "virtual.crowds_per_hour")
+    return Challenge("race", races.count, "virtual.crowds_per_hour")
+
+
+def _forwarded(operations: Operations) -> int:
+    """Return the number of requests for which a node asked another one."""
+    return sum(forward_us > 0 for forward_us in operations.forward_us)
+
+
+def challenge_words(promise: Promise, mode: str) -> str:
+    """Return ``58 races``, or ``no race: set virtual.crowds_per_hour``; empty if the promise wasn't checked."""
+    challenge = promise.challenge
+    if challenge is None:
+        return ""
+    if challenge.count:
+        return challenge.words
+    where = " in a virtual run" if mode != VIRTUAL and is_ignored(challenge.key, mode) else ""
+    return f"{challenge.words}: set {challenge.key}{where}"
+
+
+def untested_sentence(report: Report) -> str:
+    """Return which promises passed although nothing put them to the test; empty if there are none."""
+    untested = [name for name, promise in report.promises.items() if promise.verdict == PASS and promise.is_untested]
+    return f"Nothing put {listed(untested)} to the test." if untested else ""

@@ -1,0 +1,43 @@
+"""The control run: the same drivers without concurrency control, to show that the scenario can break P1."""
+
+from pathlib import Path
+
+from pydantic import BaseModel, ConfigDict
+
+from sim.errors import ReportError
+from sim.files import read_versioned
+from sim.report.diagram import Diagram
+from sim.report.wording import count
+
+SCHEMA_VERSION = 1
+_MECHANISMS = {"mailbox": "the mailbox", "row_lock": "the row lock", "optimistic": "the version check"}
+
+
+class Control(BaseModel):
+    """The result of ``recarga run --control``, and the content of ``control.json``."""
+
+    model_config = ConfigDict(frozen=True)
+
+    schema_version: int = SCHEMA_VERSION
+    strategy: str
+    """The strategy of the run itself, which the control run lacked."""
+    double_bookings: int
+    """Reservations that were granted although another held some of their time."""
+    diagram: Diagram | None
+    """The first of them."""
+    command: str
+    """Plays the control run alone, with a report of its own."""
+    error: str | None = None
+    """Why the control run ended early; the count is then of the time before."""
+
+    @property
+    def words(self) -> str:
+        """The result in a sentence."""
+        found = count(self.double_bookings, "double booking") if self.double_bookings else "no double booking either"
+        early = "" if self.error is None else f" until it ends early with {self.error}"
+        return f"Without {_MECHANISMS[self.strategy]}, the same run has {found}{early}."
+
+
+def read_control(path: Path) -> Control | None:
+    """Read ``control.json``; None if the run had no control. Raises ``ReportError``."""
+    return read_versioned(path, SCHEMA_VERSION, Control.model_validate, ReportError) if path.exists() else None
