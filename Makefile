@@ -3,6 +3,8 @@ PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
 SCENARIO ?= scenarios/city_evening.yaml
+# Another scenario may be one that can have no control run.
+RUN_ARGS ?= $(if $(filter file,$(origin SCENARIO)),--control)
 PYTEST_ARGS ?=
 # The tests start hundreds of processes; with bytecode files, each module is compiled only once.
 unexport PYTHONDONTWRITEBYTECODE
@@ -21,9 +23,9 @@ INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / {split($$1, names, " "); for (i = 1; i in names; i++) printf "%-17s%s\n", names[i], $$2}' $(MAKEFILE_LIST)
 
-run: $(VENV)/.run ## run scenarios/city_evening.yaml (or SCENARIO=...), audit it and write a report
-	$(BIN)/recarga run $(SCENARIO)
+run: $(VENV)/.run ## run scenarios/city_evening.yaml with a control run (or SCENARIO=... without), audit it and write a report
 	@echo "The command is $(BIN)/recarga: $(BIN)/recarga --help lists what it can do."
+	$(BIN)/recarga run $(SCENARIO) $(RUN_ARGS)
 
 network: $(VENV)/.run ## run three nodes and a broker on this machine, without Docker, until Ctrl-C
 	$(BIN)/recarga up

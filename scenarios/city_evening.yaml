@@ -1,54 +1,64 @@
 # yaml-language-server: $schema=scenario.schema.json
-# A plausible evening with a killed node; 'make run' runs it.
+# An evening with races and a killed node; 'make run' runs it.
 name: city_evening
 description: >-
-  An evening in a city: three companies, 90 points, 300 drivers. Residents top up at wallboxes, and taxis compete for the few
-  fast chargers. One company's server is killed at the busiest time, and comes back.
+  An evening in a city: three companies, 180 points, 1,000 drivers. Taxis watch the few fast chargers, and race for each one
+  that is freed. At 18:00 a match ends and some 250 drivers open the app. In that burst one company's server is killed.
 seed: 1
 time:
-  start: 2026-05-04T16:30:00-03:00
-  duration_s: 10800
-  scale: 150
+  start: 2026-05-04T17:00:00-03:00
+  duration_s: 5400
+  scale: 60
 network:
   nodes: 3
-  points_per_node: 30
+  points_per_node: 60
   area: {lat: -8.063, lon: -34.871, radius_m: 3000}
+  currency: BRL
   kinds:
-    - {share: 9, max_power_w: 22000, connector: Type 2, price_per_kwh_minor: 139}
+    - {share: 13, max_power_w: 22000, connector: Type 2, price_per_kwh_minor: 139}
     - {share: 1, max_power_w: 120000, connector: CCS2, price_per_kwh_minor: 219}
   terms: {no_show_s: 600, early_start_s: 600, late_stop_s: 900, cancel_until_s: 0}
 fleet:
-  vehicles: 300
-  popularity_zipf_s: 2
+  vehicles: 1000
+  popularity_zipf_s: 0.3
+  look_radius_m: 1000
+  meter_every_s: 3600
   arrivals:
-    - {from_s: 0, weight: 2}
-    - {from_s: 2700, weight: 3}
-    - {from_s: 8100, weight: 2}
+    - {from_s: 0, weight: 1}
+    - {from_s: 3600, weight: 340} # the final whistle
+    - {from_s: 3605, weight: 1}
   classes:
     - name: resident
       share: 3
       connectors: [Type 2]
-      lead_s: {uniform: [0, 2400]}
-      stay_s: {triangular: [2700, 3300, 4500]}
-      wanted_wh: {triangular: [4000, 5500, 7500]}
-      attempts_max: 8
+      walk_up_share: 0.75
+      lead_s: {uniform: [0, 900]}
+      stay_s: {triangular: [900, 1200, 1800]}
+      wanted_wh: {triangular: [2000, 2700, 3500]}
       battery: {max_power_w: 11000}
     - name: taxi
       share: 1
       connectors: [CCS2]
-      insists_share: 0.7 # on the charger at their rank
+      insists_share: 1 # on the charger at their rank
+      watch_share: 1
       walk_up_share: 0
-      lead_s: {uniform: [0, 600]}
-      stay_s: {triangular: [900, 1200, 1500]}
-      wanted_wh: {triangular: [8000, 11000, 14000]}
-      patience_s: {uniform: [600, 1800]}
+      lead_s: 0
+      lateness_s: {uniform: [0, 60]}
+      stay_s: {triangular: [600, 720, 900]}
+      wanted_wh: {triangular: [5000, 7000, 9000]}
+      patience_s: {uniform: [900, 1800]}
       attempts_max: 8
       battery: {max_power_w: {triangular: [60000, 90000, 150000]}, soc_at_arrival: {uniform: [0.1, 0.3]}}
+virtual:
+  fsync_ms: {uniform: [2, 10]} # the network disk of a rented server
+  links: # phones
+    - {from: [vehicles], to: [server1, server2, server3], latency_ms: {lognormal: [25, 0.2]}}
+    - {from: [server1, server2, server3], to: [vehicles], latency_ms: {lognormal: [25, 0.2]}}
 faults:
-  - {at_s: 5400, kind: crash, node: server2, for_s: 240}
+  - {at_s: 3604, kind: crash, node: server2, for_s: 120, during_commit: true}
 slo:
   - p99(reserve.latency_ms) < 250
-  - goodput >= 90 % * offered
-  - served_share >= 70 %
-  - staleness_ms_p99 < 1000
+  - goodput >= 80 % * offered
+  - served_share >= 60 %
+  - max(staleness_ms) < 1000
   - recovery_s < 30

@@ -1,0 +1,157 @@
+"""A run says what put its promises to the test, and its control run shows that they could have been broken."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+
+from tests.sim.cli.commands import recarga
+from tests.test_tutorials import blocks, missing
+
+pytestmark = pytest.mark.slow
+
+CALM = """\
+name: race
+time: {start: 2026-05-04 17:00, time_zone: America/Recife, duration_s: 120}
+network: {nodes: 2, points_per_node: 2}
+fleet: {vehicles: 4, classes: [{stay_s: 300, lead_s: 60}]}
+"""
+CROWDS = "virtual: {crowds_per_hour: 120, crowd_size: 8, fsync_ms: 100}\n"
+WATCHERS = """\
+name: race
+time: {duration_s: 60}
+network: {nodes: 1, points_per_node: 1}
+fleet:
+  vehicles: 4
+  classes:
+    - {watch_share: 1, walk_up_share: 0, no_show_share: 0, cancel_share: 0, overstay_share: 0, lateness_s: 0,
+       lead_s: 0, stay_s: 600, wanted_wh: 1000, patience_s: 1200}
+"""
+SCREEN = (24, 100)
+"""Rows and columns."""
+
+
+@pytest.fixture(autouse=True)
+def _elsewhere(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+def run(scenario, *options, out="r"):
+    if "\n" in scenario:
+        Path("race.yaml").write_text(scenario)
+        scenario = "race.yaml"
+    said = recarga("run", scenario, "--out", out, *options)
+    return said, json.loads(Path(out, "report.json").read_bytes())
+
+
+def rows_on_screen(printed):
+    """Without the lines of progress, which a terminal replaces by a bar."""
+    lines = [line for line in printed.splitlines() if not line.startswith(("starting", "driving", "control run"))]
+    return sum(len(line) // SCREEN[1] + 1 for line in lines)
+
+
+def test_a_run_without_a_race_says_so_and_its_control_warns():
+    said, report = run(CALM, "--control")
+    assert (said.code, report["races"]["count"], report["control"]["double_bookings"]) == (0, 0, 0)
+    assert re.findall(r"(P\d+) .* PASS +no race: set virtual.crowds_per_hour", said.out) == ["P1", "P5"]
+    assert "WARNING: The control run has no double booking" in said.out
+    assert "Nothing put P1, P2, P4, P5" in said.out.splitlines()[-1]
+    assert "no race: set virtual.crowds_per_hour" in Path("r/report.html").read_text()
+
+
+@pytest.mark.parametrize(
+    ("more", "promises"),
+    [
+        (CROWDS, ["P1", "P5"]),
+        ("faults: [{at_s: 30, kind: crash, node: server1, for_s: 5}]", ["P2", "P7"]),
+        ("virtual: {repeat_share: 1}", ["P4"]),
+        ("virtual: {crowds_per_hour: 600, crowd_size: 32, limits: {mailbox_capacity: 1}}", ["P10"]),
+    ],
+    ids=["races", "crash", "repeats", "overload"],
+)
+def test_the_key_that_is_named_puts_the_promise_to_the_test(more, promises):
+    before, after = run(CALM, out="before")[1], run(CALM + more, out="after")[1]
+    for name in promises:
+        challenge = before["promises"][name]["challenge"]
+        assert challenge["count"] == 0
+        assert challenge["key"].rpartition(".")[2] in more
+        assert after["promises"][name]["challenge"]["count"] > 0
+
+
+def test_the_control_run_has_the_double_bookings_of_the_run_without_locking():
+    said, report = run(CALM + CROWDS, "--control")
+    races, control = report["races"], report["control"]
+    # A commit takes longer than any crowd, so without the mailbox all eight get a free window.
+    assert control["double_bookings"] == 7 * races["won"] > 0
+    assert f"Without the mailbox, the same run has {control['double_bookings']} double bookings." in said.out
+    assert (said.code, said.out.splitlines()[-1][:11], "WARNING" in said.out) == (0, "PASS: race:", False)
+
+    failed, alone = run(*control["command"].split()[2:], out="alone")
+    assert (failed.code, alone["promises"]["P1"]["double_bookings"]) == (99, control["double_bookings"])
+    assert rows_on_screen(failed.out) <= SCREEN[0]
+    page = Path("alone/report.html").read_text()
+    assert page.index("Did the servers hold?") < page.index("Were the drivers served?")
+
+    recarga("report", "r")
+    page = Path("r/report.html").read_text()
+    assert (
+        page.index(" at once</h3>") < page.index("first double booking of the control run") < page.index("Main charts")
+    )
+
+
+def test_a_diagram_has_only_local_times():
+    diagram = run(CALM + CROWDS, "--control")[1]["control"]["diagram"]
+    text = " ".join([diagram["summary"], *(step["text"] for step in diagram["steps"])])
+    assert (
+        set(re.findall(r"(\d\d):\d\d:\d\d", diagram["summary"])) == set(re.findall(r"(\d\d):\d\d:\d\d", text)) == {"17"}
+    )
+
+
+@pytest.mark.parametrize("options", [["--mode", "model"], ["--mode", "local"], ["--set", "network.strategy=none"]])
+def test_a_run_that_can_have_no_control_is_refused_before_it_begins(options):
+    said = recarga("run", "smoke", "--control", "--out", "r", *options)
+    assert (said.code, "--control" in said.err, Path("r").exists()) == (2, True, False)
+
+
+def test_drivers_who_watch_a_point_race_when_it_is_freed():
+    """Three ask when the first vehicle leaves, and the two losers when the second does."""
+    report = run(WATCHERS)[1]
+    assert report["races"] == {"count": 2, "requests": 5, "won": 2}
+    assert report["service"]["served"] == 4
+
+
+def test_a_driver_stops_watching_when_patience_ends():
+    report = run(WATCHERS.replace("patience_s: 1200", "patience_s: 5").replace("wanted_wh: 1000", "wanted_wh: 9000"))[1]
+    assert report["drivers"]["outcomes"] == {"served": 1, "gave_up": 3}
+
+
+def test_a_crash_during_a_commit_cuts_off_a_request():
+    said, report = run(
+        WATCHERS + "faults: [{at_s: 0, kind: crash, node: server1, for_s: 2, during_commit: true}]",
+        "--set",
+        "time.duration_s=9",
+    )
+    assert report["faults"][0]["interrupted"] == 1
+    assert report["promises"]["P4"]["challenge"]["count"] > 0
+    assert "1 request cut off; for 2" in said.out
+
+
+def test_smoke_fails_without_locking():
+    assert run("smoke", "--set", "network.strategy=none")[1]["promises"]["P1"]["verdict"] == "FAIL"
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("seed", [1])
+def test_the_first_run_could_have_failed(seed):
+    said, report = run("city_evening", "--control", "--seed", str(seed))
+    assert (said.code, "WARNING" in said.out) == (0, False)
+    assert report["run"]["vehicles"] >= 1000
+    assert report["service"]["served"] > 600
+    assert report["races"]["won"] >= 50
+    assert report["control"]["double_bookings"] >= 10
+    assert report["faults"][0]["interrupted"] > 0
+    assert report["staleness"]["behind"] > 0
+    assert rows_on_screen(said.out) <= SCREEN[0]
+    [shown] = [text for kind, text in blocks("../../README.md") if kind == "text"]
+    assert missing(shown, said.out) == []
