@@ -16,13 +16,13 @@ def test_a_limit_that_fails_is_exit_code_99_and_stands_in_the_summary(tmp_path: 
     run = tmp_path / "run"
     said = recarga("run", str(SMOKE), "--set", "slo=[offered < 10]", "--out", str(run))
     assert said.code == 99
-    assert "FAIL: smoke: A limit did not hold: offered < 10 (it was " in said.out
+    assert "FAIL: smoke: The limit offered < 10 does not hold: it was " in said.out
     assert json.loads((run / "report.json").read_bytes())["slo"][0]["verdict"] == "FAIL"
     (run / "report.html").unlink()
     (run / "tables" / "points.csv").unlink()
     again = recarga("report", str(run))
     assert again.code == 99
-    assert "A limit did not hold" in again.out
+    assert "The limit offered < 10 does not hold" in again.out
     assert (run / "report.html").exists()
     assert (run / "tables" / "points.csv").exists()
 
