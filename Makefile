@@ -8,7 +8,9 @@ RUN_ARGS ?= $(if $(filter file,$(origin SCENARIO)),--control)
 PYTEST_ARGS ?=
 # The tests start hundreds of processes; with bytecode files, each module is compiled only once.
 unexport PYTHONDONTWRITEBYTECODE
-SEEDS ?= 1..2000
+# Explorations run so many seeds that were never run before, or the range SEEDS=A..B.
+SEED_COUNT ?= 2000
+SEED_OPTION = $(if $(SEEDS),--seeds $(SEEDS),--new-seeds $(SEED_COUNT))
 
 # Docker Compose 2, or 1 if that is missing
 COMPOSE ?= $(shell docker compose version >/dev/null 2>&1 && echo docker compose || echo docker-compose)
@@ -17,7 +19,8 @@ TRIO_PROJECT ?= recarga-trio
 export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
-.PHONY: run network explore nightly test test-all test-slow test-long test-containers test-lowest mutants check check-web bench soak rough schemas docs lock clean help \
+.PHONY: run network explore nightly test test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest \
+	mutants check check-web bench soak rough schemas docs lock clean help \
 	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build down
 
 help: ## list the targets
@@ -35,21 +38,39 @@ test: WORKERS = 2
 test: $(VENV)/.dev check ## run 'make check', then the quick tests
 	$(BIN)/python -m pytest -m 'not (long or slow or system)' $(PARALLEL) $(PYTEST_ARGS)
 
-test-all: $(VENV)/.dev ## run the tests that 'make test' leaves out: 'make test-slow', 'make test-long', 'make test-containers'
+test-all: $(VENV)/.dev ## run the tests that 'make test' leaves out: 'make test-slow', 'make test-long', 'make test-containers', 'make test-nightly'
 	$(MAKE) test-slow
 	$(MAKE) test-long
 	$(MAKE) test-containers
+	$(MAKE) test-nightly
 
 test-slow: $(VENV)/.dev ## run the tests that take a second or more, or start real processes, but are not long
 	$(BIN)/python -m pytest -m '(slow or system) and not long' $(PARALLEL) $(PYTEST_ARGS)
 
 test-long: $(VENV)/.dev ## run the long tests without containers: cycles of kill -9, long runs, the web client
-	$(BIN)/python -m pytest -m '$(LONG)' --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m '($(LONG)) and not nightly' --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)
 
 LONG ?= long
 
-test-containers: $(VENV)/.dev ## run the tests of the image and the compose files; needs Docker
-	$(BIN)/python -m pytest -m long tests/deploy $(PYTEST_ARGS)
+# One worker for the containers, and one for the chart, which needs none.
+test-containers: WORKERS = 2
+test-containers: $(VENV)/.dev ## run the tests of the image, the compose files and the Helm chart; needs Docker
+	$(BIN)/python -m pytest -m '$(NOT_QUICK)' tests/deploy $(PARALLEL) $(PYTEST_ARGS)
+
+# CI divides the slow and long tests by their paths, so that each is in one of test-containers, test-web and test-rest.
+NOT_QUICK := (slow or system or long) and not nightly
+# where Chromium loads pages from a server
+WEB_TESTS := tests/nodes/web tests/nodes/api/test_docs_page.py
+
+test-web: $(VENV)/.dev ## run the slow and long tests of the web client
+	$(BIN)/python -m pytest -m '$(NOT_QUICK)' $(WEB_TESTS) $(PARALLEL) $(PYTEST_ARGS)
+
+test-rest: $(VENV)/.dev ## run the slow and long tests that are in neither 'make test-web' nor 'make test-containers'
+	$(BIN)/python -m pytest -m '$(NOT_QUICK)' $(addprefix --ignore=,tests/deploy $(WEB_TESTS)) $(PARALLEL) $(PYTEST_ARGS)
+
+test-nightly: $(VENV)/.dev ## run the tests that CI leaves out: load tests and further seeds; one needs Docker
+	$(BIN)/python -m pytest -m nightly --ignore=tests/deploy $(PARALLEL) $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m nightly tests/deploy $(PYTEST_ARGS)
 
 test-lowest: $(VENV)/.dev ## run some tests with the lowest versions of all dependencies that pyproject.toml allows
 	$(LOWEST_PYTHON) -m venv --clear --without-pip $(LOWEST)
@@ -58,6 +79,9 @@ test-lowest: $(VENV)/.dev ## run some tests with the lowest versions of all depe
 
 LOWEST := build/lowest
 LOWEST_PYTHON ?= $(BIN)/python
+# A later Python, if there is one; those of pyenv are not on the path.
+LATER_PYTHON = $(shell for python in python3.13 python3.12 "$$(pyenv root 2>/dev/null)"/versions/3.1[23].*/bin/python $(PYTHON); \
+	do "$$python" -c "" 2>/dev/null && echo "$$python" && break; done)
 # at least one file for each dependency
 LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test_points_and_sessions.py auth/test_keys.py \
 	auth/test_tokens.py clients/terminal/test_app.py::test_the_application_is_translated_to_portuguese contracts/test_bus_contract.py \
@@ -67,8 +91,8 @@ LOWEST_TESTS := tests/test_private_members.py $(addprefix tests/nodes/, api/test
 	runs/test_virtual_run.py scenario/test_load.py) tests/recarga/test_frames.py tests/test_notebook.py
 
 # The other tests wait half of the time, so four workers use two cores. The tests of a file share expensive fixtures, so they run in
-# one worker. Tests of containers run one by one, because they use fixed ports; and never beside other tests with a browser,
-# because new network interfaces make Chromium abort page loads.
+# one worker. Tests of containers run one by one, because they use fixed ports; and never beside WEB_TESTS, because new
+# network interfaces make Chromium abort requests.
 WORKERS ?= 4
 PARALLEL = -n $(WORKERS) --dist loadfile --no-loadscope-reorder
 
@@ -115,20 +139,22 @@ schemas: $(VENV)/.dev ## write the generated documents: JSON and SQL schemas, Op
 docs: $(VENV)/.docs ## build the manual as a site with search, in build/site; a broken link is an error
 	$(BIN)/python -m docs._tools.site
 
-explore: $(VENV)/.run ## run 2,000 seeds with random faults (or SEEDS=A..B), on all cores
-	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)
+explore: $(VENV)/.run ## run 2,000 new seeds with random faults (or SEED_COUNT=N, or SEEDS=A..B), on all cores
+	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
 
-nightly: $(VENV)/.dev ## run 'make explore', the same for trips, stations, power, tariffs, takeovers and companies, every planted bug, 200 seeds twice, long queueing tests
-	$(BIN)/recarga explore scenarios/exploration.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/stations.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/power_exploration.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/takeovers.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/companies_exploration.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/cells_exploration.yaml --seeds $(SEEDS)
-	$(BIN)/recarga explore scenarios/trips_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
-	$(BIN)/recarga explore scenarios/tariff_exploration.yaml --seeds $(SEEDS) --set virtual.retirements_per_hour=20
+nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make explore', the same for trips, stations, power, tariffs, takeovers and companies, every planted bug, 200 seeds twice, long queueing tests
+	$(MAKE) test-nightly
+	$(MAKE) test-lowest LOWEST_PYTHON=$(LATER_PYTHON)
+	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/trips_exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/stations.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/power_exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/tariff_exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/takeovers.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/companies_exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/cells_exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/trips_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
+	$(BIN)/recarga explore scenarios/tariff_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/stations.yaml --planted all
@@ -218,4 +244,10 @@ $(VENV)/.dev: $(VENV)/bin/python pyproject.toml
 
 $(VENV)/.docs: $(VENV)/bin/python pyproject.toml
 	$(call install,.[docs])
+	@touch $@
+
+# For RECARGA_OTHER_PYTHON in CI: a test compares a run there with its own.
+build/later/.run: $(VENV)/bin/python pyproject.toml
+	$(LATER_PYTHON) -m venv --clear --without-pip $(@D)
+	$(UV) pip install --quiet --python $(@D)/bin/python -e .
 	@touch $@

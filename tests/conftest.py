@@ -40,8 +40,9 @@ os.environ.setdefault("TEXTUAL_ANIMATIONS", "none")  # Textual's pilot waits for
 
 def pytest_configure(config: pytest.Config) -> None:
     """Let Ctrl-C reach the processes that tests start. A shell makes programs in the background (``make test &``) ignore it."""
-    config.addinivalue_line("markers", "long_for(*ids): the cases with one of these parameter ids are long")
-    config.addinivalue_line("markers", "long_except(*ids): the cases without any of these parameter ids are long")
+    for kind in ("long", "nightly"):
+        config.addinivalue_line("markers", f"{kind}_for(*ids): the cases with one of these parameter ids are {kind}")
+        config.addinivalue_line("markers", f"{kind}_except(*ids): the cases without any of these ids are {kind}")
     config.addinivalue_line("markers", "browser: may open pages in Chromium; set by tests/conftest.py")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
@@ -54,14 +55,17 @@ def _imports_chromium(module: ModuleType) -> bool:
 
 
 def pytest_itemcollected(item: pytest.Item) -> None:
-    """Mark the tests with a browser, and the cases that repeat others with a further seed or adapter."""
+    """Mark the tests with a browser, and the cases that repeat others with a further seed or adapter. Nightly ones are long."""
     if isinstance(item, pytest.Function) and ("chromium" in item.fixturenames or _imports_chromium(item.module)):
         item.add_marker(pytest.mark.browser)
     ids = f"-{item.name.partition('[')[2].removesuffix(']')}-"
-    for name, is_long_if_named in (("long_for", True), ("long_except", False)):
-        for marker in item.iter_markers(name):
-            if any(f"-{each}-" in ids for each in marker.args) == is_long_if_named:
-                item.add_marker(pytest.mark.long)
+    for kind in ("long", "nightly"):
+        for name, is_marked_if_named in ((f"{kind}_for", True), (f"{kind}_except", False)):
+            for marker in item.iter_markers(name):
+                if any(f"-{each}-" in ids for each in marker.args) == is_marked_if_named:
+                    item.add_marker(kind)
+    if item.get_closest_marker("nightly"):
+        item.add_marker("long")
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -71,10 +75,17 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 class _ByFixtures(LoadFileScheduling):
-    """Gives all tests of reports to one worker, because their files share the sample runs."""
+    """Gives all tests of reports to one worker, because their files share the sample runs; and all tests of containers,
+    which share the image and fixed ports.
+    """
 
     def _split_scope(self, nodeid: str) -> str:
-        return "reports" if nodeid.startswith("tests/sim/report/") else super()._split_scope(nodeid)
+        file = super()._split_scope(nodeid)
+        if file.startswith("tests/sim/report/"):
+            return "reports"
+        if file.startswith("tests/deploy/") and file != "tests/deploy/test_chart.py":
+            return "containers"
+        return file
 
 
 @pytest.hookimpl(optionalhook=True)

@@ -86,9 +86,11 @@ def _is_standby(pair: Project, service: str) -> bool:
         return False
 
 
-def test_the_proxy_carries_5000_stations(pair: Project) -> None:
+@pytest.mark.nightly_for("5000")
+@pytest.mark.parametrize("count", [100, 5000])
+def test_the_proxy_carries_many_stations(pair: Project, count: int) -> None:
     """From inside its network namespace: the engine's forwarder of loopback ports takes six files for each connection."""
     beside = ("--rm", f"--network=container:{pair.container('proxy')}", "--ulimit=nofile=6000", "--no-healthcheck")
     python = (f"--volume={ROOT / 'tests'}:/tmp/tests:ro", "--entrypoint=python", f"recarga:{TAG}")
-    program = ("-m", "tests.deploy.stations", str(PORT), pair.token("operator", "ops"), "5000")
-    assert run("docker", "run", *beside, *python, *program) == "5000\n"
+    program = ("-m", "tests.deploy.stations", str(PORT), pair.token("operator", "ops"), str(count))
+    assert run("docker", "run", *beside, *python, *program) == f"{count}\n"

@@ -373,7 +373,7 @@ async def test_the_epoch_rises_though_nothing_else_happens(world: StoreWorld) ->
     await store.close()
 
 
-@pytest.mark.long_except("0")
+@pytest.mark.nightly_except("0")
 @on_disk
 @pytest.mark.parametrize("seed", range(3))
 @played

@@ -305,7 +305,7 @@ async def cause_trouble(station, random):
 
 @pytest.mark.parametrize("dialect", [Dialect16, Dialect201])
 @pytest.mark.parametrize("seed", range(6))
-@pytest.mark.long_except("0")
+@pytest.mark.nightly_except("0")
 def test_whatever_happens_every_watt_hour_is_reported_once(seed, dialect):
     """Connections break, responses are lost, the power fails. What the central system can bill is what was charged."""
     random = Random(seed)

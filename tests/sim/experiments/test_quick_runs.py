@@ -132,7 +132,7 @@ def assert_same_as_with_files(task: Task, folder: Path) -> Result:
 
 
 @pytest.mark.parametrize(
-    "seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.long) for seed in range(8, 100)), 302]
+    "seed", [*range(8), *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(8, 100)), 302]
 )
 def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path: Path) -> None:
     """With seed 302 a driver's patience ends in the instant in which a vehicle becomes full."""
@@ -143,7 +143,7 @@ def test_random_scenarios_have_the_same_result_without_files(seed: int, tmp_path
     assert_same_as_with_files(task, tmp_path / "run")
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.long) for seed in range(1, 24))])
+@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.nightly) for seed in range(1, 24))])
 def test_random_scenarios_with_tariffs_have_the_same_result_without_files(seed: int, tmp_path: Path) -> None:
     rng = Random(seed)
     data = random_scenario(rng, tmp_path)

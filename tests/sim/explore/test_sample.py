@@ -9,17 +9,17 @@ from sim.scenario.load import load_scenario
 
 pytestmark = pytest.mark.system
 
-SEEDS = range(1, 3)
-"""``make nightly`` plays 200 twice."""
 EXPLORATION = Path("scenarios/exploration.yaml")
 THROUGH_API_SHARE = 0.25
 
 
 @pytest.mark.long
-def test_a_sample_of_seeds_breaks_nothing_and_repeats() -> None:
+@pytest.mark.nightly_except("1")
+@pytest.mark.parametrize("seed", [1, 2])
+def test_a_sample_of_seeds_breaks_nothing_and_repeats(seed: int) -> None:
     """Every seed runs in two processes with different hash seeds, a quarter of them through the HTTP API."""
-    plan = Plan(load_scenario(EXPLORATION).resolved, SEEDS, through_api_share=THROUGH_API_SHARE)
-    playings = list(explore_twice(plan, 2, None, None))
+    plan = Plan(load_scenario(EXPLORATION).resolved, range(seed, seed + 1), through_api_share=THROUGH_API_SHARE)
+    playings = list(explore_twice(plan, 1, None, None))
     assert [playing.outcome.first_failure for playing in playings if playing.outcome.failed] == []
     assert [playing.outcome.seed for playing in playings if not playing.same] == []
-    assert sorted(playing.outcome.seed for playing in playings) == sorted([*SEEDS, *SEEDS])
+    assert [playing.outcome.seed for playing in playings] == [seed, seed]
