@@ -118,8 +118,8 @@ class Project:
 def project(name: str, *files: str) -> Iterator[Project]:
     """Have a project; what it started is removed at the end, and what a test before it left behind at the beginning."""
     made = Project(name, *files)
-    made.compose("down", "--volumes", "--remove-orphans", "--timeout", "5")
+    made.compose("down", "--volumes", "--remove-orphans", "--timeout", "0")
     try:
         yield made
     finally:
-        made.compose("down", "--volumes", "--remove-orphans", "--timeout", "30")
+        made.compose("down", "--volumes", "--remove-orphans", "--timeout", "0")  # their data goes, too

@@ -57,7 +57,8 @@ class Terminal:
         """Press the key that ends the target, and wait for its end."""
         os.write(self._own, key.encode())
         until_s = time.monotonic() + 120
-        while self.process.poll() is None and time.monotonic() < until_s:
+        while self.process.poll() is None:
+            assert time.monotonic() < until_s, _ESCAPES.sub(b"", self.seen)[-8000:].decode(errors="replace")
             self._read()
 
     def _read(self) -> None:
