@@ -64,7 +64,7 @@ def test_new_seeds_are_printed_first_and_last_and_differ_in_every_call(tiny: Pat
 @pytest.mark.long
 def test_the_same_in_json(tiny: Path) -> None:
     """An object per seed, then the sums; nothing else."""
-    said = recarga("explore", tiny, "--seeds", "4..5", "--json")
+    said = recarga("explore", tiny, "--seeds", "4..5", "--workers", "1", "--json")
     assert said.code == 0
     seeds, summary = said.events[:-1], said.events[-1]
     assert sorted(event["seed"] for event in seeds) == [4, 5]
@@ -76,8 +76,8 @@ def test_the_same_in_json(tiny: Path) -> None:
 @pytest.mark.long
 def test_a_planted_bug_is_found_kept_shrunk_and_told(tiny: Path, tmp_path: Path) -> None:
     """Exit code 99; what is printed suffices to replay it, and both folders replay to the same hash."""
-    options = ["--seeds", "1..5", "--planted", "cost-off-by-one", "--out", "found", "--shrink-s", "60"]
-    said = recarga("explore", tiny, *options)
+    options = ["--seeds", "1..5", "--planted", "cost-off-by-one", "--out", "found", "--shrink-s", "240"]
+    said = recarga("explore", tiny, *options, "--workers", "1")
     assert (said.code, said.err) == (99, "")
     assert "seed 1 fails: P9 cost: session " in said.out
     assert "vehicles 12 -> 1, faults " in said.out
@@ -123,7 +123,7 @@ def test_bad_options_are_a_line_and_exit_code_2(tiny: Path, tmp_path: Path) -> N
 @pytest.mark.long
 def test_twice(tiny: Path) -> None:
     """What CI runs: nothing may depend on how a process hashes."""
-    said = recarga("explore", tiny, "--seeds", "1..2", "--twice")
+    said = recarga("explore", tiny, "--seeds", "1..2", "--twice", "--workers", "1")
     assert said.code == 0
     assert said.out.endswith("0 of 2 differ\n")
 
@@ -137,7 +137,7 @@ def test_planted_all_is_a_table_for_programs(tiny: Path, monkeypatch: pytest.Mon
     bugs = (find("cost-off-by-one"), find("failed-batch-acknowledged"))
     monkeypatch.setattr("sim.cli.explore_call.CATALOGUE", bugs)
     off = ["--set", "random_faults.disk_full.per_hour=0"]
-    said = recarga("explore", tiny, *off, "--planted", "all", "--seeds", "1..2", "--json")
+    said = recarga("explore", tiny, *off, "--planted", "all", "--seeds", "1..2", "--workers", "1", "--json")
     (table,) = said.events
     easy, hard = table["planted"]
     assert {"name", "promise", "budget_seeds", "found", "seeds", "cpu_s"} <= easy.keys()

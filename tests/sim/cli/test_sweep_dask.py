@@ -63,7 +63,7 @@ def test_a_cluster_comes_to_the_same_sweep_as_this_machine(tmp_path: Path) -> No
         said = far.end()
     assert said.code == 0, said.err
     assert said.events[-1]["runs"] == 4
-    with command(tmp_path, *words, "--out", "near") as near:
+    with command(tmp_path, *words, "--workers", "1", "--out", "near") as near:
         assert near.end().code == 0
     one, other = (json.loads((tmp_path / name / "sweep.json").read_bytes()) for name in ("far", "near"))
     assert one["engine"].startswith("dask://")

@@ -109,7 +109,7 @@ def test_a_charge_that_is_begun_by_app_gets_a_vehicle(tmp_path: Path) -> None:
     """Else a newcomer would wait in vain. It leaves when the charge is stopped, so that the point is free again."""
     port = free_ports(1)
     url = f"http://127.0.0.1:{port}/v1"
-    options = ["--nodes", "1", "--points-per-node", "12", "--port", str(port), "--data", "data"]
+    options = ["--nodes", "1", "--points-per-node", "12", "--port", str(port), "--data", "data", "--no-history"]
     with command(tmp_path, "up", *options) as started:
         started.wait_for_line("Ctrl-C stops everything")
         wait_until(lambda: '"status":"Charging"' in get(f"{url}/stations")[1])
@@ -169,7 +169,7 @@ def test_without_stations_nobody_charges(tmp_path: Path) -> None:
 def test_in_json_and_killed_it_leaves_nothing_running_either(tmp_path: Path) -> None:
     """Nobody can clean up after SIGKILL but the children themselves."""
     options = ["--nodes", "1", "--points-per-node", "1", "--port", str(free_ports(1)), "--data", "data", "--json"]
-    with command(tmp_path, "up", *options) as started:
+    with command(tmp_path, "up", *options, "--no-history") as started:
         (ready,) = events_of(started.wait_for_line("ready"))
         assert get(f"{ready['urls']['server1']}/docs")[0] == 200
         children = started.children()
@@ -184,7 +184,7 @@ def test_a_port_that_is_taken_is_said(tmp_path: Path) -> None:
     with socket.create_server(("127.0.0.1", 0)) as other:
         port = other.getsockname()[1]
         options = ["--nodes", "1", "--points-per-node", "1", "--port", str(port), "--data", "data", "--json"]
-        with command(tmp_path, "up", *options) as started:
+        with command(tmp_path, "up", *options, "--no-history") as started:
             wait_until(started.children)
             children = started.children()
             said = started.end()

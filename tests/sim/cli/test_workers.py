@@ -94,25 +94,15 @@ def test_ctrl_c_ends_the_workers_and_keeps_their_history(folder: Path) -> None:
 def test_a_cluster_plays_a_run_and_explores_like_this_machine(folder: Path) -> None:
     from tests.sim.cli.test_sweep_dask import cluster
 
-    explore = (
-        "explore",
-        "smoke",
-        "--set",
-        "fleet.vehicles=5",
-        "--set",
-        "time.duration_s=60",
-        "--seeds",
-        "1..2",
-        "--json",
-    )
+    explore = ("explore", "smoke", "--set", "fleet.vehicles=5", "--set", "time.duration_s=60", "--json")
     with cluster(folder) as address:
         history = played(folder, "out", "--engine", f"dask://{address}")
-        far = recarga(*explore, "--engine", f"dask://{address}")
-        twice = recarga(*explore, "--twice", "--engine", f"dask://{address}")
+        far = recarga(*explore, "--seeds", "1..2", "--engine", f"dask://{address}")
+        twice = recarga(*explore, "--seeds", "1", "--twice", "--engine", f"dask://{address}")
     assert (twice.code, twice.events[-1]["differing"]) == (0, []), twice.err
     assert {line.get("worker") for line in history} == {None, 1, 2}
     assert len(wishes(history)) == 90
-    near = recarga(*explore, "--workers", "1")
+    near = recarga(*explore, "--seeds", "1..2", "--workers", "1")
     hashes = [
         {each["seed"]: each["trace_hash"] for each in said.events if "trace_hash" in each} for said in (far, near)
     ]

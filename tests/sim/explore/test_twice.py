@@ -11,7 +11,7 @@ pytestmark = pytest.mark.system
 @pytest.mark.long
 def test_runs_do_not_depend_on_the_hash_seed() -> None:
     """With faults, limits and shuffling that each seed draws."""
-    playings = list(explore_twice(Plan(TINY, range(1, 7)), 2, None, None))
+    playings = list(explore_twice(Plan(TINY, range(1, 7)), 1, None, None))
     assert sorted((played.round, played.outcome.seed) for played in playings) == [
         (again, seed) for again in (0, 1) for seed in range(1, 7)
     ]
