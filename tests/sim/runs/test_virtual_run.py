@@ -67,7 +67,7 @@ def test_another_python_gives_the_same_trace_hash(tmp_path: Path) -> None:
     """A seed that fails in one place must fail everywhere, whatever the versions of Python and of all dependencies."""
     python = os.environ.get("RECARGA_OTHER_PYTHON")
     if python is None:
-        pytest.skip("does not apply: no other Python is given in RECARGA_OTHER_PYTHON, as make test-lowest does")
+        pytest.skip("no other Python is given in RECARGA_OTHER_PYTHON, as .ci/run and make test-lowest do")
     path = scenario_of(5, tmp_path)
     here = VirtualRun(load_scenario(path), RunFolder(tmp_path / "here"), "test", lambda _: None).play()
     there = subprocess.run(

@@ -1,0 +1,87 @@
+# For .ci/run: the programs that tests need. What isn't installed on the machine or in the clone goes to the folder $work.
+
+install_debian_packages() {
+  command -v apt-get >/dev/null || return 0
+  local program missing=()
+  for program in mosquitto:mosquitto chromium-headless-shell:chromium-headless-shell ip:iproute2 promtool:prometheus node:nodejs npm:npm \
+    haproxy:haproxy pgbouncer:pgbouncer mosquitto_sub:mosquitto-clients; do
+    command -v "${program%%:*}" >/dev/null || [ -x "/usr/sbin/${program%%:*}" ] || missing+=("${program##*:}")
+  done
+  ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing+=(postgresql)
+  [ "${#missing[@]}" != 0 ] || return 0
+  apt-get update -qq
+  DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "${missing[@]}" >/dev/null
+}
+
+# from_conda_forge FOLDER PACKAGE...
+from_conda_forge() {
+  micromamba create --quiet --yes --override-channels --channel conda-forge --prefix "$@"
+}
+
+# The oldest supported Python. conda-forge's is built with profile-guided optimization, and needs a quarter less CPU time than pyenv's.
+install_python() {
+  if [ ! -e .venv ] && command -v micromamba >/dev/null; then
+    from_conda_forge "$PWD/build/python" python=3.11
+    make PYTHON=build/python/bin/python .venv/bin/python
+  fi
+  make .venv/.dev .venv/.docs build/later/.run
+}
+
+# A second library for charging stations: tests/nodes/stations/test_other_library.py.
+install_npm_packages() {
+  npm install --silent --no-audit --no-fund --prefix "$work/npm" ocpp-rpc@2.2.1
+  make node_modules/.package-lock.json
+}
+
+# Helm and Kubernetes' control plane, which Debian doesn't have: tests/deploy/test_chart.py.
+install_kubernetes() {
+  if command -v micromamba >/dev/null; then
+    from_conda_forge "$work/kubernetes" kubernetes-helm=4 kubernetes-server=1.34 kubernetes-client=1.34 etcd
+  elif ! command -v kube-apiserver >/dev/null; then
+    echo "*** NO KUBERNETES PROGRAMS, and no micromamba to install them: the tests of the Helm chart are skipped. ***"
+  fi
+}
+
+# A Docker engine: the one that is there, or one brought up by the program DOCKER_UP, which prints how to reach it.
+for program in "${DOCKER_UP:-}" ../shared/tools/docker-up; do
+  if [ -f "$program" ]; then DOCKER_UP=$program; break; fi
+done
+engine_pid() {
+  local pid
+  pid=$(cat "${DOCKER_UP_STATE:-/var/tmp/docker-up}/dockerd.pid" 2>/dev/null) && kill -0 "$pid" 2>/dev/null && echo "$pid" || true
+}
+
+start_engine() {
+  if ! docker info >/dev/null 2>&1 && [ -f "${DOCKER_UP:-}" ]; then
+    engine_pid >"$work/engine.before"
+    timeout --foreground 900 bash "$DOCKER_UP" >"$work/engine.env"
+  fi
+}
+
+use_engine() {
+  [ ! -f "$work/engine.env" ] || . "$work/engine.env"
+  docker info >/dev/null 2>&1 && return 0
+  if [ -f "${DOCKER_UP:-}" ]; then
+    echo "No Docker engine, though $DOCKER_UP is there to bring one up" >&2
+    exit 1
+  fi
+  cat >&2 <<'LOUD'
+*******************************************************************************
+*  NO DOCKER ENGINE: tests/deploy is skipped. Nothing above or below says     *
+*  anything about the image, the compose files and the make targets there.    *
+*******************************************************************************
+LOUD
+}
+
+# Only an engine that start_engine has started.
+stop_engine() {
+  [ -f "$work/engine.before" ] || return 0
+  local pid
+  pid=$(engine_pid)
+  [ -n "$pid" ] && [ "$pid" != "$(cat "$work/engine.before")" ] && kill "$pid" 2>/dev/null || return 0
+  for _ in $(seq 150); do
+    # A zombie has ended, too; in a container it may stay, because no parent collects it.
+    kill -0 "$pid" 2>/dev/null && ! grep -q '^State:.Z' "/proc/$pid/status" 2>/dev/null || break
+    sleep 0.2
+  done
+}
