@@ -10,7 +10,7 @@ import time
 from collections.abc import Mapping
 from typing import Self
 
-from tests.deploy.engine import ROOT
+from tests.deploy.engine import HEALTHY_S, ROOT
 
 CTRL_C = "\x03"
 IN_THE_FILTER = b"\x1b[4;3H"
@@ -42,7 +42,7 @@ class Terminal:
         self.process.wait()
         os.close(self._own)
 
-    def wait_for(self, words: bytes, within_s: float = 120) -> None:
+    def wait_for(self, words: bytes, within_s: float = HEALTHY_S) -> None:
         until_s = time.monotonic() + within_s
         while words not in self.seen and words not in _ESCAPES.sub(b"", self.seen):
             assert time.monotonic() < until_s, (words, _ESCAPES.sub(b"", self.seen)[-8000:].decode(errors="replace"))

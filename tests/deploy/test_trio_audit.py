@@ -1,5 +1,6 @@
 """The laboratory's fleet at the trio, while containers are killed and cut off; its audit judges what the databases hold."""
 
+import time
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -14,19 +15,28 @@ pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 PROMISES = ("P1", "P2", "P3", "P4", "P5", "P6", "P8", "P9")
 """P7 and P10 to P14 have no data in remote runs (docs/guides/load_test_running_nodes.md)."""
 VIOLATION = 99
+_IDLE_START_S = 20
+"""How long the trio takes to become healthy on an idle machine."""
 
 
 @pytest.fixture(scope="module")
 def trio(image: None) -> Iterator[Project]:
     with project("recarga-test-audit", "docker/compose.trio.yaml") as trio:
-        trio.compose("up", "-d")
-        trio.wait_until_healthy()
         yield trio
 
 
-def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, tmp_path: Path) -> None:
+@pytest.fixture(scope="module")
+def slowness(trio: Project) -> float:
+    """Start the trio; return by which factor that was slow. The fleet must outlast the faults, which are as much slower."""
+    began_s = time.monotonic()
+    trio.compose("up", "-d")
+    trio.wait_until_healthy()
+    return max(1, (time.monotonic() - began_s) / _IDLE_START_S)
+
+
+def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, slowness: float, tmp_path: Path) -> None:
     """Each of them judged by facts that were there to judge, and drivers noticed the faults."""
-    with remote_run(trio, tmp_path, duration_s=40) as run:
+    with remote_run(trio, tmp_path, duration_s=round(40 * slowness)) as run:
         run.wait_for_bookings(5)
         kill_and_start(trio, "server2")
         run.wait_for_bookings(3)
@@ -45,9 +55,9 @@ def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, tmp_path:
     assert sum(each["unavailable"] + each["unknown"] for each in asked) > 0, "no request met a fault"
 
 
-def test_an_older_copy_of_a_database_is_noticed(trio: Project, tmp_path: Path) -> None:
+def test_an_older_copy_of_a_database_is_noticed(trio: Project, slowness: float, tmp_path: Path) -> None:
     """The test of the test above: what was acknowledged and then lost is found, whether or not the node itself noticed."""
-    with remote_run(trio, tmp_path, duration_s=15) as run:
+    with remote_run(trio, tmp_path, duration_s=round(15 * slowness)) as run:
         run.wait_for_bookings(3, at="server1")
         trio.execute("server1", "recarga", "backup", "/data/old.db")
         run.wait_for_bookings(3, at="server1")
