@@ -16,7 +16,11 @@ from sim.worlds.process import Child, ChildError
 from tests.sim.planting import with_bug
 from tests.sim.runs.kill_cycles import KillCycles
 
-CYCLES = int(os.environ.get("RECARGA_KILL_CYCLES", "5"))
+_ASKED = os.environ.get("RECARGA_KILL_CYCLES")
+CYCLES = int(_ASKED or 5)
+with_cycles = pytest.mark.parametrize(
+    "cycles", [CYCLES] if _ASKED else [2, pytest.param(CYCLES, marks=pytest.mark.nightly)]
+)
 _CYCLE_S = 30
 """Two seconds suffice, but not on a busy machine."""
 
@@ -24,20 +28,22 @@ _CYCLE_S = 30
 @pytest.mark.system
 @pytest.mark.long
 @pytest.mark.timeout(60 + CYCLES * _CYCLE_S)
+@with_cycles
 @pytest.mark.parametrize("database", ["sqlite", "postgres"])
 async def test_no_acknowledged_reservation_is_lost(
-    database: str, tmp_path: Path, request: pytest.FixtureRequest
+    database: str, cycles: int, tmp_path: Path, request: pytest.FixtureRequest
 ) -> None:
     """The node's API, its database and the audit agree on that."""
     url = None if database == "sqlite" else request.getfixturevalue("new_database")()
-    soak = KillCycles(tmp_path / "run", CYCLES, seed=20260504, database_url=url)
+    soak = KillCycles(tmp_path / "run", cycles, seed=20260504, database_url=url)
     await _play_and_check(soak)
 
 
 @pytest.mark.system
 @pytest.mark.long
 @pytest.mark.timeout(60 + CYCLES * _CYCLE_S)
-async def test_no_acknowledged_reservation_is_lost_when_the_database_server_dies(tmp_path: Path) -> None:
+@with_cycles
+async def test_no_acknowledged_reservation_is_lost_when_the_database_server_dies(cycles: int, tmp_path: Path) -> None:
     """All processes of PostgreSQL are killed. The node then exits, because its memory is ahead of the disk."""
     with postgres(shared_buffers="32MB") as server:
         if isinstance(server, Unavailable):
@@ -49,7 +55,7 @@ async def test_no_acknowledged_reservation_is_lost_when_the_database_server_dies
                 await asyncio.wait_for(node.ended(), 60)
             await asyncio.to_thread(server.start)
 
-        soak = KillCycles(tmp_path / "run", CYCLES, 20260505, server.new_database("soak"), strike)
+        soak = KillCycles(tmp_path / "run", cycles, 20260505, server.new_database("soak"), strike)
         await _play_and_check(soak)
 
 
@@ -57,7 +63,7 @@ async def _play_and_check(soak: KillCycles) -> None:
     await soak.play()
     print(f"\n{soak.summary()}")
     ledger = soak.ledger
-    assert ledger.acknowledged >= CYCLES
+    assert ledger.acknowledged >= soak.cycles
     assert ledger.refused, "nobody competed for a window"
     assert ledger.unknown, "no request was under way at any kill"
     assert ledger.resolved == ledger.unknown
