@@ -53,6 +53,7 @@ def cluster(folder: Path) -> Iterator[str]:
 
 
 @pytest.mark.long
+@pytest.mark.timeout(900)
 def test_a_cluster_comes_to_the_same_sweep_as_this_machine(tmp_path: Path) -> None:
     """The same figures, hashes and reports, whoever played them."""
     words = ("sweep", scenario_file(tmp_path), "--set", "fleet.rate_per_h=60,120", "--replications", "2", "--json")

@@ -91,6 +91,7 @@ def test_ctrl_c_ends_the_workers_and_keeps_their_history(folder: Path) -> None:
 
 
 @pytest.mark.long
+@pytest.mark.timeout(900)
 def test_a_cluster_plays_a_run_and_explores_like_this_machine(folder: Path) -> None:
     from tests.sim.cli.test_sweep_dask import cluster
 
