@@ -17,6 +17,8 @@ PROMISES = ("P1", "P2", "P3", "P4", "P5", "P6", "P8", "P9")
 VIOLATION = 99
 _IDLE_START_S = 20
 """How long the trio takes to become healthy on an idle machine."""
+_SLOWNESS_MAX = 3
+"""A longer run would outlast the patience of ``RemoteRun.end``."""
 
 
 @pytest.fixture(scope="module")
@@ -31,7 +33,7 @@ def slowness(trio: Project) -> float:
     began_s = time.monotonic()
     trio.compose("up", "-d")
     trio.wait_until_healthy()
-    return max(1, (time.monotonic() - began_s) / _IDLE_START_S)
+    return min(max(1, (time.monotonic() - began_s) / _IDLE_START_S), _SLOWNESS_MAX)
 
 
 def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, slowness: float, tmp_path: Path) -> None:
