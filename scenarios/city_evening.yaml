@@ -60,5 +60,6 @@ slo:
   - p99(reserve.latency_ms) < 250
   - goodput >= 80 % * offered
   - served_share >= 60 %
-  - max(staleness_ms) < 1000
+  - staleness_ms_p99 < 1000
+  - max(staleness_ms) < 135000 # the others learn of the killed node's last commit when it is back
   - recovery_s < 30

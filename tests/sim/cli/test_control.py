@@ -142,7 +142,8 @@ def test_smoke_fails_without_locking():
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("seed", [1])
+@pytest.mark.nightly_except("1")
+@pytest.mark.parametrize("seed", range(1, 21))
 def test_the_first_run_could_have_failed(seed):
     said, report = run("city_evening", "--control", "--seed", str(seed))
     assert (said.code, "WARNING" in said.out) == (0, False)
@@ -151,7 +152,7 @@ def test_the_first_run_could_have_failed(seed):
     assert report["races"]["won"] >= 50
     assert report["control"]["double_bookings"] >= 10
     assert report["faults"][0]["interrupted"] > 0
-    assert report["staleness"]["behind"] > 0
+    assert seed != 1 or report["staleness"]["behind"] > 0
     assert rows_on_screen(said.out) <= SCREEN[0]
     [shown] = [text for kind, text in blocks("../../README.md") if kind == "text"]
     assert missing(shown, said.out) == []
