@@ -235,7 +235,17 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler) -> None:
         """
         bills, caller = filtered(handler, http, asked, is_by_end=True), caller_of(http)
         node_ids = _chosen(asked, node.billing.lists.nodes_of(bills, caller, of_all=True))
-        read = partial(read_totals, node.actor, node.store, node.fan_out, asked.by, bills, node_ids, caller)
+        read = partial(
+            read_totals,
+            node.actor,
+            node.store,
+            node.fan_out,
+            asked.by,
+            bills,
+            node_ids,
+            caller,
+            node.billing.at_partners,
+        )
         return await handler.answer_of_nodes(http, node_ids, read)
 
     @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer)

@@ -1,6 +1,7 @@
 """Totals of bills per driver or per point, added up over the nodes of a network."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 from itertools import chain, groupby
 from operator import attrgetter
 
@@ -8,6 +9,7 @@ from pydantic import TypeAdapter
 
 from nodes.actors.node_actor import NodeActor
 from nodes.billing import queries
+from nodes.billing.partner_items import PartnerItems
 from nodes.cluster.fan_out import FanOut, Question, api_get
 from nodes.domain.billing.bill import BillQuery
 from nodes.ports import Store
@@ -30,8 +32,9 @@ async def read_totals(
     query: BillQuery,
     node_ids: Sequence[str],
     caller: Caller | None,
+    at_partners: PartnerItems | None = None,
 ) -> Answer:
-    """Return these nodes' totals ``by`` driver or point.
+    """Return these nodes' totals ``by`` driver or point. Those of one driver include what they owe ``at_partners``.
 
     Each node gives its first rows in the order of their ids. So the rows that are returned are exact even if there are
     more. The largest rows of each node would not add up to the largest of all.
@@ -39,7 +42,11 @@ async def read_totals(
 
     async def own() -> tuple[list[queries.Subtotal], bool]:
         with node_actor.count_request():
-            return await store.read_long(queries.sum_bills_by, f"{by}_id", query, MAX_TOTALS + 1), False
+            rows = await store.read_long(queries.sum_bills_by, f"{by}_id", query, MAX_TOTALS + 1)
+            copies = [] if at_partners is None else await at_partners.bills(replace(query, is_current=True))
+        for bill in copies:
+            rows.append(queries.Subtotal(bill[f"{by}_id"], bill["currency"], 1, bill["energy_wh"], bill["incl_minor"]))
+        return rows, False
 
     call = api_get("/v1/totals", by=by, **{name: getattr(query, name) for name in _FILTERS})
     question = Question(

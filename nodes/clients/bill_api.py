@@ -8,7 +8,7 @@ from pydantic import BaseModel
 
 from nodes.billing.schemas import BillAnswer, ComparisonAnswer
 from nodes.clients.api import Network
-from nodes.clients.errors import InvalidResponse, NotFound, TemporaryFailure, Unreachable
+from nodes.clients.errors import InvalidResponse, NotAllowed, NotFound, TemporaryFailure, Unreachable
 from nodes.clients.http_client import Query, query_text
 from nodes.clients.objects import ApiObject, Identified, Json, Station
 from nodes.clients.output import Localizer, plain
@@ -124,8 +124,8 @@ class Bills:
             data = (await self._client.ask("GET", f"/v1/sessions/{quote(bill.session_id, safe='')}/signed-values")).data
         except NotFound:  # an operator has given the bill to another driver than the session's
             return None, None
-        except (TemporaryFailure, Unreachable):
-            if "via" not in bill.raw:  # the copy of a partner's bill is shown while that partner is down
+        except (NotAllowed, TemporaryFailure, Unreachable):
+            if "via" not in bill.raw:  # a partner's bill is shown without what only that partner can tell
                 raise
             return None, None
         return (data.get("verdict"), data.get("signed_wh")) if isinstance(data, dict) else (None, None)

@@ -11,6 +11,7 @@ from nodes.clients.commands.bills import _Bill, _bills, _locale, _write, check_e
 from nodes.clients.commands.command import CommandContext, add_command
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
+from nodes.clients.errors import NotFound
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone, parse_duration_s
 
@@ -61,30 +62,35 @@ async def _agree(
     """
     from nodes.clients.partner_api import Partner
 
-    known = await context.network.items(Partner, "/v1/partners", node=server)
-    own = next((each.raw["own"] for each in known if each.node == partner), None) or {}
-    is_new = not (own.get("accept_drivers") or own.get("send_drivers"))
-    accept, send = (
-        is_new or own[name] if given is None else given
-        for name, given in (("accept_drivers", accept), ("send_drivers", send))
-    )
-    body = {"accept_drivers": accept, "send_drivers": send, "group": group, "time_zone": time_zone}
     offline_s = None if offline_cards is None else parse_duration_s(offline_cards)
-    await _change(context, "PUT", partner, server, body | {"offline_cards_s": offline_s})
+    for node_id in await _own_nodes(context, server):
+        known = await context.network.items(Partner, "/v1/partners", node=node_id)
+        own = next((each.raw["own"] for each in known if each.node == partner), None) or {}
+        is_new = not (own.get("accept_drivers") or own.get("send_drivers"))
+        body: Json = {"group": group, "time_zone": time_zone, "offline_cards_s": offline_s}
+        for name, given in (("accept_drivers", accept), ("send_drivers", send)):
+            body[name] = (is_new or own[name]) if given is None else given
+        await _change(context, "PUT", partner, node_id, body)
 
 
 async def _end(context: CommandContext, partner: _Partner, server: _Servers = None) -> None:
     """End an agreement. What is booked can still be started, and is billed."""
-    await _change(context, "DELETE", partner, server, None)
+    for node_id in await _own_nodes(context, server):
+        await _change(context, "DELETE", partner, node_id, None)
 
 
-async def _change(context: CommandContext, method: str, partner: str, server: str | None, body: "Json | None") -> None:
+async def _own_nodes(context: CommandContext, server: str | None) -> list[str | None]:
+    """Return the node that is named, or all that the token is limited to. None: the one that answers."""
+    if server:
+        return [server]
+    return (await context.network.client.ask("GET", "/v1/session")).data.get("nodes") or [None]
+
+
+async def _change(context: CommandContext, method: str, partner: str, node_id: str | None, body: "Json | None") -> None:
     from nodes.clients.partner_api import Partner
 
-    network, path = context.network, f"/v1/partners/{quote(partner, safe='')}"
-    own = [server] if server else (await network.client.ask("GET", "/v1/session")).data.get("nodes") or [None]
-    for node_id in own:
-        _print(context, [await network.read(Partner, method, path, body, {"node": node_id})])
+    path = f"/v1/partners/{quote(partner, safe='')}"
+    _print(context, [await context.network.read(Partner, method, path, body, {"node": node_id})])
 
 
 def _print(context: CommandContext, partners: list["Partner"]) -> None:
@@ -117,13 +123,30 @@ async def _show(
     context: CommandContext,
     partner: Annotated[str | None, typer.Argument(metavar="PARTNER", help="A driver leaves it out.")] = None,
     month: _Month = None,
-    server: _Server = None,
+    server: _Servers = None,
 ) -> None:
-    """Show what is owed for a month, in each direction and currency."""
-    statement, localizer = await _statement(context, partner, month, server), context.localizer
+    """Show what is owed for a month, in each direction and currency.
+
+    Each node of a company has a statement of its own. With --json, that of one node is printed.
+    """
+    node_ids = await _own_nodes(context, server) if partner else [server]
     if context.json:
-        context.print_line(json_line(statement.raw))
-        return
+        context.print_line(json_line((await _statement(context, partner, month, server)).raw))
+        if len(node_ids) > 1:
+            context.warn(context.localizer("statement.one_node", nodes=", ".join(map(str, node_ids))))
+    elif len(node_ids) == 1:
+        _print_statement(context, await _statement(context, partner, month, server), partner)
+    else:
+        for node_id in node_ids:
+            context.print_line(f"{node_id}:")
+            try:
+                _print_statement(context, await _statement(context, partner, month, node_id), partner)
+            except NotFound as error:  # this node has no agreement with the partner
+                context.print_line(context.localizer.explain(error, 0))
+
+
+def _print_statement(context: CommandContext, statement: "Statement", partner: str | None) -> None:
+    localizer = context.localizer
     for side in ("receivable", "payable") if partner else ("payable",):
         amounts = [
             " + ".join(
