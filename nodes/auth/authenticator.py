@@ -144,6 +144,10 @@ class Authenticator:
         """Whether a node is among those that a key is limited to."""
         return any(node_id in (key.nodes or ()) for key in self.keys().keys)
 
+    def key_limits(self) -> list[frozenset[str] | None]:
+        """Return for each key of drivers or operators the nodes that it is limited to; None: it is for all."""
+        return [key.nodes for key in self.keys().keys if key.roles & {Role.DRIVER, Role.OPERATOR}]
+
     def _reload(self) -> KeySet:
         return self._take(self._source.reload())
 

@@ -6,7 +6,7 @@ stored the last position that this node confirmed to it over HTTP (``NodeView.at
 serves, and whenever gossip claims a longer history of it.
 
 Gossip alone has no other effect, because it can be forged. Peers' statements are weighted, because their addresses may come
-from forged gossip, too: see ``weight``.
+from forged gossip, too: see ``weight``. Those of other companies have no weight.
 """
 
 import asyncio
@@ -15,6 +15,7 @@ from collections.abc import Callable
 from nodes.cluster.gossip.messages import read_strictly
 from nodes.cluster.gossip.replication_responses import ConfirmedPosition
 from nodes.cluster.gossip.view import NodeView, View
+from nodes.cluster.rivals import Rivals
 from nodes.config import Limits
 from nodes.errors import RequestError
 from nodes.ports import Clock, Peers, Timer
@@ -34,7 +35,7 @@ def weight(peer: NodeView, vouched: bool) -> int:
 
 
 _ASKED_MAX = 16
-"""Peers asked at once, those with configured addresses first."""
+"""Peers asked at once: the company's own first, and of them those with configured addresses."""
 
 
 class RollbackDetector:
@@ -51,7 +52,9 @@ class RollbackDetector:
         limits: Limits,
         own: Callable[[], Witness],
         on_forked: Callable[[str], None],
+        rivals: Rivals | None = None,
     ) -> None:
+        self._rivals = rivals or Rivals(node_id, None, lambda _peer: False)
         self.checks = 0
         self.forked: str | None = None
         """The evidence that this node's database is an outdated copy, so that it must not serve; None: there is none."""
@@ -71,14 +74,18 @@ class RollbackDetector:
         self.checks += 1
         self._checked_s = self._clock.monotonic_s()
         known = [node for node in self._view.nodes.values() if node.url is not None]
-        known.sort(key=lambda node: (not node.is_configured, node.node_id))
+        known.sort(key=lambda node: (self._rivals.includes(node.node_id), not node.is_configured, node.node_id))
         positions = await asyncio.gather(*map(self._ask, known[:_ASKED_MAX]))
         epoch, ver = self._own()
         weight_sum, evidence = 0, []
         for node, seen in zip(known, positions, strict=False):
             if seen is not None and (seen.epoch > epoch or seen.ver > ver):
-                weight_sum += weight(node, seen.vouched)
-                evidence.append(f"{node.node_id} has seen epoch {seen.epoch}, ver {seen.ver}")
+                position = f"epoch {seen.epoch}, ver {seen.ver}"
+                if not self._rivals.disregards(
+                    node.node_id, f"it has seen a longer history of this node, to {position}"
+                ):
+                    weight_sum += weight(node, seen.vouched)
+                    evidence.append(f"{node.node_id} has seen {position}")
         if weight_sum >= WEIGHT_NEEDED and self.forked is None:
             self.forked = f"it is at epoch {epoch}, ver {ver}, and {', '.join(evidence)}"
             self._on_forked(self.forked)

@@ -12,6 +12,7 @@ from nodes.cluster.gossip.view import NodeView, View
 from nodes.cluster.membership.members import Members, Now
 from nodes.cluster.membership.prober import Prober
 from nodes.cluster.peers.fencing import FencedPeers, FencingState
+from nodes.cluster.rivals import Rivals
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
 from nodes.errors import NotServing, Superseded
@@ -41,10 +42,11 @@ class Membership:
         on_change: Callable[[NodeView], None],
         on_removed: Callable[[], None],
         on_replaced: Callable[[str], None] = lambda _node_id: None,
+        rivals: Rivals | None = None,
     ) -> None:
         """``state_of_points`` returns the number of this node's points, the journal's head and the points hash, if
         known. ``on_removed`` is called when an operator has removed this node, which is up; ``on_replaced`` with a peer
-        that has responded from a new process, though it never seemed down.
+        that has responded from a new process, though it never seemed down. The word of ``rivals`` never stops this node.
         """
         self.hash_for: Callable[[str, str | None], str | None] = lambda _node_id, of_all: of_all
         """Returns the hash of those of this node's points that a peer holds. The node sets it."""
@@ -56,6 +58,7 @@ class Membership:
         self._on_change = on_change
         self._on_removed = on_removed
         self._on_replaced = on_replaced
+        self._rivals = rivals
         self._testimony: dict[str, int] = {}
         """Peers that have met this node at a higher epoch, with the weight of their statements."""
         self.peers = FencedPeers(peers, lambda: self)
@@ -172,7 +175,9 @@ class Membership:
         error = Superseded(self.members.claim.node, self.members.claim.epoch, epoch)
         node = self._view.nodes.get(peer)
         if node is not None and node.url == url and peer not in self._testimony:
-            self._testimony[peer] = weight(node, vouched)
+            claim = f"it has met a later process of this node, of epoch {epoch}"
+            is_disregarded = self._rivals is not None and self._rivals.disregards(peer, claim)
+            self._testimony[peer] = 0 if is_disregarded else weight(node, vouched)
             if sum(self._testimony.values()) >= WEIGHT_NEEDED:
                 self._fencing.refuse(error)
             for other in list(self._view.nodes):
