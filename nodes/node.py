@@ -13,6 +13,7 @@ from nodes.actors.node_actor import NodeActor
 from nodes.actors.strategies import MakeTransactions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.monitor import AlertMonitor
+from nodes.alerts.of_partners import partner_conditions
 from nodes.alerts.queries import load as load_alerts
 from nodes.billing.partner_items import PartnerItems
 from nodes.billing.queries import load as load_billing
@@ -31,6 +32,7 @@ from nodes.cluster.membership.membership import Membership
 from nodes.cluster.membership.points_summary import PointsSummary
 from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.fencing import FencingState
+from nodes.cluster.rivals import KeyLimits, Rivals
 from nodes.config import NodeConfig
 from nodes.dispatcher import Dispatcher
 from nodes.domain.cluster import NodeState
@@ -133,6 +135,7 @@ class Node:
         random_bytes: Callable[[int], bytes] = secrets.token_bytes,
         has_threads: bool = False,
         lease: Lease | None = None,
+        key_limits: KeyLimits | None = None,
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
@@ -141,6 +144,7 @@ class Node:
         ``transactions`` carry out reservations instead of those of the configured strategy. ``random_bytes`` is the source of
         secrets; only simulations replace it. ``has_threads``: whether a site's scheduler may run in a thread.
         ``lease``: that of a process with standbys, started. The node answers and sends only while it is valid, and releases it.
+        ``key_limits``: of a node with keys; they tell which peers are other companies'.
         """
         node_id, limits = config.node_id, config.limits
         faults = None if buggify is never else buggify  # a live node does not even call it
@@ -174,6 +178,7 @@ class Node:
 
         # Other nodes
         self.fencing = FencingState(node_id, events.fenced, lease)
+        self.rivals = Rivals(node_id, key_limits, lambda peer: self.partners.agreements.get(peer).own is not None)
         self.view = View(
             node_id,
             config.cluster,
@@ -198,13 +203,20 @@ class Node:
             on_change=events.member_changed,
             on_removed=events.removed,
             on_replaced=lambda peer_id: self.peers.retry_now(peer_id),  # noqa: PLW0108 - they are created below
+            rivals=self.rivals,
         )
-        fenced_peers = self.membership.peers
-        self.peers = CircuitBreakerPeers(fenced_peers, clock, limits)
+        self.peers = CircuitBreakerPeers(self.membership.peers, clock, limits)
         self.replication = ReplicationEndpoint(self.actor, store, self.view, self.publisher, clock, limits)
-        self.anti_entropy = AntiEntropy(node_id, clock, fenced_peers, self.view, limits)
+        self.anti_entropy = AntiEntropy(node_id, clock, self.membership.peers, self.view, limits)
         self.rollback_detector = RollbackDetector(
-            node_id, clock, fenced_peers, self.view, limits, self.replication.position, events.forked
+            node_id,
+            clock,
+            self.membership.peers,
+            self.view,
+            limits,
+            self.replication.position,
+            events.forked,
+            self.rivals,
         )
 
         # Requests
@@ -252,7 +264,15 @@ class Node:
         # Observation
         self.alerts = AlertMonitor(
             self.actor,
-            Conditions(self.actor, self.stations, self.power, self.started_ms, self.retention, self.billing.issuer),
+            Conditions(
+                self.actor,
+                self.stations,
+                self.power,
+                self.started_ms,
+                self.retention,
+                self.billing.issuer,
+                partial(partner_conditions, self.partners, self.rivals),
+            ),
             clock,
         )
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)
@@ -274,6 +294,7 @@ class Node:
             trips=self.trips,
             rewrite_faults=self.alerts.rewrite_faults,
             pause_archiving=self.retention.paused,
+            rewrite_disputes=self.partners.books.rewrite_disputes,
         )
         self._connect_features()
 

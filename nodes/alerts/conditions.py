@@ -2,7 +2,7 @@
 
 import asyncio
 import shutil
-from collections.abc import Callable, Container, Iterator, Mapping
+from collections.abc import Callable, Container, Iterable, Iterator, Mapping
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from pathlib import Path
@@ -84,7 +84,9 @@ class Conditions:
         started_ms: int,
         archiver: Archiver,
         issuer: BillIssuer,
+        of_partners: Callable[[int], Iterable[Condition]] = lambda _now_ms: (),
     ) -> None:
+        self._of_partners = of_partners
         self.space = Space()
         self.count_standbys: Callable[[], int] | None = None
         """Set in a process with ``--standby``: how many others could take over."""
@@ -114,6 +116,7 @@ class Conditions:
         yield from self._of_disks(known, now_ms)
         yield from self._of_standbys(known, now_ms)
         yield from self._of_billing(known, now_ms)
+        yield from self._of_partners(now_ms)
 
     def of_bill(self, bill: Bill) -> Condition | None:
         """Return that a bill's tariff has a gap, if so. It lasts until the version that is in force now has been replaced."""
@@ -196,6 +199,14 @@ class Conditions:
                     yield Condition(AlertKind.SITE_PROBLEM, point.id, now_ms, replace(details, fault=slot.problem))
 
 
+_OF_PARTNERS = {
+    AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
+    AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",
+    AlertKind.CARD_CLAIMED_TWICE: "{subject} and another company claim the same card, which is refused",
+    AlertKind.MONTH_AHEAD: "The {details.fault}",
+}
+
+
 def described(alert: Alert) -> str:
     """Return an alert as one sentence."""
     subject, details = alert.subject, alert.details
@@ -223,3 +234,5 @@ def described(alert: Alert) -> str:
             return f"{subject} could not be billed; the node's log has the error, and its next start tries again"
         case AlertKind.DISK_FILLING:
             return f"The disk of {subject} has only {(details.free_bytes or 0) // 10**6:,} MB free"
+        case _:
+            return _OF_PARTNERS[alert.kind].format(subject=subject, details=details)

@@ -8,7 +8,7 @@ from hashlib import sha256
 from nodes.domain.amounts import minor_digits
 from nodes.domain.billing.bill import Bill, BillKind
 from nodes.domain.billing.rules import REFUND
-from nodes.domain.tariffs.pricing import Priced, Tariff, TaxAmount, cdr_members, simple_tariff, write_tariff
+from nodes.domain.tariffs.pricing import Period, Priced, Tariff, TaxAmount, cdr_members, simple_tariff, write_tariff
 from nodes.domain.tariffs.pricing.calendar import instant_text
 from nodes.domain.tariffs.pricing.numbers import decimal_text
 from nodes.domain.tariffs.pricing.tariff import Limit
@@ -47,7 +47,7 @@ class CdrFormat:
         """Return the CDR of a bill's JSON. A credit has its bill's data, with only ``total_cost`` negated."""
         bill = bill_from(json)
         is_credit = bill.kind is BillKind.CREDIT
-        periods = tuple(each.period() for each in bill.periods)
+        periods = tuple(each.period() for each in bill.periods) or (_whole_charge(bill),)
         priced = Priced(bill.currency, bill.excl_minor, bill.incl_minor, bill.lines, bill.taxes, periods)
         priced = priced.negated() if is_credit else priced
         owner = party_members(self.party)
@@ -111,6 +111,12 @@ class CdrFormat:
             "connector_format": "SOCKET" if standard == "IEC_62196_T2" else "CABLE",
             "connector_power_type": phases if is_ac else "DC",
         }
+
+
+def _whole_charge(bill: Bill) -> Period:
+    """A CDR needs a period, and a partner's bill may have none."""
+    duration_s = max(0, bill.ended_ms - bill.started_ms) // 1000
+    return Period(bill.started_ms // 1000, duration_s, "charging", abs(bill.energy_wh))
 
 
 def _net_rate(tax: TaxAmount, tariff: Tariff) -> Fraction:

@@ -43,7 +43,7 @@ class PartnerItems:
 
     async def bills(self, query: BillQuery) -> list[Json]:
         """Return all that fit a query's filters."""
-        copies = [bill for bill, _ in await self._partners.statements.of_driver(query.driver_id)]
+        copies = await self._partners.statements.of_driver(query.driver_id)
         time = "ended_ms" if query.is_by_end else "issued_ms"
         owed = _owed(copies, is_current=query.is_current)
         return [each | self._via for each in owed if _fits(each, each[time], query)]
@@ -63,8 +63,8 @@ class PartnerItems:
         asked = [each for each in self._fan_out.nodes_of(None) if each in contracts]
         recent = await asyncio.gather(*(self._recent(contracts[each]) for each in asked))
         gathered: Gathered[list[Charge]] = Gathered.of(dict(zip(asked, recent, strict=True)))
-        copies = [bill for bill, _ in await self._partners.statements.of_driver(query.bills.driver_id)]
-        billed = {each["session_id"] for each in copies}
+        copies = await self._partners.statements.of_driver(query.bills.driver_id)
+        billed = {bill["session_id"] for bill, _ in copies}
         found = [record_json(each) for part in gathered.parts.values() for each in part if each.id not in billed]
         found += (record_json(charge_of(bill_from(each))) for each in _owed(copies, is_current=True))
         fitting = (each for each in found if _fits(each, each["ended_ms"] or query.now_ms, query.bills))
@@ -90,10 +90,8 @@ def _unbilled(driver_id: str, node_id: str, body: Json) -> list[Charge]:
     ]
 
 
-def _owed(copies: list[Json], *, is_current: bool) -> Iterable[Json]:
-    owed = [each for each in copies if not each["is_refused"]]
-    credited = {each["credits"] for each in owed}
-    return (each for each in owed if not (is_current and (each["credits"] or each["id"] in credited)))
+def _owed(copies: list[tuple[Json, bool]], *, is_current: bool) -> Iterable[Json]:
+    return (bill for bill, is_in_force in copies if not bill["is_refused"] and (is_in_force or not is_current))
 
 
 def _fits(item: Json, at_ms: int, query: BillQuery) -> bool:

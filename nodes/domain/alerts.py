@@ -26,6 +26,11 @@ class AlertKind(StrEnum):
     """Its subject is a session or a reservation."""
     SITE_PROBLEM = "site_problem"
     """Its subject is a point of a site that doesn't charge, or whose limit can't be set or verified. `fault` names the cure."""
+    RIVAL_CLAIM = "rival_claim"
+    """Another company's node says that this process must not serve. Of this kind and the following, that node is the subject."""
+    BILL_DISPUTED = "bill_disputed"
+    CARD_CLAIMED_TWICE = "card_claimed_twice"
+    MONTH_AHEAD = "month_ahead"
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -43,7 +48,7 @@ class AlertDetails:
     ] = None
     free_bytes: int | None = None
     total_bytes: int | None = None
-    bill_id: Annotated[str | None, Value("the last bill with energy that its tariff has no price for")] = None
+    bill_id: Annotated[str | None, Value("the last bill that is disputed, or has energy without a price")] = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -62,6 +62,7 @@ class Eraser:
         trips: Trips,
         rewrite_faults: Callable[[Callable[[str], str]], None],
         pause_archiving: Callable[[], AbstractContextManager[object]],
+        rewrite_disputes: Callable[[Callable[[str], str]], Awaitable[None]] | None = None,
     ) -> None:
         self.erase_contracts: Callable[[Person], None] = lambda _person: None
         """The node sets it."""
@@ -79,6 +80,7 @@ class Eraser:
         self._issuer = issuer
         self._trips = trips
         self._rewrite_faults = rewrite_faults
+        self._rewrite_disputes = rewrite_disputes
         self._pause_archiving = pause_archiving
         self._paused = ExitStack()
         self._started_ms = clock.now_ms()
@@ -240,6 +242,8 @@ class Eraser:
         for request in faults:
             await self._ask(request)
         self._rewrite_faults(person.text)
+        if self._rewrite_disputes is not None:
+            await self._rewrite_disputes(person.text)
         await self._journal.flushed()
         for actor in self._node_actor.actors.values():
             actor.forget_ended()

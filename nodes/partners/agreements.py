@@ -15,6 +15,7 @@ from nodes.responses.problems import NOT_FOUND, is_problem
 
 PARTNERS_MAX = 2_000
 """Of one node, with those that have only made an offer."""
+_DAY_MS = 86_400_000
 
 
 class Agreements:
@@ -58,11 +59,17 @@ class Agreements:
     def running_month(self, node_id: str) -> str:
         """Return the month that new bills for a partner count in, which closes all before it. It never goes back."""
         partner = self.get(node_id)
-        now = datetime.fromtimestamp(self._clock.now_ms() // 1000, ZoneInfo((partner.own or Terms()).time_zone))
-        month = max(partner.sent_month, f"{now:%Y-%m}")
+        month = max(partner.sent_month, _month_at(self._clock.now_ms(), partner))
         if partner.own is not None:
             self.change(node_id, sent_month=month)
         return month
+
+    def month_ahead(self, node_id: str) -> str | None:
+        """Return a note if new bills for a partner count in a month that hasn't begun, and doesn't within a day."""
+        partner = self.get(node_id)
+        if partner.own is None or partner.sent_month <= _month_at(self._clock.now_ms() + _DAY_MS, partner):
+            return None
+        return f"bills for {node_id} count in {partner.sent_month}: this node's clock was ahead, or is behind now"
 
     def check_sends(self, owner: str) -> None:
         """Raise ``NoAgreement`` unless this node's drivers may use the points of another."""
@@ -94,4 +101,8 @@ class Agreements:
         for (home, of_home), (owner, of_owner) in () if has_ended else (sides, sides[::-1]):
             if of_home.send_drivers != of_owner.accept_drivers:
                 notes.append(f"the agreement is one-sided: {missing_consent(home, of_home, owner, of_owner)}")
-        return [*notes, *filter(None, [self.doubled_cards.get(node_id)])]
+        return [*notes, *filter(None, [self.doubled_cards.get(node_id), self.month_ahead(node_id)])]
+
+
+def _month_at(at_ms: int, partner: Partner) -> str:
+    return f"{datetime.fromtimestamp(at_ms // 1000, ZoneInfo((partner.own or Terms()).time_zone)):%Y-%m}"

@@ -14,8 +14,10 @@ from nodes.domain.partners.contract import home_of
 from nodes.domain.tariffs.pricing import Tariff, read_tariff, write_tariff
 from nodes.partners import queries
 from nodes.partners.agreements import Agreements
+from nodes.partners.bounds import TARIFF_BYTES_MAX
 from nodes.partners.contracts import Contracts
-from nodes.partners.messages import Entry
+from nodes.partners.disputes import Disputes
+from nodes.partners.messages import REASON_CHARS_MAX, Entry
 from nodes.ports import Clock, Query, Store, T, Ts
 from nodes.responses.record_json import Json
 from nodes.store.codec import json_text
@@ -26,7 +28,11 @@ FindTariff = Callable[[str], Awaitable[Tariff]]
 
 def tariff_from(data: Json | None) -> Tariff | None:
     """Return a partner's tariff; None if there is none, or it can't be read."""
-    return None if data is None else read_tariff(data).tariff
+    try:
+        is_small = data is not None and len(orjson.dumps(data)) <= TARIFF_BYTES_MAX
+    except orjson.JSONEncodeError:  # too deep, or a number beyond 64 bits
+        return None
+    return read_tariff(data).tariff if is_small else None
 
 
 class Books:
@@ -40,7 +46,9 @@ class Books:
         agreements: Agreements,
         contracts: Contracts,
         find_tariff: FindTariff,
+        disputes: Disputes,
     ) -> None:
+        self.disputes = disputes
         self.on_change: Callable[[str], None] = lambda _partner: None
         """Called with a partner that has something to hear."""
         self._journal = journal
@@ -67,7 +75,7 @@ class Books:
         if home is not None and (partner := self._agreements.get(home)).own is not None:
             month = self._agreements.running_month(home)
             entry = bills.entry_of(bill, home, partner.sent + 1, month, is_payable=False)
-            self._journal.register(entry)
+            self._save(entry)
             self._agreements.change(home, sent=entry.sequence, sent_key=entry.id)
             self.on_change(home)
 
@@ -86,18 +94,21 @@ class Books:
                 found.append((orjson.loads(orjson.dumps(bill)), tariff))
         return found
 
-    async def take(self, partner: str, entry: Entry, tariff: Json | None) -> None:
+    async def take(self, partner: str, entry: Entry, tariff: Json | None) -> bool:
         """Judge a partner's bill, and store it in one transaction with how far its bills have come. One that is known already
-        only counts for that.
+        only counts for that. Returns whether it is new.
         """
         async with self._lock:
             month = max(entry.month, self._agreements.get(partner).received_month)
             copy = bills.entry_of(entry.bill, partner, entry.sequence, month, is_payable=True)
-            if not await self.read(queries.find_entries, [copy.id]):
-                copy = replace(copy, document=json_text(entry.bill), tariff=json_text(tariff))
-                for each in await self._judged(copy, entry.bill, tariff):
-                    self._journal.register(each)
+            is_new = not await self.read(queries.find_entries, [copy.id])
+            if is_new:
+                readable = tariff_from(tariff)
+                copy = replace(copy, document=json_text(entry.bill), tariff=json_text(readable and tariff))
+                for each in await self._judged(copy, entry.bill, readable):
+                    self._save(each)
             self._agreements.change(partner, received=entry.sequence, received_key=copy.id)
+        return is_new
 
     async def dispute(self, bill_id: str, reason: str | None) -> PartnerBill | None:
         """Dispute a partner's bill, and return its copy; None: there is none in force. No reason withdraws the dispute; a bill that was
@@ -105,12 +116,14 @@ class Books:
         """
         async with self._lock:
             copy = await self.read(queries.find_copy, bill_id)
-            if copy is None or copy not in bills.in_force(await self.read(queries.list_copies, [copy.contract_id])):
+            if copy is None:
+                return None
+            if copy not in bills.in_force(await self.read(queries.list_copies, [copy.contract_id], copy.point_id)):
                 return None
             if reason is None and copy.is_refused:
                 month = max(copy.month, self._agreements.get(copy.partner).received_month)
                 copy = replace(copy, is_refused=False, month=month)
-            self._journal.register(copy := copy.disputed(reason))
+            self._save(copy := copy.disputed(reason))
         self.on_change(copy.partner)
         return copy
 
@@ -122,9 +135,27 @@ class Books:
             for row in await self.read(queries.find_entries, list(disputes)):
                 is_meant = (row.partner, row.is_payable) == (partner, is_payable)
                 if is_meant and (not is_payable or row.dispute == disputes[row.id]):
-                    self._journal.register(replace(row, dispute=disputes[row.id], is_told=True))
+                    self._save(replace(row, dispute=disputes[row.id], is_told=True))
 
-    async def _judged(self, copy: PartnerBill, bill: Bill, tariff: Json | None) -> list[PartnerBill]:
+    async def rewrite_disputes(self, change: Callable[[str], str]) -> None:
+        """Change the reasons that this node's operators have given. Partners get the new ones."""
+        if not self._agreements.partners:
+            return
+        async with self._lock:
+            for copy in await self.read(queries.list_disputed):
+                changed = copy.disputed(copy.dispute and change(copy.dispute)[:REASON_CHARS_MAX])
+                changed = replace(
+                    changed, ended_dispute=copy.ended_dispute and change(copy.ended_dispute)[:REASON_CHARS_MAX]
+                )
+                if copy.is_payable and changed != copy:
+                    self._save(changed)
+                    self.on_change(copy.partner)
+
+    def _save(self, row: PartnerBill) -> None:
+        self._journal.register(row)
+        self.disputes.on_saved(row)
+
+    async def _judged(self, copy: PartnerBill, bill: Bill, tariff: Tariff | None) -> list[PartnerBill]:
         earlier = await self.read(queries.list_copies, [copy.contract_id], copy.point_id)
         earlier = [each for each in earlier if each.partner == copy.partner]
         if copy.credits is not None:
@@ -133,10 +164,18 @@ class Books:
         if contract is None or contract.partner != copy.partner:
             return [copy.refused("the driver's company has no such contract")]
         from_ms = self._clock.now_ms() - bills.LAPSE_MS
-        authorizations = await self.read(queries.list_authorizations, contract.id, copy.point_id, from_ms)
+        authorizations = await self.read(queries.list_usable, contract.id, copy.point_id, from_ms)
         copy = bills.judged(copy, bill, earlier, authorizations)
         try:
-            reason = bills.overcharge(bill, tariff_from(tariff))
+            overcharge = bills.overcharge(bill, tariff)
         except (ArithmeticError, AssertionError, LookupError, OSError, TypeError, ValueError):
-            reason = "it can't be priced from its tariff and periods"
-        return [copy.disputed(copy.dispute or reason)]
+            overcharge = "it can't be priced from its tariff and periods"
+        objections = (
+            copy.dispute,
+            bills.other_price(copy, bill, authorizations),
+            bills.impossible_energy(bill),
+            overcharge,
+            bills.inherited_dispute(copy, bill, earlier),
+        )
+        reason = next(filter(None, objections), None)
+        return [copy.disputed(reason and reason[:REASON_CHARS_MAX])]

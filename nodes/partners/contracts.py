@@ -1,14 +1,17 @@
 """The contracts of this node's drivers, and the authorizations given under them."""
 
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import replace
 
 from nodes.domain.history.erasure import Person
 from nodes.domain.ids import owner_of
 from nodes.domain.partners.contract import Authorization, Contract, contract_id
 from nodes.partners import queries
+from nodes.partners.messages import ConfirmedPrice
 from nodes.ports import Clock, Store
 from nodes.requests.principal import Caller, Principal, Role
+from nodes.responses.record_json import Json
 from nodes.store.journal import Journal
 
 CONTRACT_TOKEN = "contract:"  # noqa: S105 - no secret: it counts only beside the token of the contract's home
@@ -47,7 +50,13 @@ class Contracts:
         return self._by_driver.get(driver_id or "", {})
 
     async def authorize(
-        self, driver_id: str, partner: str, point_id: str | None, until_ms: int, key: str | None = None
+        self,
+        driver_id: str,
+        partner: str,
+        point_id: str | None,
+        until_ms: int,
+        key: str | None = None,
+        trip_id: str | None = None,
     ) -> tuple[Contract, Authorization]:
         """Vouch for a booking at a point, or for the driver's cards. Returns when that and the contract are durable."""
         contract = self.of(driver_id).get(partner)
@@ -58,7 +67,12 @@ class Contracts:
             self._save(contract)
         name = contract.id if point_id is None else self._random_bytes(12).hex()
         authorization = Authorization(
-            id=name, contract_id=contract.id, point_id=point_id, until_ms=until_ms, key=key and contract.key(key)
+            id=name,
+            contract_id=contract.id,
+            point_id=point_id,
+            until_ms=until_ms,
+            key=key and contract.key(key),
+            trip_id=trip_id,
         )
         await self._journal.flushed(self._journal.register(authorization))
         return contract, authorization
@@ -74,9 +88,11 @@ class Contracts:
         """Delete an authorization from which no bill can follow."""
         self._journal.register(Authorization(id=authorization_id, contract_id="", until_ms=0, is_deleted=True))
 
-    def bind(self, authorization: Authorization, reservation_id: str) -> None:
-        """Give an authorization its reservation's id, so that the repetitions of a request leave only one."""
+    def bind(self, authorization: Authorization, reservation_id: str, confirmation: Json) -> None:
+        """Give an authorization its reservation's id, so that the repetitions of a request leave only one, and its price."""
         self.withdraw(authorization.id)
+        with suppress(ValueError):
+            authorization = replace(authorization, **ConfirmedPrice.model_validate(confirmation).model_dump())
         self._journal.register(replace(authorization, id=reservation_id))
 
     def erase(self, person: Person) -> None:

@@ -9,6 +9,7 @@ import asyncio
 from collections import defaultdict
 from contextlib import suppress
 from dataclasses import replace
+from enum import Enum, auto
 from itertools import count
 
 from nodes.actors.node_actor import NodeActor
@@ -30,6 +31,18 @@ from nodes.util.tasks import end
 _RETRY_S = (0.5, 10.0)
 """The first and the longest pause."""
 _ANSWER_MS = 5_000
+_IDLE_ROUNDS_MAX = 50
+"""Rounds of one exchange that bring only known bills. An honest partner sends those after its restore, and goes on after the pause."""
+
+
+class _Round(Enum):
+    """What a message and its response have brought."""
+
+    NEWS = auto()
+    IDLE = auto()
+    """Only bills that were known."""
+    LAST = auto()
+    """Nothing: the exchange is over."""
 
 
 class Exchange:
@@ -138,13 +151,24 @@ class Exchange:
     async def _exchange(self, node_id: str) -> bool:
         """Send messages until neither side has anything new. Returns whether that has worked."""
         async with self._locks[node_id]:
-            while (result := await self._round(node_id)) is True:
-                pass
-        self._agreements.problems[node_id] = result or None
-        return not result
+            problem = await self._rounds(node_id)
+        self._agreements.problems[node_id] = problem
+        return problem is None
 
-    async def _round(self, node_id: str) -> bool | Answer:
-        """Send one message, and take its response. Returns whether another is needed, or the problem."""
+    async def _rounds(self, node_id: str) -> Answer | None:
+        """Return the problem that has ended the rounds, if any. A pause follows a problem."""
+        idle_rounds = 0
+        while idle_rounds < _IDLE_ROUNDS_MAX:
+            result = await self._round(node_id)
+            if isinstance(result, Answer):
+                return result
+            if result is _Round.LAST:
+                return None
+            idle_rounds += result is _Round.IDLE
+        return error_answer(PeerTimeout(node_id, "it repeats bills that this node has"))
+
+    async def _round(self, node_id: str) -> _Round | Answer:
+        """Send one message, and take its response. Returns what that has brought, or the problem."""
         message = self._message(node_id)
         untold = await self._books.read(queries.list_untold, node_id, PAGE)
         message.disputes = {each.id: each.dispute for each in untold}
@@ -155,12 +179,18 @@ class Exchange:
             return mismatch(node_id)
         self._hear(node_id, reply)
         await self._books.note_disputes(node_id, message.disputes, is_payable=True)
+        has_news = bool(untold)
         for entry in reply.entries:
-            await self._books.take(node_id, entry, reply.tariffs.get(entry.bill.tariff_id or ""))
+            if self._books.disputes.is_full(node_id):
+                return error_answer(PeerTimeout(node_id, "too many of its bills are disputed, so no more are taken"))
+            if await self._books.take(node_id, entry, reply.tariffs.get(entry.bill.tariff_id or "")):
+                has_news = True
         if not reply.entries:
             month = max(reply.sent_month, self._agreements.get(node_id).received_month)
             self._agreements.change(node_id, received_month=month)
-        return bool(reply.entries or untold)
+        if has_news:
+            return _Round.NEWS
+        return _Round.IDLE if reply.entries else _Round.LAST
 
     def _message(self, node_id: str) -> Sync:
         """Return this node's state. It is sent only after a read of the books, which waits until it is durable."""

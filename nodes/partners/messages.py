@@ -1,18 +1,18 @@
 """What partners send each other. A partner may be dishonest, so all that is stored or shown is checked here."""
 
-import re
 from typing import Annotated, Any, Self, TypeVar
 
 from pydantic import BaseModel, ConfigDict, Field, model_validator
 
 from nodes.domain.amounts import CURRENCY_PATTERN
-from nodes.domain.billing.bill import BILL_ID_PATTERN, Bill, BillKind
-from nodes.domain.fields import MAX_NAME_CHARS, MS_MAX
-from nodes.domain.ids import is_point_id
+from nodes.domain.billing.bill import Bill
+from nodes.domain.fields import MAX_NAME_CHARS
+from nodes.domain.ids import is_node_id
 from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
-from nodes.domain.partners.contract import CONTRACT_PATTERN, home_of
+from nodes.domain.partners.contract import CONTRACT_PATTERN
 from nodes.domain.stations.station import ID_TAG_PATTERN, CardStatus
 from nodes.errors import PeerTimeout
+from nodes.partners.bounds import is_within_bounds
 from nodes.requests.request import Ask, AskPartner, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
@@ -21,7 +21,7 @@ PAGE = 20
 """Bills, or disputes, in one message."""
 BUCKET_CARDS_MAX = 128
 REASON_CHARS_MAX = 255
-_MINOR_MAX = 10**15
+_COMPANY_NODES_MAX = 1_000
 
 _Count = Annotated[int, Field(ge=0, le=2**53)]
 _Text = Annotated[str, Field(max_length=REASON_CHARS_MAX, pattern=r"^[^\x00-\x1f]*$")]
@@ -44,19 +44,7 @@ class Entry(Message):
 
     @model_validator(mode="after")
     def _can_be_stored(self) -> Self:
-        bill = self.bill
-        texts = bill.session_id, bill.reservation_id, bill.credits
-        if not (
-            re.fullmatch(BILL_ID_PATTERN, bill.id)
-            and bill.id.endswith(f".b{bill.number}")
-            and re.fullmatch(CURRENCY_PATTERN, bill.currency)
-            and is_point_id(bill.point_id)
-            and home_of(bill.driver_id)
-            and (bill.kind is BillKind.CREDIT) == bool(bill.credits)
-            and all(text is None or (text.isprintable() and len(text) < MAX_NAME_CHARS) for text in texts)
-            and all(0 <= each < MS_MAX // 2 for each in (bill.started_ms, bill.ended_ms, bill.issued_ms))
-            and all(abs(each) <= _MINOR_MAX for each in (bill.incl_minor, bill.excl_minor, bill.energy_wh))
-        ):
+        if not is_within_bounds(self.bill):
             raise ValueError("expected a bill for a contract")
         return self
 
@@ -75,15 +63,26 @@ class Sync(Message):
     """In a request: by ``PartnerBill.id``; None ends one."""
     entries: Annotated[list[Entry], Field(max_length=PAGE)] = []
     """In a response: those after ``received`` of the request."""
-    tariffs: dict[str, dict[str, Any]] = {}
+    tariffs: Annotated[dict[_Text, dict[str, Any]], Field(max_length=PAGE)] = {}
     """Those that the entries name."""
 
     @model_validator(mode="after")
     def _has_sound_terms(self) -> Self:
         terms = self.terms or Terms()
-        if not 0 <= terms.offline_cards_s <= OFFLINE_CARDS_S_MAX or len(terms.company or "") > MAX_NAME_CHARS:
+        texts = terms.company or "", terms.time_zone
+        has_valid_texts = all(len(text) <= MAX_NAME_CHARS and "\0" not in text for text in texts)
+        has_valid_nodes = len(terms.nodes) <= _COMPANY_NODES_MAX and all(map(is_node_id, terms.nodes))
+        if not (0 <= terms.offline_cards_s <= OFFLINE_CARDS_S_MAX and has_valid_texts and has_valid_nodes):
             raise ValueError("expected terms within their limits")
         return self
+
+
+class ConfirmedPrice(Message):
+    """The part of a reservation or session that its home keeps, to check the bill."""
+
+    currency: Annotated[str, Field(pattern=CURRENCY_PATTERN)]
+    price_per_kwh_minor: _Count
+    tariff_id: _Text | None = None
 
 
 class FindCard(Message):

@@ -10,8 +10,10 @@ from nodes.domain.billing.bill import Bill, number_of
 from nodes.domain.partners.agreement import OFFLINE_CARDS_S_MAX, Partner
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Authorization, Contract, GuestCard
+from nodes.domain.trips.trip import TripStatus
 from nodes.ports import Start
 from nodes.store.models import (
+    HAS_DISPUTE,
     IS_UNTOLD,
     AuthorizationRow,
     BillRow,
@@ -21,6 +23,7 @@ from nodes.store.models import (
     PartnerRow,
 )
 from nodes.store.queries import all_records, first_record, records
+from nodes.trips.queries import find_trip
 
 _BILL = PartnerBillRow.__table__.c
 _BILLS = select(PartnerBillRow).order_by(_BILL.sequence, _BILL.id)
@@ -32,6 +35,7 @@ class Loaded(NamedTuple):
     partners: list[Partner]
     contracts: list[Contract]
     guest_cards: list[GuestCard]
+    disputed: Sequence[PartnerBill] = ()
 
 
 class Side(NamedTuple):
@@ -43,14 +47,20 @@ class Side(NamedTuple):
 
 
 def load(start: Start) -> Loaded:
-    """Return all partners and contracts, and the partners' cards that may still count."""
+    """Return all partners and contracts, the partners' cards that may still count, and the disputes."""
     connection = start.connection
     recent = select(GuestCardRow).where(GuestCardRow.vouched_ms > start.now_ms - 1000 * OFFLINE_CARDS_S_MAX)
     return Loaded(
         all_records(connection, Partner, PartnerRow),
         all_records(connection, Contract, ContractRow),
         records(connection, GuestCard, recent),
+        list_disputed(connection),
     )
+
+
+def list_disputed(connection: Connection) -> list[PartnerBill]:
+    """Return the bills that are in dispute, and the credits that have ended one."""
+    return records(connection, PartnerBill, select(PartnerBillRow).where(HAS_DISPUTE))
 
 
 def find_entries(connection: Connection, keys: Sequence[str]) -> list[PartnerBill]:
@@ -88,6 +98,27 @@ def list_authorizations(connection: Connection, contract_id: str, point_id: str,
     row = AuthorizationRow.__table__.c
     fits = row.contract_id == contract_id, row.until_ms >= from_ms, (row.point_id == point_id) | row.point_id.is_(None)
     return records(connection, Authorization, select(AuthorizationRow).where(*fits).order_by(row.id))
+
+
+def list_usable(connection: Connection, contract_id: str, point_id: str, from_ms: int) -> list[Authorization]:
+    """As ``list_authorizations``, without those of trips that were refused, or have got another point."""
+
+    def is_usable(authorization: Authorization) -> bool:
+        trip = None if authorization.trip_id is None else find_trip(connection, authorization.trip_id)
+        if trip is None or trip.status is TripStatus.PENDING:
+            return True
+        return any(stop.point_id == point_id for stop in trip.stops)
+
+    return list(filter(is_usable, list_authorizations(connection, contract_id, point_id, from_ms)))
+
+
+def list_of_same_charges(connection: Connection, rows: Sequence[PartnerBill]) -> list[PartnerBill]:
+    """Return the bills and credits that are for the same sessions or reservations as these, in the same direction."""
+    charges = {(row.contract_id, row.is_payable, row.booking_id) for row in rows}
+    of_contracts = _BILLS.where(_BILL.contract_id.in_({row.contract_id for row in rows}))
+    has_booking = _BILL.booking_id.in_({row.booking_id for row in rows}) | _BILL.booking_id.is_(None)
+    found = records(connection, PartnerBill, of_contracts.where(has_booking))
+    return [row for row in found if (row.contract_id, row.is_payable, row.booking_id) in charges]
 
 
 def list_side(connection: Connection, side: Side, offset: int, limit: int) -> list[PartnerBill]:

@@ -10,6 +10,7 @@ from nodes.partners.agreements import Agreements
 from nodes.partners.books import Books, FindTariff
 from nodes.partners.cards import GuestCards, HomeCards
 from nodes.partners.contracts import Contracts
+from nodes.partners.disputes import Disputes
 from nodes.partners.exchange import Exchange
 from nodes.partners.messages import FindCard, Message, Sync, VouchCard
 from nodes.partners.statements import Statements
@@ -41,7 +42,7 @@ class Partners:
         self.vouching = Vouching(node_id, clock, agreements, contracts, send)
         self.guest_cards = GuestCards(journal, clock, ask, random_bytes, agreements, loaded.guest_cards)
         self.home_cards = HomeCards(clock, random_bytes, agreements, contracts)
-        self.books = Books(journal, store, clock, agreements, contracts, find_tariff)
+        self.books = Books(journal, store, clock, agreements, contracts, find_tariff, Disputes(loaded.disputed))
         self.exchange = Exchange(node_actor, view, clock, ask, agreements, self.books)
         self.statements = Statements(store, agreements, contracts, self.books, self.exchange)
         self._node_actor = node_actor

@@ -3,7 +3,7 @@
 from collections import defaultdict
 from collections.abc import Iterable, Sequence
 
-from nodes.domain.partners.bills import PartnerBill
+from nodes.domain.partners.bills import PartnerBill, in_force
 from nodes.partners import queries
 from nodes.partners.agreements import Agreements
 from nodes.partners.books import Books
@@ -43,28 +43,40 @@ class Statements:
         """Return some of a statement's bills, each with its tariff."""
         return await self.shown(await self._books.read_long(queries.list_side, side, offset, limit))
 
-    async def of_driver(self, driver_id: str | None) -> list[tuple[Json, Json | None]]:
-        """Return the copies of a driver's bills, refused ones included, each with its tariff."""
+    async def of_driver(self, driver_id: str | None) -> list[tuple[Json, bool]]:
+        """Return the copies of a driver's bills and credits, refused ones included, and whether each is a bill in force."""
         contract_ids = [each.id for each in self._contracts.of(driver_id).values()]
-        return await self.shown(await self._store.read_long(queries.list_copies, contract_ids)) if contract_ids else []
+        copies = await self._store.read_long(queries.list_copies, contract_ids) if contract_ids else []
+        current = {copy.id for copy in in_force(copies)}
+        return [(bill, copy.id in current) for copy, (bill, _) in zip(copies, await self.shown(copies), strict=True)]
 
     async def find(self, bill_id: str) -> tuple[Json, Json | None] | None:
         """Return the copy of a partner's bill, with its tariff."""
         if (copy := await self._store.read(queries.find_copy, bill_id)) is None:
             return None
-        rows = await self._store.read(queries.list_copies, [copy.contract_id], copy.point_id)
-        return (await self.shown(rows))[[each.id for each in rows].index(copy.id)]
+        return (await self.shown([copy]))[0]
 
     async def shown(self, rows: Sequence[PartnerBill]) -> list[tuple[Json, Json | None]]:
         """Return rows as bills with their tariffs. A copy has the name of its driver."""
         documents = await self._books.documents(rows)
-        later = {bill["replaces"]: bill["id"] for bill, _ in documents}
+        replacements = await self._replacements(rows)
         for row, (bill, _) in zip(rows, documents, strict=True):
             contract = self._contracts.by_id.get(row.contract_id)
             bill["driver_id"] = row.contract_id if contract is None else contract.driver_id
             bill |= {"contract_id": row.contract_id, "dispute": row.dispute, "is_refused": row.is_refused}
-            bill["replaced_by"] = later.get(row.bill_id)
+            bill["replaced_by"] = replacements.get(row.id)
         return documents
+
+    async def _replacements(self, rows: Sequence[PartnerBill]) -> dict[str, str]:
+        """Return for the id of each row that was corrected the id of the bill that replaces it."""
+        related = await self._store.read_long(queries.list_of_same_charges, rows) if rows else []
+        corrected = {row.booking_id for row in related if row.credits is not None}
+        related = [row for row in related if row.booking_id in corrected]
+        documents = await self._books.documents(related)
+        later = {
+            (row.booking_id, bill["replaces"]): row.bill_id for row, (bill, _) in zip(related, documents, strict=True)
+        }
+        return {row.id: later[key] for row in rows if (key := (row.booking_id, row.bill_id)) in later}
 
 
 def _totals(amounts: Iterable[tuple[str, int]]) -> list[Json]:

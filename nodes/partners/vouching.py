@@ -148,14 +148,15 @@ class Vouching:
                 contract = Contract(id=shared, partner=owner, driver_id=driver_id, secret="", created_ms=0)
             return await self._send_under(contract, request)
         until_ms = getattr(action, "end_ms", None) or getattr(action, "start_ms", None) or self._clock.now_ms()
+        trip_id = action.trip_id if isinstance(action, PrepareStop) else None
         contract, authorization = await self._contracts.authorize(
-            driver_id, owner, request.point_id, until_ms, request.key
+            driver_id, owner, request.point_id, until_ms, request.key, trip_id
         )
         answer = await _answer_of(self._send_under(contract, request))
         body = answer.json()
         booked = str(body.get("reservation_id") or body.get("id"))
         if answer.status < 300 and is_reservation_id(booked) and point_of(booked) == request.point_id:
-            self._contracts.bind(authorization, booked)
+            self._contracts.bind(authorization, booked, body)
         elif (answer.status >= 400 and is_final(answer)) or is_problem(answer, PROBLEM_TYPES["owner-unreachable"]):
             # Not if the owner was busy: a proxy may have sent the request twice.
             self._contracts.withdraw(authorization.id)

@@ -121,6 +121,7 @@ def assemble(
         url=url,
         has_threads=True,
         lease=lease,
+        key_limits=None if authenticator is None else authenticator.key_limits,
     )
     store.watch(node.actor.journal.fail)
     return node, authenticator

@@ -391,6 +391,10 @@ class AuthorizationRow(Row, table=True):
     point_id: str | None = None
     until_ms: int
     key: str | None = None
+    trip_id: str | None = None
+    currency: str | None = None
+    price_per_kwh_minor: int | None = None
+    tariff_id: str | None = None
 
 
 class GuestCardRow(Row, table=True):
@@ -407,6 +411,8 @@ class GuestCardRow(Row, table=True):
 
 IS_UNTOLD = text("not is_told")
 """Copies whose disputes their owner has still to hear. Written out, as ``OF_SETTINGS`` is."""
+HAS_DISPUTE = text("dispute is not null or ended_dispute is not null")
+"""Bills that are in dispute, and credits that have ended one."""
 
 
 class PartnerBillRow(Row, table=True):
@@ -420,6 +426,7 @@ class PartnerBillRow(Row, table=True):
         Index("partner_bill_contract", "contract_id", "point_id"),
         Index("partner_bill_bill", "bill_id"),
         Index("partner_bill_untold", "partner", sqlite_where=IS_UNTOLD),
+        Index("partner_bill_disputed", "partner", sqlite_where=HAS_DISPUTE),
     )
 
     id: str = Field(primary_key=True)
@@ -440,6 +447,8 @@ class PartnerBillRow(Row, table=True):
     is_refused: bool
     dispute: str | None = None
     is_told: bool
+    cancels: str | None = None
+    ended_dispute: str | None = None
 
 
 class TripRow(Row, table=True):

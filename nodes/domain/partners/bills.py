@@ -2,14 +2,18 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import Annotated
 
-from nodes.domain.amounts import cost_minor
+from nodes.domain.amounts import cost_minor, plausible_energy_wh
 from nodes.domain.billing.bill import Bill
+from nodes.domain.fields import MAX_POWER_W, Layout
 from nodes.domain.partners.contract import Authorization
 from nodes.domain.tariffs.pricing import Tariff, money_text, price
 
 LAPSE_MS = 90 * 86_400_000
 """How long after a booking's end, or a card's last check, its first bill may arrive."""
+_CLOCK_ERROR_MS = 3_600_000
+"""By how much a station's clock may have shortened a charge."""
 _CHARGE_WH = 100
 """A bill for less is a fee. A booking may have one of each: a start that was given up, and the charge that its station reports late."""
 
@@ -44,6 +48,10 @@ class PartnerBill:
     """The home's reason, until it withdraws that or the bill is credited."""
     is_told: bool = True
     """Whether the owner has the present state of the dispute."""
+    cancels: Annotated[str | None, Layout(since=14)] = None
+    """Of a credit's copy: the ``id`` of the copy that it cancels, because several may have the bill's id."""
+    ended_dispute: Annotated[str | None, Layout(since=14)] = None
+    """Of a credit's copy: the dispute of that bill, for the one that replaces it."""
 
     def disputed(self, reason: str | None) -> "PartnerBill":
         """Return the copy with a dispute; None ends one."""
@@ -74,19 +82,37 @@ def entry_of(bill: Bill, partner: str, sequence: int, month: str, *, is_payable:
 
 def in_force(copies: Sequence[PartnerBill]) -> list[PartnerBill]:
     """Return the bills that no credit has cancelled."""
-    credited = {each.credits for each in copies}
-    return [each for each in copies if each.credits is None and each.bill_id not in credited]
+    cancelled = {credit.cancels for credit in copies}
+    # Credits that an older version has stored name only a bill's id.
+    credited = {(credit.credits, -credit.incl_minor) for credit in copies if credit.cancels is None}
+    issued = (copy for copy in copies if copy.credits is None)
+    return [bill for bill in issued if bill.id not in cancelled and (bill.bill_id, bill.incl_minor) not in credited]
 
 
 def with_credit(credit: PartnerBill, earlier: Sequence[PartnerBill]) -> list[PartnerBill]:
     """Return the copies to store for a credit: itself, and the bill whose dispute it ends.
 
-    ``earlier``: the copies of the same contract and point.
+    ``earlier``: the copies of the same contract and point. Of those that fit, it cancels the one that was issued last.
     """
-    for bill in in_force(earlier):
+    for bill in sorted(in_force(earlier), key=_issued_ms, reverse=True):
         if (bill.bill_id, bill.currency, bill.incl_minor) == (credit.credits, credit.currency, -credit.incl_minor):
-            return [replace(credit, is_refused=bill.is_refused), bill.disputed(None)]
+            credit = replace(credit, is_refused=bill.is_refused, cancels=bill.id, ended_dispute=bill.dispute)
+            return [credit, bill.disputed(None)]
     return [replace(credit, credits=None).refused(f"it doesn't cancel {credit.credits}")]
+
+
+def _issued_ms(copy: PartnerBill) -> int:
+    return int(copy.id.rpartition(" ")[2])
+
+
+def inherited_dispute(copy: PartnerBill, bill: Bill, earlier: Sequence[PartnerBill]) -> str | None:
+    """Return the dispute of the bill that a new one replaces, unless the new one is for nothing."""
+    of_charge = [
+        credit
+        for credit in earlier
+        if credit.credits and (credit.credits == bill.replaces or credit.booking_id == (copy.booking_id or ""))
+    ]
+    return max(of_charge, key=_issued_ms).ended_dispute if of_charge and bill.incl_minor > 0 else None
 
 
 def judged(
@@ -115,8 +141,39 @@ def judged(
     return copy.refused("the driver's company hasn't vouched for it") if spent is None else replace(copy, spent=spent)
 
 
+def other_price(copy: PartnerBill, bill: Bill, authorizations: Sequence[Authorization]) -> str | None:
+    """Return which price was confirmed, if the bill of a booking has another.
+
+    It isn't known of a charge by card, nor if a confirmation at the point was lost.
+    """
+    bookings = [booking for booking in authorizations if booking.point_id is not None]
+    if copy.spent in (None, copy.contract_id) or any(booking.currency is None for booking in bookings):
+        return None
+    confirmed = [booking for booking in bookings if booking.id == bill.reservation_id] or bookings
+    if not confirmed or any(_has_price_of(bill, booking) for booking in confirmed):
+        return None
+    booking = confirmed[-1]
+    per_kwh = f"{money_text(booking.price_per_kwh_minor or 0, booking.currency or '')} {booking.currency} per kWh"
+    return f"it was booked at {per_kwh if booking.tariff_id is None else f'the tariff {booking.tariff_id}'}"
+
+
+def _has_price_of(bill: Bill, booking: Authorization) -> bool:
+    if (bill.currency, bill.tariff_id) != (booking.currency, booking.tariff_id):
+        return False
+    return bill.tariff_id is not None or bill.price_per_kwh_minor <= (booking.price_per_kwh_minor or 0)
+
+
+def impossible_energy(bill: Bill) -> str | None:
+    """Return how much the point can deliver in the bill's time, if the bill has more."""
+    duration_ms = bill.ended_ms - bill.started_ms + _CLOCK_ERROR_MS
+    most_wh = plausible_energy_wh(min(max(0, bill.place.max_power_w), MAX_POWER_W), duration_ms, None)
+    return f"its point delivers at most {most_wh:,} Wh in that time" if bill.energy_wh > most_wh else None
+
+
 def overcharge(bill: Bill, tariff: Tariff | None) -> str | None:
     """Return why a bill is too high by its own tariff and periods, if it is. One minor unit may be rounding."""
+    if tariff is None and bill.tariff_id is not None:
+        return "its tariff is missing, or can't be read"
     if tariff is None:
         due_minor = cost_minor(bill.energy_wh, bill.price_per_kwh_minor)
     elif tariff.currency != bill.currency or sum(each.energy_wh for each in bill.periods) > bill.energy_wh:

@@ -6,7 +6,7 @@ from base64 import b32encode
 from dataclasses import dataclass
 from typing import Annotated
 
-from nodes.domain.fields import IN_MEMORY, Millis
+from nodes.domain.fields import IN_MEMORY, Layout, Millis
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.stations.station import CardStatus
 
@@ -57,6 +57,12 @@ class Authorization:
     key: str | None = None
     """The request's idempotency key, as the partner gets it."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
+    trip_id: Annotated[str | None, Layout(since=14)] = None
+    """Of a trip's stop. The authorization counts only if the trip has got this point."""
+    currency: Annotated[str | None, Layout(since=14)] = None
+    """This and the following: the price that the owner has confirmed. No currency: no confirmation has arrived."""
+    price_per_kwh_minor: Annotated[int | None, Layout(since=14)] = None
+    tariff_id: Annotated[str | None, Layout(since=14)] = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

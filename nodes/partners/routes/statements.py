@@ -89,7 +89,7 @@ def statements_router(handler: RequestHandler) -> APIRouter:
 
     @api.put("/disputes/{id}", "disputeBill", "Dispute a partner's bill", OPERATORS, StatementBill, "bill-replaced")
     async def dispute(http: HttpRequest, bill_id: BillPath, body: DisputeBody, asked: AskedNode = None) -> Response:
-        """Both statements show it, and the bill stays owed. The dispute ends when the partner corrects or refunds the bill."""
+        """Both statements show it, and the bill stays owed. If the partner corrects the bill, the dispute passes on to the new one."""
         answer = partial(set_dispute, bill_id, body.reason)
         return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
 

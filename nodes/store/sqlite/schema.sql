@@ -299,6 +299,10 @@ CREATE TABLE partner_authorization (
   point_id VARCHAR,
   until_ms BIGINT NOT NULL,
   "key" VARCHAR,
+  trip_id VARCHAR,
+  currency VARCHAR,
+  price_per_kwh_minor BIGINT,
+  tariff_id VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -323,12 +327,16 @@ CREATE TABLE partner_bill (
   is_refused BOOLEAN NOT NULL,
   dispute VARCHAR,
   is_told BOOLEAN NOT NULL,
+  cancels VARCHAR,
+  ended_dispute VARCHAR,
   PRIMARY KEY (id)
 );
 
 CREATE INDEX partner_bill_bill ON partner_bill (bill_id);
 
 CREATE INDEX partner_bill_contract ON partner_bill (contract_id, point_id);
+
+CREATE INDEX partner_bill_disputed ON partner_bill (partner) WHERE dispute is not null or ended_dispute is not null;
 
 CREATE INDEX partner_bill_month ON partner_bill (partner, is_payable, month, sequence);
 

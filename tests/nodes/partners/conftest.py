@@ -1,7 +1,9 @@
 import pytest
 
+from nodes.billing import queries
+from nodes.domain.billing.bill import BillQuery
 from tests.nodes.drivers.companies import companies
-from tests.nodes.partners.rivals import A, B, C
+from tests.nodes.partners.rivals import A, B, C, agree, charge, driver
 
 
 @pytest.fixture
@@ -15,3 +17,11 @@ async def net(tmp_path):
 async def three(tmp_path):
     async with companies(tmp_path, (A, B, C)) as running:
         yield running
+
+
+@pytest.fixture
+async def bill(net):
+    """B's first bill, for 10 kWh of A's driver."""
+    await agree(net)
+    await charge(net, driver(net, "ana"), "server2.a")
+    return (await net.nodes[B].store.read(queries.list_bills, BillQuery()))[0][0]

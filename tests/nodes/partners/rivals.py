@@ -131,3 +131,15 @@ async def station(net, owner=B) -> AsyncGenerator[Station, None]:
         await made.call("BootNotification", chargePointVendor="v", chargePointModel="m")
         await made.call("StatusNotification", connectorId=1, errorCode="NoError", status="Available")
         yield made
+
+
+async def books(net, month=None):
+    """Return what B is owed and what A owes, each with what is disputed."""
+    of_home, of_owner = await statement(net, A, B, month), await statement(net, B, A, month)
+    assert of_owner["disputed_receivable"] == of_home["disputed_payable"]
+    return of_owner["receivable"], of_home["payable"], of_home["disputed_payable"]
+
+
+async def correct(net, bill_id, **changes):
+    body = {"reason": "why", **changes}
+    return await ok(operator(net, B).send("POST", f"/v1/bills/{bill_id}/corrections", body), 201)

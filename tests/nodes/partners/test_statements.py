@@ -4,8 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from nodes.billing import queries
-from nodes.domain.billing.bill import BillCause, BillQuery
+from nodes.domain.billing.bill import BillCause
 from nodes.domain.billing.rules import credit_of
 from nodes.errors import PointBusy
 from nodes.partners import exchange
@@ -15,8 +14,10 @@ from tests.nodes.partners.rivals import (
     A,
     B,
     agree,
+    books,
     brl,
     charge,
+    correct,
     driver,
     new_point,
     ok,
@@ -27,26 +28,6 @@ from tests.nodes.partners.rivals import (
 )
 
 DAY_MS = 86_400_000
-
-
-@pytest.fixture
-async def bill(net):
-    """B's first bill, for 10 kWh of A's driver."""
-    await agree(net)
-    await charge(net, driver(net, "ana"), "server2.a")
-    return (await net.nodes[B].store.read(queries.list_bills, BillQuery()))[0][0]
-
-
-async def books(net, month=None):
-    """Return what B is owed and what A owes, each with what is disputed."""
-    of_home, of_owner = await statement(net, A, B, month), await statement(net, B, A, month)
-    assert of_owner["disputed_receivable"] == of_home["disputed_payable"]
-    return of_owner["receivable"], of_home["payable"], of_home["disputed_payable"]
-
-
-async def correct(net, bill_id, **changes):
-    body = {"reason": "why", **changes}
-    return await ok(operator(net, B).send("POST", f"/v1/bills/{bill_id}/corrections", body), 201)
 
 
 async def test_corrections_reach_a_home_that_was_down(net, bill, monkeypatch):
@@ -86,7 +67,7 @@ async def test_a_closed_month_never_changes(net, bill, monkeypatch):
     assert (await statement(net, B, A, month))["is_receivable_closed"]
 
 
-async def test_a_dispute_is_on_both_sides_until_it_is_withdrawn_or_credited(net, bill):
+async def test_a_dispute_is_on_both_sides_until_it_is_withdrawn_or_all_is_refunded(net, bill):
     home, path = operator(net, A), f"/v1/statements/disputes/{bill.id}"
     assert (await operator(net, B).send("PUT", path, {"reason": "own"})).status == 422
     await ok(home.send("PUT", path, {"reason": "Too dear"}))
@@ -97,8 +78,12 @@ async def test_a_dispute_is_on_both_sides_until_it_is_withdrawn_or_credited(net,
     assert (await books(net))[2] == []
     await ok(home.send("PUT", path, {"reason": "Still too dear"}))
     await correct(net, bill.id, refund_minor=90)
-    assert await books(net) == (brl(1_800, 3), brl(1_800, 3), [])
+    assert await books(net) == (brl(1_800, 3), brl(1_800, 3), brl(1_800, 1))
     assert (await home.send("PUT", path, {"reason": "again"})).problem == "bill-replaced"
+    new = (await statement_bills(net, B, A, "receivable"))["items"][2]
+    assert new["dispute"] == "Still too dear"
+    await correct(net, new["id"], refund_all=True)
+    assert await books(net) == (brl(0, 5), brl(0, 5), [])
 
 
 @pytest.mark.parametrize(

@@ -16,6 +16,9 @@ const URGENCY = [
   "unbilled_energy",
   "unpriced_energy",
   "billing_failed",
+  "card_claimed_twice",
+  "month_ahead",
+  "bill_disputed",
   "fault",
   "site_problem",
   "power_limit_ignored",
@@ -23,9 +26,13 @@ const URGENCY = [
   "no_standby",
   "archive_unwritable",
   "disk_filling",
+  "rival_claim",
 ]; // rising: many stations that are offline hide nothing else
 
-function hrefOf({ subject, node, details }) {
+const OF_PARTNERS = ["bill_disputed", "card_claimed_twice", "month_ahead"];
+
+function hrefOf({ kind, subject, node, details }) {
+  if (OF_PARTNERS.includes(kind)) return address("partners");
   if (details.bill_id) return `#/receipt/${details.bill_id}`;
   if (details.station_id) return address("stations", details.station_id, { node });
   return details.point_name ? address("points", subject) : address("servers");

@@ -1,0 +1,231 @@
+"""A partner that lies can't stop a node, stall it, or make it owe in silence."""
+
+import asyncio
+import json
+from dataclasses import replace
+from random import Random
+
+import orjson
+import pytest
+
+from nodes.cluster.gossip.replication_responses import ConfirmedPosition
+from nodes.cluster.rivals import Rivals
+from nodes.domain.billing.bill import BillCause
+from nodes.domain.billing.rules import credit_of
+from nodes.errors import StaleEpoch
+from nodes.partners import disputes
+from nodes.partners.messages import Entry, Sync
+from nodes.responses.answer import Answer
+from tests.nodes.drivers.companies import until
+from tests.nodes.partners.rivals import (
+    A,
+    B,
+    agree,
+    books,
+    brl,
+    correct,
+    driver,
+    new_point,
+    ok,
+    operator,
+    statement,
+    statement_bills,
+)
+
+
+async def alerts(net, at=A):
+    return [(each["kind"], each["subject"]) for each in (await ok(operator(net, at).get("/v1/alerts")))["items"]]
+
+
+async def reasons(net):
+    return [each["dispute"] for each in (await statement_bills(net, A, B, "payable"))["items"]]
+
+
+@pytest.mark.parametrize(
+    ("limits", "is_rival"),
+    [
+        ([None], False),
+        ([{A}, {B}], True),
+        ([{A}], True),
+        ([{A, B}, {"other"}], False),
+        ([None, {A}], False),
+        ([None, {B}], True),
+        ([None, {B}, {A, B}], False),
+    ],
+)
+def test_keys_tell_which_nodes_are_another_companys(limits, is_rival):
+    assert Rivals(A, lambda: limits, lambda _: False).includes(B) is is_rival
+
+
+@pytest.mark.parametrize("is_partner", [True, False])
+async def test_only_a_node_of_the_company_fences_another(net, monkeypatch, is_partner):
+    if is_partner:
+        await agree(net)
+        await ok(operator(net, A).send("DELETE", f"/v1/partners/{B}"))
+
+    def refuse(*_):
+        raise StaleEpoch(A, 1, 7, vouched=True)
+
+    monkeypatch.setattr(net.nodes[B].membership, "check_sender", refuse)
+    await net.operator(at=A).get("/v1/points/server2.a/calendar")
+    assert (net.nodes[A].fencing.refusal is None) is is_partner
+    if is_partner:
+        await ok(driver(net, "ana").reserve("server1.a"), 201)
+        assert await alerts(net) == [("rival_claim", B)]
+
+
+@pytest.mark.parametrize("is_partner", [True, False])
+async def test_only_a_node_of_the_company_forks_another(net, monkeypatch, is_partner):
+    if is_partner:
+        await agree(net)
+    longer = Answer(200, ConfirmedPosition(of=A, epoch=1, ver=10**6, vouched=True).model_dump_json().encode())
+    monkeypatch.setattr(net.nodes[B].replication, "attested", lambda _: longer)
+    await net.nodes[A].rollback_detector.check()
+    assert (net.nodes[A].forked is None) is is_partner
+    if is_partner:
+        assert await alerts(net) == [("rival_claim", B)]
+
+
+async def test_both_operators_have_an_alert_while_a_bill_is_disputed(net, bill):
+    path = f"/v1/statements/disputes/{bill.id}"
+    await ok(operator(net, A).send("PUT", path, {"reason": "Too dear"}))
+    await net.stop(A)
+    await net.start(A)
+    assert (await alerts(net, A), await alerts(net, B)) == ([("bill_disputed", B)], [("bill_disputed", A)])
+    await ok(operator(net, A).send("DELETE", path))
+    assert (await alerts(net, A), await alerts(net, B)) == ([], [])
+
+
+@pytest.mark.parametrize(
+    "changes",
+    [
+        {"price_per_kwh_minor": 1_890, "incl_minor": 18_900},
+        {"currency": "EUR"},
+        {"price_per_kwh_minor": 190, "incl_minor": 1_900, "reservation_id": None},
+    ],
+)
+async def test_a_bill_at_another_price_than_the_confirmed_one_is_disputed(net, bill, changes):
+    net.nodes[B].billing.issuer.issue(replace(bill, **changes), BillCause.CORRECTION, bill)
+    assert await reasons(net) == [None, None, "it was booked at 1.89 BRL per kWh"]
+
+
+async def test_a_bill_for_more_energy_than_the_point_delivers_is_disputed(net, bill):
+    await correct(net, bill.id, energy_wh=9_000_000)
+    assert (await reasons(net))[2].startswith("its point delivers at most ")
+
+
+async def test_a_credit_cancels_one_bill_of_those_with_its_id(net, bill):
+    """An empty twin of a bill is credited, to use the bill's authorization again."""
+    twin = replace(bill, issued_ms=bill.issued_ms + 1, session_id=None, reservation_id=None, incl_minor=0)
+    credit = replace(credit_of(twin), id=f"{B}.b2", number=2, issued_ms=bill.issued_ms + 2)
+    second = replace(bill, id=f"{B}.b3", number=3, session_id=f"{bill.session_id}0")
+    for number, each in enumerate((twin, credit, second), 2):
+        await net.nodes[A].partners.books.take(B, Entry(sequence=number, month="2000-01", bill=each), None)
+    assert (await statement(net, A, B))["payable"] == brl(1_890, 3)
+
+
+async def test_a_refused_trip_vouches_for_none_of_its_stops(net, bill):
+    free, start_ms = await new_point(net), net.nodes[A].clock.now_ms() + 36_000_000
+    first, second = ({"start_ms": at_ms, "end_ms": at_ms + 1_800_000} for at_ms in (start_ms, start_ms + 7_200_000))
+    taken = {"point_id": "server2.a", "driver_id": "otto", **second}
+    await ok(operator(net, B).send("POST", "/v1/reservations", taken, Idempotency_Key="taken"), 201)
+    stops = [{"point_id": free, **first}, {"point_id": "server2.a", **second}]
+    await ok(driver(net, "ana").send("POST", "/v1/trips", {"stops": stops}, Idempotency_Key="trip"), 409)
+    net.nodes[B].billing.issuer.issue(
+        replace(bill, point_id=free, session_id=None, reservation_id=None), BillCause.SESSION
+    )
+    assert (await books(net))[1] == brl(1_890, 1)
+
+
+async def test_no_more_bills_are_taken_while_too_many_are_disputed(net, bill, monkeypatch):
+    monkeypatch.setattr(disputes, "DISPUTED_BYTES_MAX", 1)
+    invented = replace(bill, session_id=None, reservation_id=None)
+    issued = [net.nodes[B].billing.issuer.issue(replace(invented), BillCause.SESSION)[1] for _ in range(3)]
+    assert "too many of its bills are disputed" in (await statement(net, A, B))["notes"][0]
+    assert len(await reasons(net)) == 2
+    await ok(operator(net, A).send("DELETE", f"/v1/statements/disputes/{issued[0].id}"))
+    assert len(await reasons(net)) == 3
+
+
+async def test_a_repeated_entry_ends_the_exchange(net, bill, monkeypatch):
+    exchange, answer = net.nodes[B].partners.exchange, net.nodes[B].partners.exchange.answer
+
+    async def from_the_first(sender, message):
+        return await answer(sender, message.model_copy(update={"received": 0}))
+
+    monkeypatch.setattr(exchange, "answer", from_the_first)
+    monkeypatch.setattr("nodes.partners.exchange._IDLE_ROUNDS_MAX", 3)
+    found = await statement(net, A, B)
+    assert (found["payable"], "it repeats bills" in found["notes"][0]) == (brl(bill.incl_minor, 1), True)
+
+
+async def test_an_erasure_takes_the_name_out_of_a_dispute_on_both_sides(net, bill):
+    await ok(operator(net, A).send("PUT", f"/v1/statements/disputes/{bill.id}", {"reason": "ana was at home"}))
+    await correct(net, bill.id, refund_minor=1)
+    await books(net)
+    assert (await operator(net, A).send("POST", "/v1/erasures", {"driver_id": "ana"})).status < 300
+    async with asyncio.timeout(30):
+        while "ana" in (await reasons(net))[2]:
+            await asyncio.sleep(0.02)
+    await books(net)
+    assert "ana " not in json.dumps(await statement_bills(net, B, A, "receivable"))
+
+
+async def test_a_drivers_totals_and_a_short_page_know_of_a_correction(net, bill):
+    new = (await correct(net, bill.id, refund_minor=90))["bill"]
+    assert (await statement_bills(net, A, B, "payable", "&limit=1"))["items"][0]["replaced_by"] == new["id"]
+    [total] = (await ok(operator(net, A).get("/v1/totals?by=driver&driver_id=ana")))["items"]
+    assert (total["charges"], total["incl_minor"]) == (1, 1_800)
+
+
+async def test_a_month_that_a_wrong_clock_has_begun_is_an_alert(net):
+    await agree(net)
+    net.nodes[A].partners.agreements.change(B, sent_month="2999-01")
+    assert await alerts(net) == [("month_ahead", B)]
+    assert "count in 2999-01" in (await statement(net, A, B))["notes"][0]
+
+
+ODD = [
+    None, True, -1, 0, 2**63, 10**15, -(10**15), 1e308, 0.5, "", "\0", "x" * 3_000, "1e90000000", "1/0", "NaN", "../..",
+    "Mars/Olympus", "=1+1", [], [[]], ["1"], ["1", "1e90000000"], ["1/0", "1"], {}, {"a": 1},
+]  # fmt: skip
+TARIFF = {"currency": "BRL", "elements": [{"price_components": [{"type": "ENERGY", "price": 0.4, "step_size": 1}]}]}
+
+
+def places_in(data):
+    for key, value in data.items() if isinstance(data, dict) else enumerate(data):
+        yield data, key
+        if isinstance(value, dict | list):
+            yield from places_in(value)
+
+
+@pytest.mark.slow
+@pytest.mark.nightly_except("1")
+@pytest.mark.parametrize("seed", range(1, 6))
+async def test_no_reply_causes_an_internal_error(net, bill, seed):
+    """Odd values at random places of a reply. What passes is stored, shown and exported."""
+    rng, node, taken = Random(seed), net.nodes[A], 0
+    await until(lambda: node.partners.exchange.is_idle)
+    state = net.nodes[B].partners.exchange._message(A).model_dump(mode="json")
+    for number in range(2, 400):
+        made = orjson.loads(orjson.dumps(replace(bill, id=f"{B}.b{number}", number=number)))
+        made |= {"point_id": f"{B}.p{number}", "tariff_id": rng.choice([None, "t"])}
+        made["periods"][0]["power_w"] = ["1", "22000/3"]
+        made["taxes"] = [{"name": "VAT", "percent": "19", "base_minor": 1, "amount_minor": 1}]
+        entry = {"sequence": number, "month": state["sent_month"], "bill": made}
+        reply = json.loads(json.dumps(state | {"entries": [entry], "tariffs": {"t": TARIFF}}))
+        inside, key = rng.choice(list(places_in(reply)))
+        inside[key] = rng.choice(ODD)
+        try:
+            sync = Sync.model_validate_json(json.dumps(reply))
+        except ValueError:
+            continue
+        for each in sync.entries:
+            taken += await node.partners.books.take(B, each, sync.tariffs.get(each.bill.tariff_id or ""))
+            await node.partners.books.dispute(each.bill.id, None)
+    assert taken > 50
+    month = (await statement(net, A, B))["month"]
+    for form in ("json", "csv", "ocpi"):
+        await ok(operator(net, A).get(f"/v1/statements/bills?partner={B}&month={month}&side=payable&format={form}"))
+    for path in ("/v1/charges", "/v1/bills?limit=1000", "/v1/bills?format=ocpi", "/v1/bills?format=csv"):
+        assert (await driver(net, "ana").get(path)).status < 500, path
