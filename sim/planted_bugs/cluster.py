@@ -25,6 +25,7 @@ if TYPE_CHECKING:
     from nodes.cluster.membership.prober import Prober
     from nodes.cluster.peers.circuit_breaker import Breaker
     from nodes.cluster.peers.fencing import Fence, FencedPeers
+    from nodes.cluster.rivals import Rivals
     from nodes.config import Limits
     from nodes.dispatcher import Dispatcher
     from nodes.drivers.homes.directory import Directory
@@ -286,11 +287,12 @@ def old_backup_served(
     limits: Limits,
     own: Callable[[], Witness],
     on_forked: Callable[[str], None],
+    rivals: Rivals | None = None,
 ) -> None:
     """A node that starts compares only its epoch with what others have seen of it. Each start raises the epoch, so that
     an old backup passes the check, and what was acknowledged since is lost. Reported as ``event-lost``.
     """
-    original(detector, node_id, clock, peers, view, limits, lambda: (own()[0], 2**62), on_forked)
+    original(detector, node_id, clock, peers, view, limits, lambda: (own()[0], 2**62), on_forked, rivals)
 
 
 @planted_bug("nodes.cluster.peers.circuit_breaker:Breaker.wait_s", "P8", budget_seeds=20)

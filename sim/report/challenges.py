@@ -1,34 +1,34 @@
 """What put each promise to the test. Without such an event in the run, its ``PASS`` says little."""
 
 from sim.measure.columns import Operations
+from sim.measure.exchanges import BUSY
 from sim.measure.race_count import Races
 from sim.measure.recording import Recording
 from sim.measure.run_metadata import NO_DATA, PASS, VIRTUAL
 from sim.report.model import Report
-from sim.report.verdict import Challenge, Promise
+from sim.report.verdict import PROMISES, Challenge, Promise
 from sim.report.wording import listed
 from sim.scenario.modes import is_ignored
 
 _KILLS = ("crash", "takeover", "failover", "restore")
 """Kinds of fault that end a node's process."""
-_OVERLOAD_ERRORS = ("point-busy", "node-busy", "too-many-requests", "deadline-passed")
+_OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
 
 
-def with_challenges(report: Report, recording: Recording) -> dict[str, Promise]:
+def with_challenges(report: Report, recording: Recording, strategy: str) -> dict[str, Promise]:
     """Return the report's promises; those that were checked have their challenge."""
-    challenges = _challenges(report, recording)
+    challenges = _challenges(report, recording, strategy)
     return {
         name: promise if promise.verdict == NO_DATA else promise.model_copy(update={"challenge": challenges[name]})
         for name, promise in report.promises.items()
     }
 
 
-def _challenges(report: Report, recording: Recording) -> dict[str, Challenge]:
+def _challenges(report: Report, recording: Recording, strategy: str) -> dict[str, Challenge]:
     operations = recording.operations
     injected_kills = sum(report.run.figures.get(name, 0) for name in ("crash_at_commit", "crash_at_answer"))
     kills = injected_kills + sum(fault.kind in _KILLS for fault in report.faults)
     races = _races(report.races or Races())
-    overloads = sum(operations.error.count(operations.errors.get(error, -1)) for error in _OVERLOAD_ERRORS)
     tight_sites = sum(
         site.lowest_limit_w < site.installed_w for site in report.power if site.lowest_limit_w is not None
     )
@@ -36,14 +36,14 @@ def _challenges(report: Report, recording: Recording) -> dict[str, Challenge]:
     return {
         "P1": races,
         "P2": Challenge("crash", kills, "faults"),
-        "P3": Challenge("failed trip", report.trips.offered - report.trips.accepted, "faults"),
+        "P3": Challenge("aborted trip", report.trips.offered - report.trips.accepted, "faults"),
         "P4": Challenge("repeated request", recording.repeats, "virtual.repeat_share"),
         "P5": races,
         "P6": Challenge("forwarded request", _forwarded(operations), "network.nodes"),
         "P7": Challenge("fault", injected_kills + len(report.faults), "faults"),
-        "P8": Challenge("absent driver", report.drivers.outcomes.get("no_show", 0), "fleet.classes[].no_show_share"),
-        "P9": Challenge("charge", sum(node.sessions for node in report.nodes), "fleet.vehicles"),
-        "P10": Challenge("overload", overloads, "virtual.limits"),
+        "P8": Challenge("absent driver", report.drivers.outcomes.get("no_show", 0), "fleet.classes.0.no_show_share"),
+        "P9": Challenge("session", sum(node.sessions for node in report.nodes), "fleet.vehicles"),
+        "P10": Challenge("overload", _overloads(operations, strategy), "virtual.limits.requests_max=1"),
         "P11": Challenge("lost connection", 0 if report.stations is None else report.stations.lost, "faults"),
         "P12": Challenge("inspected message", report.promises["P12"].checked, "fleet.vehicles"),
         "P13": Challenge("limited site", tight_sites, "network.power"),
@@ -56,6 +56,12 @@ def _races(races: Races) -> Challenge:
     if races.count and not races.won:
         return Challenge("race with a winner", 0, "virtual.crowds_per_hour")
     return Challenge("race", races.count, "virtual.crowds_per_hour")
+
+
+def _overloads(operations: Operations, strategy: str) -> int:
+    """Return the number of requests that a limit has rejected. Without the mailbox, a busy point is a lost race."""
+    errors = (*_OVERLOAD_ERRORS, BUSY) if strategy == "mailbox" else _OVERLOAD_ERRORS
+    return sum(operations.error.count(operations.errors[error]) for error in errors if error in operations.errors)
 
 
 def _forwarded(operations: Operations) -> int:
@@ -77,4 +83,6 @@ def challenge_words(promise: Promise, mode: str) -> str:
 def untested_sentence(report: Report) -> str:
     """Return which promises passed although nothing put them to the test; empty if there are none."""
     untested = [name for name, promise in report.promises.items() if promise.verdict == PASS and promise.is_untested]
+    if len(untested) == 1:
+        untested = [f"{untested[0]} “{PROMISES[untested[0]].title}”"]
     return f"Nothing put {listed(untested)} to the test." if untested else ""

@@ -76,7 +76,9 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None, 
     if report.run.has_nodes:
         _print_rows(console, _promises(report.promises, report.run.mode))
     _print(console, *_first_violations(report), style="red")
-    _print(console, *(f"WARNING: {text}" for text in report.warnings), style="yellow")
+    _print(
+        console, *(f"WARNING: {text}" for text in (*report.warnings, *_partly_checked(report.promises))), style="yellow"
+    )
     _print(console, *_last_lines(report, run_dir, details))
     verdict = " ".join(reason.words for reason in reasons(report))
     _print(console, f"{report.verdict}: {report.run.name}: {verdict}", style=f"bold {_STYLES[report.verdict]}")
@@ -197,7 +199,7 @@ def _last_lines(report: Report, run_dir: Path, details: bool) -> Iterator[str]:
     if not details:
         keys = dict.fromkeys(note.key.rpartition(".")[2] for note in report.notes if not note.is_warning)
         if keys and not broken_promises(report):
-            yield f"The figures rest on: {', '.join(keys)}"
+            yield f"Assumptions, by their keys: {', '.join(keys)}"
         yield f"Details: recarga show {shlex.quote(str(run_dir))}"
     yield f"Report: {folder.report_html}"
 
@@ -223,9 +225,14 @@ def _compared(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = (
     rows = [[name, PROMISES[name].title, promise.verdict, _evidence(promise)] for name, promise in checked.items()]
     unchecked = listed(name for name in promises if name not in checked)
     title = f"Promises ({unchecked}: no data)" if unchecked else "Promises"
-    if partly := {name: each.note for name, each in promises.items() if (each.note or "").startswith(NOT_CHECKED)}:
-        title += f". {listed(partly)} were {str(next(iter(partly.values()))).partition('; ')[0]}"
+    title = ". ".join([title, *_partly_checked(promises)])
     return _Section(title, ["", "Promise", "Verdict", "Evidence"], [*rows, *more], words=3)
+
+
+def _partly_checked(promises: Mapping[str, Promise]) -> list[str]:
+    """Return a sentence if promises weren't checked at nodes whose archives are missing."""
+    notes = {name: promise.note for name, promise in promises.items() if (promise.note or "").startswith(NOT_CHECKED)}
+    return [f"{listed(notes)} were {str(next(iter(notes.values()))).partition('; ')[0]}"] if notes else []
 
 
 def _evidence(promise: Promise) -> str:

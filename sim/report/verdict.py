@@ -165,7 +165,7 @@ class Challenge:
     """Their kind, such as ``race``."""
     count: int
     key: str
-    """The key of the scenario that adds some."""
+    """The key of the scenario that adds some; with a value where few do."""
 
     @property
     def words(self) -> str:

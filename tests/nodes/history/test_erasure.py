@@ -32,6 +32,7 @@ QUICK = Limits(history_step_rows=2, history_pause_ms=1)
 IN_MEMORY = """
 alert.details charging_point.fault driver_notice.driver_id station.pending station.unassigned station.app_tags
 card_withdrawal.id webhook_message.body erasure.name erasure.cards erasure.secret contract.driver_id contract.secret
+partner_bill.dispute partner_bill.ended_dispute
 """
 """Erased by changing the record that is written there."""
 DELETED = ("card", "invitation", "signed_value")
@@ -55,8 +56,8 @@ old_charge: point_id currency
 contract: id partner
 guest_card: id contract_id status
 partner: id own theirs sent_key sent_month received_key received_month
-partner_authorization: id contract_id point_id key
-partner_bill: id partner month bill_id contract_id point_id booking_id credits currency document tariff spent dispute
+partner_authorization: id contract_id point_id key trip_id currency tariff_id
+partner_bill: id partner month bill_id contract_id point_id booking_id credits currency document tariff spent cancels
 reading: session_id
 reservation: point_id status trip_id trip_points currency reason tariff_id time_zone
 retention: id file

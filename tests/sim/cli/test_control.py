@@ -1,11 +1,13 @@
 """A run says what put its promises to the test, and its control run shows that they could have been broken."""
 
+import asyncio
 import json
 import re
 from pathlib import Path
 
 import pytest
 
+from sim.worlds.virtual.unserialised import Unserialised
 from tests.sim.cli.commands import recarga
 from tests.test_tutorials import blocks, missing
 
@@ -66,7 +68,7 @@ def test_a_run_without_a_race_says_so_and_its_control_warns():
         (CROWDS, ["P1", "P5"]),
         ("faults: [{at_s: 30, kind: crash, node: server1, for_s: 5}]", ["P2", "P7"]),
         ("virtual: {repeat_share: 1}", ["P4"]),
-        ("virtual: {crowds_per_hour: 600, crowd_size: 32, limits: {mailbox_capacity: 1}}", ["P10"]),
+        ("virtual: {crowds_per_hour: 120, limits: {requests_max: 1}}", ["P10"]),
     ],
     ids=["races", "crash", "repeats", "overload"],
 )
@@ -75,7 +77,7 @@ def test_the_key_that_is_named_puts_the_promise_to_the_test(more, promises):
     for name in promises:
         challenge = before["promises"][name]["challenge"]
         assert challenge["count"] == 0
-        assert challenge["key"].rpartition(".")[2] in more
+        assert challenge["key"].rpartition(".")[2].replace("=", ": ") in more
         assert after["promises"][name]["challenge"]["count"] > 0
 
 
@@ -98,6 +100,25 @@ def test_the_control_run_has_the_double_bookings_of_the_run_without_locking():
     assert (
         page.index(" at once</h3>") < page.index("first double booking of the control run") < page.index("Main charts")
     )
+
+
+def test_a_control_run_that_ends_early_says_so_and_keeps_the_verdict(monkeypatch):
+    take = Unserialised.take
+
+    async def take_or_fail(self, actor, envelope):
+        if len(actor.point.reservations) > 1:
+            asyncio.get_running_loop().call_soon(int, "no number")
+        await take(self, actor, envelope)
+
+    monkeypatch.setattr(Unserialised, "take", take_or_fail)
+    said, report = run(CALM + CROWDS.replace("fsync_ms: 100", "fsync_ms: 1"), "--control")
+    assert (said.code, report["control"]["error"]) == (0, "UnhandledError")
+    assert "until it ends early with UnhandledError" in said.out
+
+
+def test_a_locked_row_is_a_lost_race_and_no_overload():
+    promises = run(CALM + CROWDS, "--set", "network.strategy=row_lock")[1]["promises"]
+    assert (promises["P1"]["challenge"]["count"] > 0, promises["P10"]["challenge"]["count"]) == (True, 0)
 
 
 def test_a_diagram_has_only_local_times():

@@ -62,7 +62,7 @@ def test_a_short_break_leaves_too_little_for_the_next_duty(tmp_path):
         1,
         10_000,
     )
-    assert power.explanation(report).startswith("1 duty at Yard could not be driven")
+    assert power.first_sentences(report)[0].startswith("1 duty at Yard could not be driven")
     faster = SITE | {"chargers": {"count": 1, "max_power_w": 14_000}}
     report = play(tmp_path, faster, {"duties.csv": TWO_A_DAY}, classes=[BUS])
     assert (report.verdict, report.power[0].missed_duties, report.power[0].satisfied) == ("PASS", 0, 1)
@@ -113,7 +113,7 @@ def test_a_fleet_that_runs_down_is_warned_of_in_a_week_and_fails_in_four(tmp_pat
     site = SITE | {"power": {"limit_w": 5_000, "min_power_w": 1_000}}
     files = {"duties.csv": "vehicle,out,back,kwh\n7,06:00,20:00,52\n"}
     week, month = (play(tmp_path, site, files, classes=[BUS], days=days) for days in (7, 28))
-    assert power.explanation(week).startswith("Every duty could be driven.")
+    assert power.first_sentences(week)[0].startswith("Every duty could be driven.")
     assert (week.verdict, month.verdict) == ("PASS", "FAIL")
     assert ["own_vehicles.duties" in [note.key for note in each.notes] for each in (week, month)] == [True, False]
 

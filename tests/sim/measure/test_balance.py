@@ -63,7 +63,7 @@ def test_a_building_that_overloads_the_fuse_fails_unless_a_battery_helps(tmp_pat
     site = {"limit_w": 20_000, "load": "house.csv"}
     report = play(tmp_path, {"power": site}, files, stays=[(*NOON, 10)])
     assert (report.verdict, report.power[0].overload_w) == ("FAIL", 10_000)
-    assert power.explanation(report).startswith("Yard overloaded its connection of 20 kW by up to 10 kW")
+    assert power.first_sentences(report)[0].startswith("Yard overloaded its connection of 20 kW by up to 10 kW")
     assert play(tmp_path, {"power": site | {"battery": BATTERY}}, files, stays=[(*NOON, 10)]).verdict == "PASS"
     assert play(tmp_path, {"power": site}, files, stays=[(*NOON, 10)], slo=["overload_w <= 10000"]).verdict == "PASS"
 
