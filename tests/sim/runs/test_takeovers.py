@@ -36,7 +36,7 @@ def _local_run(folder: Path, scenario: str, *changes: str) -> Iterator["subproce
         pytest.skip(postgres.reason)
     if find_server("haproxy") is None:
         pytest.skip("haproxy is not installed")
-    command = [sys.executable, "-m", "sim", "run", scenario, "--mode", "local", "--out", str(folder)]
+    command = [sys.executable, "-m", "sim", "run", scenario, "--mode", "local", "--out", str(folder), "--details"]
     with TemporaryDirectory() as temporary:
         Path(temporary).chmod(0o755)  # PostgreSQL runs as another user than root
         with subprocess.Popen(
