@@ -8,7 +8,7 @@ seed: 1
 time:
   start: 2026-05-04T17:00:00-03:00
   duration_s: 5400
-  scale: 60
+  scale: 60 # for --mode local; lower it if the burst makes the load generator late
 network:
   nodes: 3
   points_per_node: 60
