@@ -31,6 +31,7 @@ from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.station import Card, Station, Withdrawal
 from nodes.domain.tariffs.catalog import Catalog, Company, GroupVersion, TariffVersion
 from nodes.domain.trips.trip import Trip, TripEvent
+from nodes.domain.waiting.entry import WaitingEntry
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer, CachedResponse
 
@@ -132,6 +133,7 @@ Registered = (
     | Authorization
     | GuestCard
     | PartnerBill
+    | WaitingEntry
 )
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]

@@ -112,6 +112,7 @@ def _reserved(point: Point, event: ReservationReserved, key: str | None) -> Rese
     reservation.open_ended = event.open_ended
     reservation.departure_ms = event.departure_ms
     reservation.wanted_wh = event.wanted_wh
+    reservation.entry_id = event.entry_id
     return reservation
 
 

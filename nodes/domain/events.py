@@ -55,6 +55,8 @@ class ReservationReserved:
     tariff_id: str | None = None
     """With ``time_zone``, here and in other events: what the booking is priced by, if more than the price per kWh."""
     time_zone: str | None = None
+    entry_id: str | None = None
+    """The waiting entry that it is booked for."""
 
 
 @statically_frozen

@@ -29,13 +29,15 @@ from nodes.domain.fields import (
 )
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
+from nodes.domain.sites.site import SiteId
 from nodes.domain.tariffs.catalog import Catalog
 
 _DAY_S = 86_400
 _LIMIT = Layout(is_sparse=True, since=10)
+_OF_SITES = Layout(is_sparse=True, since=16)
 CANCEL_ANYWAY_MS = 300_000
 """For how long after it was made a reservation can be cancelled if its start is nearer than ``cancel_until_s``."""
-SET_BY_NODE = ("tariff_id", "retired_ms", "company")
+SET_BY_NODE = ("tariff_id", "retired_ms", "company", "site_id", "site_name", "is_restricted")
 """Public fields of ``PointSpec`` that neither a new point nor a points file can give."""
 
 
@@ -172,6 +174,11 @@ class PointSpec:
     """Since when it is retired: not listed, and under maintenance, which is what older nodes and clients see of that."""
     company: Annotated[Name | None, Layout(since=10)] = None
     """The name of its node's company, which the node sets."""
+    site_id: Annotated[SiteId | None, _OF_SITES] = None
+    """The site that it is in. The node sets this and the following."""
+    site_name: Annotated[Name | None, _OF_SITES] = None
+    is_restricted: Annotated[bool | None, _OF_SITES] = None
+    """True if it is kept for the drivers of some groups. These aren't shown, because a group's name may be a person's."""
 
     def __post_init__(self) -> None:
         check_ranges(self)

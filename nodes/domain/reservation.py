@@ -58,7 +58,7 @@ class Reservation:
     """Whether the window was extended for an overrunning session (at most once)."""
     reason: str | None = None
     """Why it ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``, ``trip-aborted``,
-    ``stop-replaced``, ``point-retired``."""
+    ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``."""
     created_ms: Millis
     epoch: Counter
     """With ``seq``: the version of the point at the last change of this reservation."""
@@ -75,3 +75,5 @@ class Reservation:
     """The version that it is priced by. None: by ``price_per_kwh_minor`` alone."""
     time_zone: Annotated[TimeZone | None, Layout(since=9)] = None
     """That of the tariff's local times."""
+    entry_id: Annotated[str | None, Layout(is_sparse=True, since=16)] = None
+    """The waiting entry that it was booked for. Then it costs nothing unless it is used."""

@@ -19,6 +19,7 @@ from nodes.domain.session import Session
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading, Series
 from nodes.domain.trips.trip import TripEvent
+from nodes.domain.waiting.entry import WaitingEntry
 from nodes.errors import StoreError, StoreFailed
 from nodes.ports import Batch, Buggify, JournalEvent, Registered, Store
 from nodes.responses.answer import Answer, CachedResponse
@@ -66,7 +67,7 @@ class Journal:
         self.commits = 0
         self.records = 0
         self.on_records: Observers[[Sequence[object]]] = Observers()
-        """Called with events, bills and contracts as they are added, before they are durable. The node sets it."""
+        """Called with events, bills, contracts and waiting entries as they are added, before they are durable."""
         self._store = store
         self._segment_records = segment_records
         self._on_durable = on_durable
@@ -155,7 +156,7 @@ class Journal:
             batch.register(record)
             self._open.size += len(batch.registered)
             self._wake()
-            if isinstance(record, (Bill, Contract)):
+            if isinstance(record, (Bill, Contract, WaitingEntry)):
                 self.on_records((record,))
         return self._open.number
 

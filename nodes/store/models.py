@@ -29,6 +29,7 @@ from nodes.domain.stations.history import NodeRun, OnlineSpan, StationEvent
 from nodes.domain.stations.station import Card, Station, Withdrawal
 from nodes.domain.tariffs.catalog import Company, GroupVersion, TariffVersion
 from nodes.domain.trips.trip import Trip
+from nodes.domain.waiting.entry import WaitingEntry
 from nodes.store.postgres.text import PlainText
 
 _TYPES: dict[type, Any] = {AutoString: String().with_variant(PlainText(), "postgresql"), Integer: BigInteger()}
@@ -109,6 +110,9 @@ class PointRow(Row, table=True):
     own_price_minor: int | None = Field(default=None, sa_type=INTEGER)
     retired_ms: int | None = None
     company: str | None = None
+    site_id: str | None = None
+    site_name: str | None = None
+    is_restricted: bool | None = None
 
 
 class CompanyRow(Row, table=True):
@@ -164,6 +168,43 @@ class ReservationRow(Row, table=True):
     wanted_wh: int | None = None
     tariff_id: str | None = None
     time_zone: str | None = None
+    entry_id: str | None = None
+
+
+IS_WAITING = text("status = 'WAITING'")
+"""Entries that wait. Written out, as ``OF_SETTINGS`` is."""
+
+
+class WaitingEntryRow(Row, table=True):
+    """A waiting entry, also when it is over."""
+
+    record = WaitingEntry
+    __tablename__ = "waiting_entry"
+    __table_args__ = (
+        Index("waiting_entry_driver", "driver_id"),
+        Index("waiting_entry_open", "epoch", "number", sqlite_where=IS_WAITING),
+    )
+
+    id: str = Field(primary_key=True)
+    driver_id: str
+    site_id: str | None = None
+    point_id: str | None = None
+    connector: str | None = None
+    start_ms: int | None = None
+    end_ms: int | None = None
+    duration_s: int | None = Field(default=None, sa_type=INTEGER)
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+    wait_until_ms: int
+    status: str
+    reason: str | None = None
+    reservation_id: str | None = None
+    created_ms: int
+    ended_ms: int | None = None
+    epoch: int
+    number: int
+    first_ver: int
+    last_ver: int | None = None
 
 
 _AT_STATION = column("station_id").is_not(None)
@@ -706,6 +747,7 @@ class GroupRow(Row, table=True):
     created_ms: int
     created_by: str | None = None
     file_digest: str | None = None
+    points: str | None = Field(default=None, sa_type=_JSON)
 
 
 class InvitationRow(Row, table=True):

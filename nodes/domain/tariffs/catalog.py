@@ -90,6 +90,8 @@ class GroupVersion:
     created_ms: Millis
     created_by: str | None = None
     file_digest: str | None = None
+    points: Annotated[tuple[str, ...], Layout(is_nullable=True, since=16)] = ()
+    """Sorted. A point that any group lists is only for the drivers of those groups."""
 
     def __contains__(self, driver_id: str) -> bool:
         """An entry ``@server2`` stands for all drivers of that partner."""

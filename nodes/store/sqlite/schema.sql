@@ -137,6 +137,9 @@ CREATE TABLE charging_point (
   own_price_minor INTEGER,
   retired_ms BIGINT,
   company VARCHAR,
+  site_id VARCHAR,
+  site_name VARCHAR,
+  is_restricted BOOLEAN,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 
@@ -166,6 +169,7 @@ CREATE TABLE driver_group (
   created_ms BIGINT NOT NULL,
   created_by VARCHAR,
   file_digest VARCHAR,
+  points TEXT,
   PRIMARY KEY (id)
 );
 
@@ -387,6 +391,7 @@ CREATE TABLE reservation (
   wanted_wh BIGINT,
   tariff_id VARCHAR,
   time_zone VARCHAR,
+  entry_id VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -589,6 +594,34 @@ CREATE TABLE trip (
 CREATE INDEX trip_driver ON trip (driver_id, created_ms, id);
 
 CREATE INDEX trip_under_way ON trip (id) WHERE settled IS 0 OR cancel_asked IS 1;
+
+CREATE TABLE waiting_entry (
+  id VARCHAR NOT NULL,
+  driver_id VARCHAR NOT NULL,
+  site_id VARCHAR,
+  point_id VARCHAR,
+  connector VARCHAR,
+  start_ms BIGINT,
+  end_ms BIGINT,
+  duration_s INTEGER,
+  departure_ms BIGINT,
+  wanted_wh BIGINT,
+  wait_until_ms BIGINT NOT NULL,
+  status VARCHAR NOT NULL,
+  reason VARCHAR,
+  reservation_id VARCHAR,
+  created_ms BIGINT NOT NULL,
+  ended_ms BIGINT,
+  epoch BIGINT NOT NULL,
+  number BIGINT NOT NULL,
+  first_ver BIGINT NOT NULL,
+  last_ver BIGINT,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX waiting_entry_driver ON waiting_entry (driver_id);
+
+CREATE INDEX waiting_entry_open ON waiting_entry (epoch, number) WHERE status = 'WAITING';
 
 CREATE TABLE webhook_message (
   id VARCHAR NOT NULL,

@@ -18,6 +18,7 @@ from nodes.ports import JournalEvent
 from nodes.responses.record_json import availability_json, public_fault
 
 HIDDEN = {
+    "entry_id",
     "driver_id",
     "id_tag",
     "trip_id",

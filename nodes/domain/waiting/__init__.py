@@ -1,0 +1,1 @@
+"""Waiting entries, and the rules by which points serve them."""

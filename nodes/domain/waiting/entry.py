@@ -1,0 +1,64 @@
+"""A driver's place in the line of a site or a point."""
+
+from dataclasses import dataclass
+from enum import StrEnum
+from typing import Annotated
+
+from nodes.domain.calendar import Window
+from nodes.domain.fields import INTERNAL, Counter, Millis, PointId
+from nodes.domain.sites.site import SiteId
+
+
+class EntryStatus(StrEnum):
+    """The status of a waiting entry: ``WAITING -> BOOKED | EXPIRED | CANCELED``."""
+
+    WAITING = "WAITING"
+    BOOKED = "BOOKED"
+    EXPIRED = "EXPIRED"
+    CANCELED = "CANCELED"
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class WaitingEntry:
+    """A request that waits for a point: at a site or at one point, and for a window or for ``duration_s`` from when it is booked."""
+
+    id: str
+    driver_id: str
+    site_id: SiteId | None = None
+    point_id: PointId | None = None
+    connector: str | None = None
+    start_ms: Millis | None = None
+    end_ms: Millis | None = None
+    duration_s: int | None = None
+    departure_ms: Millis | None = None
+    wanted_wh: int | None = None
+    wait_until_ms: Millis
+    status: EntryStatus = EntryStatus.WAITING
+    reason: str | None = None
+    """Why it was cancelled: ``driver``, ``driver-blocked``, ``booked-otherwise``, ``site-deleted``, ``point-retired``."""
+    reservation_id: str | None = None
+    created_ms: Millis
+    ended_ms: Millis | None = None
+    epoch: Annotated[Counter, INTERNAL]
+    number: Annotated[Counter, INTERNAL]
+    """With ``epoch``: its age, whatever the clock says."""
+    first_ver: Annotated[Counter, INTERNAL]
+    """The journal's last ``ver`` when it began."""
+    last_ver: Annotated[Counter | None, INTERNAL] = None
+    """The same when it ended. Of a booked entry, that is its reservation's event."""
+
+    @property
+    def order(self) -> tuple[int, int]:
+        """Older entries have a lower one."""
+        return self.epoch, self.number
+
+    @property
+    def target(self) -> str:
+        """The site or the point that it waits for."""
+        return self.site_id or self.point_id or ""
+
+    def window(self, now_ms: int) -> Window:
+        """Return the time that it would be given now: its window, what is left of that, or its duration."""
+        if self.start_ms is None or self.end_ms is None:
+            return Window(now_ms, now_ms + (self.duration_s or 0) * 1000)
+        return Window(max(self.start_ms, now_ms), self.end_ms)

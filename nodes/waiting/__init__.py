@@ -1,0 +1,1 @@
+"""Any point of a site, the waiting list, and weekly reservations."""
