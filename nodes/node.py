@@ -27,6 +27,7 @@ from nodes.sites.feature import PowerFeature, SitesFeature
 from nodes.stations.feature import StationsFeature
 from nodes.tariffs.feature import TariffsFeature
 from nodes.trips.feature import TripsFeature
+from nodes.waiting.feature import WaitingFeature
 
 F = TypeVar("F", bound=Feature)
 
@@ -38,6 +39,7 @@ LOADERS = (
     *StationsFeature.loaders,
     *BillingFeature.loaders,
     *HistoryFeature.loaders,
+    *WaitingFeature.loaders,
     *PartnersFeature.loaders,
     *AlertsFeature.loaders,
 )
@@ -130,6 +132,7 @@ class Node(Core):
         self.power = power = add(PowerFeature(self, sites, stations, has_threads=has_threads))
         self.billing = billing = add(BillingFeature(self, sites, tariffs, stations))
         self.history = history = add(HistoryFeature(self, tariffs, directory, trips, drivers, stations, billing))
+        self.waiting = add(WaitingFeature(self, sites, drivers))  # after the history, whose erasures block drivers
         self.partners = add(PartnersFeature(self, tariffs, directory, trips, drivers, stations, billing, history))
         self.alerts = add(AlertsFeature(self, stations, power, billing, history))
 

@@ -23,6 +23,7 @@ from nodes.domain.commands import (
     ReportStationState,
     ReportTransaction,
     Reserve,
+    ReserveAny,
     ReserveNow,
     StartReservation,
     StateNeeds,
@@ -46,7 +47,7 @@ POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStati
 _AFFECTED_MAX = 100
 """Most reservations in the response to a change that takes a point out of service. ``GET /v1/reservations`` lists all."""
 _PATHS = {Point: "/v1/points/", Reservation: "/v1/reservations/", Session: "/v1/sessions/"}
-_CREATING = (Reserve, CreatePoint, ReserveNow, PrepareStop, StartReservation, PlugIn)
+_CREATING = (Reserve, CreatePoint, ReserveNow, ReserveAny, PrepareStop, StartReservation, PlugIn)
 
 
 def subject_id(action: Action) -> str | None:

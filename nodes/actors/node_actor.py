@@ -5,7 +5,7 @@ from collections.abc import Callable, Generator, Sequence
 from contextlib import contextmanager
 from typing import cast
 
-from nodes.actors.answers import subject_id
+from nodes.actors.answers import repeated_answer, subject_id
 from nodes.actors.idempotency_cache import IdempotencyCache
 from nodes.actors.mailbox import Deadlines, Envelope, InjectedBackpressure, RetryLookup
 from nodes.actors.point_actor import ActorContext, PointActor
@@ -19,10 +19,12 @@ from nodes.domain.point import Holdings, Point
 from nodes.domain.refusals import UnknownPoint
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.domain.waiting.line import Line
+from nodes.domain.waiting.walk_ins import WalkIns
 from nodes.errors import Draining, NodeBusy, PointBusy, StoreError
 from nodes.ports import Buggify, Clock, JournalEvent, Loader, Start, Store, T
 from nodes.requests.request import Request
-from nodes.responses.answer import Answer
+from nodes.responses.answer import Answer, CachedResponse
 from nodes.responses.problems import refusal_answer
 from nodes.store.journal import Journal
 from nodes.store.queries import find_answer, find_reservation, find_session
@@ -65,6 +67,10 @@ class NodeActor:
         """Called when a driver starts the session that a point already has."""
         self.booking_over: Observers[[Point, Reservation | Session, bool]] = Observers()
         """See ``ActorContext.on_over``."""
+        self.booked: Observers[[Point, Reservation]] = Observers()
+        """See ``ActorContext.on_booked``."""
+        self.line = Line()
+        self.walk_ins = WalkIns()
         self.is_station_offline: Hook[[str], bool] = Hook(lambda _point_id: False)
         """Whether a point has a charging station at which nothing can be started now."""
         self.why_station_not_ready: Hook[[Point], str | None] = Hook(lambda _point: None)
@@ -111,13 +117,13 @@ class NodeActor:
             is_offline=self.is_station_offline,
             why_not_ready=self.why_station_not_ready,
             on_over=self.booking_over,
+            on_booked=self.booked,
             on_start_repeated=self.start_repeated,
         )
         self._holdings: Holdings = {}
         for point_id, point in recovered.points.items():
             point.restored_ms = now_ms  # nobody could charge while the node was down
-            point.tariffs = self.tariffs
-            point.holdings = self._holdings
+            self._share_with(point)
             for held in point.reservations.values():
                 self._holdings.setdefault(held.driver_id, {})[held.id] = held
             self.actors[point_id] = PointActor(point, self._context)
@@ -203,6 +209,34 @@ class NodeActor:
         finally:
             self.in_flight -= 1
 
+    async def stored_answer(self, request: Request) -> Answer | None:
+        """Return the response to a repeated key, for a request that no single mailbox executes.
+
+        After None, the key stays unused until the caller's next ``await``.
+        """
+        cache = self.idempotency_cache
+        while (key := request.key) is not None:
+            evicted = cache.evicted
+            stored = await self._store.read(find_answer, key) if self._may_be_stored(key) else None
+            now_ms = self._clock.now_ms()
+            if (known := cache.find(key, now_ms)) is not None:
+                await self.journal.flushed(known.segment)
+                return repeated_answer(known.cached, request.fingerprint)
+            if stored is not None and cache.is_valid(stored, now_ms):
+                return repeated_answer(stored, request.fingerprint)
+            if not cache.may_be_evicted(key, evicted):
+                break
+        return None
+
+    async def store_answer(self, request: Request, answer: Answer) -> Answer:
+        """Store the response to such a request, in one transaction with what it has written. Returns it when that is durable."""
+        if request.key is not None and self.journal.failure is None:
+            now_ms = self._clock.now_ms()
+            cached = CachedResponse(request.key, request.fingerprint, answer, now_ms)
+            self.idempotency_cache.remember(cached, self.journal.keep(cached), now_ms)
+        await self.journal.flushed()
+        return answer
+
     @contextmanager
     def count_request(self) -> Generator[None, None, None]:
         """Count a request as in flight within the context. Raises ``RequestError`` or ``StoreError`` if none is accepted."""
@@ -247,12 +281,18 @@ class NodeActor:
         if actor is None and isinstance(request.action, CreatePoint):
             if len(self.actors) >= self.config.limits.points_max:
                 raise NodeBusy(f"this node owns {len(self.actors)} points, which is its limit")
-            point = Point(
-                request.point_id, request.action.spec, self.epoch, tariffs=self.tariffs, holdings=self._holdings
-            )
+            point = Point(request.point_id, request.action.spec, self.epoch)
+            self._share_with(point)
             actor = PointActor(point, self._context)
             self.actors[request.point_id] = actor
         return actor
+
+    def _share_with(self, point: Point) -> None:
+        """Give a point what the rules of all points read."""
+        point.tariffs = self.tariffs
+        point.holdings = self._holdings
+        point.line = self.line
+        point.walk_ins = self.walk_ins
 
     def _may_be_stored(self, key: str) -> bool:
         """Whether the store may hold a response under the key that memory does not."""

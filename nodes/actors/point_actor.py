@@ -25,25 +25,39 @@ from nodes.domain.commands import (
     MoveReservation,
     PlugIn,
     ReportTransaction,
+    ReserveAny,
     StartReservation,
     Tick,
 )
 from nodes.domain.decide import decide, point_time_ms
-from nodes.domain.events import Event, ReservationReleased, SessionStopped
+from nodes.domain.events import (
+    Event,
+    PointChanged,
+    ReservationConfirmed,
+    ReservationMoved,
+    ReservationReleased,
+    ReservationReserved,
+    SessionStopped,
+    StationStateChanged,
+)
 from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, UnknownPoint, UnknownReservation, UnknownSession
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.transaction_rules import transaction_of
+from nodes.domain.waiting.rules import bookings
 from nodes.errors import DeadlineExceeded, StoreError, StoreFailed
 from nodes.ports import Buggify, Clock
-from nodes.requests.request import is_query, is_trip_action
+from nodes.requests.request import is_command, is_query
 from nodes.responses.answer import Answer, CachedResponse, Witness
 from nodes.responses.problems import PRECONDITION_FAILED, STATION_NOT_READY, STATION_OFFLINE, problem, refusal_answer
 from nodes.store.journal import Journal
 
 _TICK = Tick()
+_FREEING = (ReservationReleased, ReservationMoved, SessionStopped, PointChanged, StationStateChanged)
+"""Events after which a waiting entry may fit."""
+_BOOKING = (ReservationReserved, ReservationConfirmed, ReservationMoved)
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,6 +85,8 @@ class ActorContext:
     """Called when a driver starts the session that a point already has."""
     on_over: Callable[[Point, Reservation | Session, bool], None] = lambda _point, _booking, _has_just_ended: None
     """Called within the transaction in which a booking ends, or a session changes that is over."""
+    on_booked: Callable[[Point, Reservation], None] = lambda _point, _reservation: None
+    """Called within the transaction in which a reservation gets its window, if entries wait at the node."""
 
 
 class PointActor:
@@ -81,7 +97,7 @@ class PointActor:
     back what a caller has seen.
     """
 
-    __slots__ = ("_context", "_ended", "_timer_ms", "lock", "mailbox", "point", "segment")
+    __slots__ = ("_context", "_ended", "_line_ms", "_timer_ms", "lock", "mailbox", "point", "segment")
 
     def __init__(self, point: Point, context: ActorContext) -> None:
         self.point = point
@@ -97,6 +113,8 @@ class PointActor:
         )
         self._context = context
         self._ended: dict[str, tuple[int, Reservation | Session]] = {}
+        self._line_ms: int | None = None
+        """When the line must be served again; 0: at once. None: not before the point changes."""
         self._timer_ms: int | None = None
         """When time alone next changes the point; None: never."""
         self._set_timer(point_time_ms(point, context.clock.now_ms()))
@@ -111,7 +129,7 @@ class PointActor:
         self.mailbox.offer(_TICK)
 
     def reprice(self) -> None:
-        """Make the tariff that is in force due: the point has it before it handles its next request."""
+        """Make the point due: it has the tariff and site in force, and has served the line, before its next request."""
         self._timer_ms = 0
         self.wake()
 
@@ -119,6 +137,10 @@ class PointActor:
     def is_repricing(self) -> bool:
         """Whether ``reprice`` has yet to take effect."""
         return self._timer_ms == 0
+
+    def is_due(self, now_ms: int) -> bool:
+        """Whether the point has yet to apply something that is due by that time."""
+        return self._timer_ms is not None and self._timer_ms <= now_ms
 
     def in_force(self, identifier: str) -> Reservation | Session | None:
         """Return a reservation or session of this point that is in force, or the session that ended last."""
@@ -149,12 +171,19 @@ class PointActor:
             # 2. Apply what was due before: the timer may be late, and a command must not see an expired reservation.
             if self._timer_ms is not None and self._timer_ms <= now_ms:
                 self._catch_up(now_ms)
-            # 3. Answer the request. A reply that is done has expired or lost its caller: the command has no effect then.
+                self._line_ms = 0
+            # 3. Serve the line first if an entry may fit by now, so that the request can't overtake it.
+            if self._line_ms is not None:
+                self._serve_line(now_ms)
+            # 4. Answer the request. A reply that is done has expired or lost its caller: the command has no effect then.
             if isinstance(message, Envelope) and not message.reply.done():
                 self._answer(message, now_ms)
                 if message.request.is_timed:
                     message.decided_s = self._context.clock.stopwatch_s()
-            # 4. Set the timer for what is due next.
+            # 5. Give the time that the request has freed to the line, in the same transaction.
+            if self._line_ms == 0:
+                self._serve_line(now_ms)
+            # 6. Set the timer for what is due next.
             self._set_timer(now_ms)
         except Exception as error:
             # A bug between deciding and applying may leave memory and journal different, so the whole node stops.
@@ -170,6 +199,16 @@ class PointActor:
             if isinstance(due, Refusal) or not due:
                 return
             self._change(due, now_ms, None)
+
+    def _serve_line(self, now_ms: int) -> None:
+        """Book the oldest entries that fit."""
+        retries_ms = []
+        for booking in bookings(self.point, now_ms) if self.point.line.entries else ():
+            if not isinstance(booking, int):
+                self._change([booking], now_ms, None)
+            elif booking > now_ms:
+                retries_ms.append(booking)
+        self._line_ms = min(retries_ms, default=None)
 
     def _answer(self, envelope: Envelope, now_ms: int) -> None:
         """Carry out a request, or repeat the cached response to it, and leave the reply to the journal."""
@@ -200,7 +239,8 @@ class PointActor:
             reply.set_exception(signal)
             return
         segment = self.segment
-        if request.key is not None:
+        # After a refusal, the node chooses another point for the same key.
+        if request.key is not None and (answer.status < 400 or type(request.action) is not ReserveAny):
             cached = CachedResponse(request.key, request.fingerprint, answer, now_ms)
             segment = context.journal.keep(cached)  # with its events in one transaction: a crash leaves both or neither
             context.idempotency_cache.remember(cached, segment, now_ms)
@@ -226,7 +266,7 @@ class PointActor:
             if not self.point.seq:  # the actor exists because of a creation that has not taken effect
                 return refusal_answer(UnknownPoint(self.point.id), None)
             return query_answer(action, self.point, self._subject(envelope), self.witness, now_ms)
-        assert not is_trip_action(action), "the trip coordinator executes these"
+        assert is_command(action), "features execute the others"
         is_start = isinstance(action, (PlugIn, StartReservation))
         if is_start and (refusal := self._station_refusal()) is not None:
             return refusal
@@ -301,9 +341,19 @@ class PointActor:
             self._context.on_over(point, ended[0], True)  # a session comes before its reservation
         elif isinstance(subject, Session) and subject.ended_ms is not None:
             self._context.on_over(point, subject, False)
+        if point.line.entries:
+            self._tell_line(events)
         if subject is point:
             self._context.on_point(point.id)
         return subject
+
+    def _tell_line(self, events: Sequence[Event]) -> None:
+        """End the entries that the events have made needless, and note whether they have freed time."""
+        for event in events:
+            if isinstance(event, _FREEING):
+                self._line_ms = 0
+            if isinstance(event, _BOOKING) and (held := self.point.reservations.get(event.reservation_id)):
+                self._context.on_booked(self.point, held)
 
     def _remember_ended(self, ending: list[Reservation | Session]) -> None:
         """Keep ended subjects until their end is durable; drop those whose end is by now."""
@@ -317,6 +367,8 @@ class PointActor:
 
     def _set_timer(self, now_ms: int) -> None:
         self._timer_ms = self.point.next_timer_ms(now_ms)
+        if self._line_ms is not None:
+            self._timer_ms = min(self._line_ms, self._timer_ms or self._line_ms)
         self._context.timers.set(self.point.id, self._timer_ms)
 
 

@@ -10,13 +10,13 @@ from typing import Protocol
 from nodes.actors.mailbox import Envelope
 from nodes.actors.point_actor import PointActor
 from nodes.config import Limits, Strategy
-from nodes.domain.commands import PrepareStop, Reserve, ReserveNow
+from nodes.domain.commands import PrepareStop, Reserve, ReserveAny, ReserveNow
 from nodes.errors import PointBusy
 from nodes.ports import Store
 from nodes.store.journal import Journal
 from nodes.store.queries import in_force
 
-RESERVING = (Reserve, ReserveNow, PrepareStop)
+RESERVING = (Reserve, ReserveAny, ReserveNow, PrepareStop)
 """The commands that reserve a window."""
 
 

@@ -61,6 +61,8 @@ WINDOW_PROBLEMS = (
     "window-beyond-horizon",
     "too-many-reservations",
     "too-much-reserved",
+    "point-restricted",
+    "others-waiting",
 )
 """Problems of every operation that reserves a given window."""
 _FORWARDED = (

@@ -4,14 +4,17 @@ from collections.abc import Awaitable
 
 from nodes.cluster.rivals import Rivals
 from nodes.cluster.roaming import Roaming
-from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow
+from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveAny, ReserveNow
 from nodes.domain.ids import is_trip_id, owner_of
 from nodes.domain.partners.contract import home_of
-from nodes.errors import Forbidden
-from nodes.requests.request import PlanTrip, Request
+from nodes.errors import Forbidden, NoAgreement
+from nodes.requests.request import PlanTrip, Request, ReserveWeekly
 
 Booking = Reserve | ReserveNow | PlugIn | PrepareStop | MoveReservation
 """The commands that need an agreement in force. All other requests about a booking work after the agreement's end, too."""
+Choosing = ReserveAny | ReserveWeekly
+"""The requests that a partner's driver can't make, because their home authorizes one named point and time."""
+ONLY_NAMED_POINTS = "a partner's driver reserves one named point at a time, and can't wait in line"
 
 
 class Guests:
@@ -33,6 +36,8 @@ class Guests:
             _check_key(request.key, sender)
         if isinstance(action, PlanTrip) and home_of(action.driver_id):
             raise Forbidden("a partner coordinates its drivers' trips itself")
+        if isinstance(action, Choosing) and home_of(action.driver_id):
+            raise NoAgreement(ONLY_NAMED_POINTS)
         if not isinstance(action, Booking):
             return None
         home = home_of(action.driver_id or "")

@@ -199,6 +199,8 @@ def _started(point: Point, event: SessionStarted) -> tuple[Session, Reservation]
     session = point.session = _new_session(point, event, SessionStatus.ACTIVE, began_ms)
     session.max_energy_wh = event.max_energy_wh
     session.reserved_ms = reserved_ms
+    if reservation.created_ms >= event.start_ms:
+        _note_walk_in(point, session)
     session.departure_ms = event.departure_ms
     session.wanted_wh = event.wanted_wh
     if event.awaits_car and reserved_ms:
@@ -256,7 +258,10 @@ def _attached(point: Point, event: SessionAttached) -> Session:
     session.started_ms = event.started_ms
     if session.driver_id != event.driver_id:
         session.departure_ms = session.wanted_wh = None
-    session.driver_id = event.driver_id
+        session.driver_id = event.driver_id
+        held = point.reservations.get(session.reservation_id)
+        if held is None or held.open_ended:  # the card came after the plug
+            _note_walk_in(point, session)
     session.start_key = event.start_key
     if event.tariff_id is not None and event.price_per_kwh_minor is not None:
         session.tariff_id = event.tariff_id
@@ -270,7 +275,13 @@ def _recorded(point: Point, event: SessionRecorded) -> Session:
     )
     session.ended_ms = event.began_ms
     session.reason = event.reason
+    _note_walk_in(point, session)
     return session
+
+
+def _note_walk_in(point: Point, session: Session) -> None:
+    if point.spec.site_id is not None and session.driver_id in point.holdings:
+        point.walk_ins.add(point.spec.site_id, session)
 
 
 def _new_session(
@@ -371,6 +382,7 @@ def _end(point: Point, reservation_id: str, status: ReservationStatus, released_
     of_driver = point.holdings.get(reservation.driver_id, {})
     if of_driver.pop(reservation_id, None) is not None and not of_driver:
         del point.holdings[reservation.driver_id]
+        point.walk_ins.forget(reservation.driver_id)
     _decided(point, reservation)
     point.calendar.remove(reservation.start_ms)
     reservation.status = status

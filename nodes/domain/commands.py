@@ -86,6 +86,26 @@ class ReserveNow:
 
 
 @statically_frozen
+class ReserveAny:
+    """Reserve at any point of a site, or at one point; and perhaps wait if nothing is free. ``duration_s`` is never shortened.
+
+    The node chooses a point, whose mailbox then decides the same command.
+    """
+
+    driver_id: str
+    site_id: str | None = None
+    point_id: str | None = None
+    start_ms: int | None = None
+    end_ms: int | None = None
+    duration_s: int | None = None
+    connector: str | None = None
+    wait: bool = False
+    wait_until_ms: int | None = None
+    departure_ms: int | None = None
+    wanted_wh: int | None = None
+
+
+@statically_frozen
 class Cancel:
     """Cancel a reservation."""
 
@@ -289,6 +309,7 @@ Command = (
     | ClearFault
     | Reserve
     | ReserveNow
+    | ReserveAny
     | Cancel
     | MoveReservation
     | PrepareStop

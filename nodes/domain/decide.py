@@ -29,6 +29,7 @@ from nodes.domain.commands import (
     ReportStationState,
     ReportTransaction,
     Reserve,
+    ReserveAny,
     ReserveNow,
     StartReservation,
     StateNeeds,
@@ -40,7 +41,6 @@ from nodes.domain.events import (
     PointChanged,
     PointCreated,
     ReservationExtended,
-    ReservationReleased,
     StationStateChanged,
 )
 from nodes.domain.move_rules import move
@@ -52,6 +52,7 @@ from nodes.domain.session import SessionStatus
 from nodes.domain.stations import transaction_rules
 from nodes.domain.tariffs import rules
 from nodes.domain.trips import stop_rules
+from nodes.domain.waiting import rules as waiting_rules
 
 Decision = Sequence[Event] | Refusal
 """The events of an accepted command, in order (none if nothing changes), or the reason of a refusal."""
@@ -75,6 +76,9 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
     decision = _by_rule(point, command, now_ms)
     if isinstance(decision, Refusal):
         return decision
+    may_overtake = point.station_state is not None and type(command) in _LIMITED
+    if may_overtake and (refusal := waiting_rules.others_waiting(point, decision, now_ms)) is not None:
+        return refusal
     terms = point.spec.terms
     if (terms.max_reservations or terms.max_reserved_s) and type(command) in _LIMITED:
         return over_limit(point, decision, now_ms) or decision
@@ -86,10 +90,8 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
 
 def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
     match command:
-        case Reserve():
-            return _one(reservation_rules.reserve(point, command, now_ms))
-        case ReserveNow():
-            return _one(reservation_rules.reserve_now(point, command, now_ms))
+        case Reserve() | ReserveNow() | ReserveAny():
+            return _one(_reserve(point, command, now_ms))
         case Meter():
             return charging_rules.meter(point, command, now_ms)
         case Tick():
@@ -121,6 +123,14 @@ def point_time_ms(point: Point, clock_ms: int) -> int:
     A point's time never goes back, so that a window released at one time is not reserved again from an earlier one.
     """
     return max(clock_ms, point.updated_ms)
+
+
+def _reserve(point: Point, command: Reserve | ReserveNow | ReserveAny, now_ms: int) -> Event | Refusal:
+    if isinstance(command, Reserve):
+        return reservation_rules.reserve(point, command, now_ms)
+    if isinstance(command, ReserveNow):
+        return reservation_rules.reserve_now(point, command, now_ms)
+    return waiting_rules.reserve_any(point, command, now_ms)
 
 
 def _one(outcome: Event | Refusal) -> Decision:
@@ -163,7 +173,7 @@ def _create(point: Point, spec: PointSpec, now_ms: int) -> Decision:
 
 
 def _repriced(point: Point, now_ms: int) -> Decision:
-    """Return the change of a point whose tariff has a new version or another price by now, or whose company another name."""
+    """Return the change of a point whose tariff has a new version or another price by now, or whose affiliation has changed."""
     spec = point_rules.completed(point, point.spec, now_ms)
     return [] if spec is point.spec or spec == point.spec else [PointChanged(spec, point.maintenance, point.fault)]
 
@@ -193,12 +203,7 @@ def _tick(point: Point, now_ms: int) -> Decision:
     if first.status is ReservationStatus.ACTIVE and first.end_ms <= now_ms:
         return [_overrun(point, first, now_ms)]
     if first.status is ReservationStatus.RESERVED and point.no_show_ms(first) <= now_ms:
-        status = ReservationStatus.NO_SHOW
-        reason = "no-show"
-        if point.is_excused(first):
-            status = ReservationStatus.CANCELED
-            reason = "point-unavailable"
-        return [ReservationReleased(first.id, status, point.no_show_ms(first), reason)]
+        return [reservation_rules.unused(point, first)]
     return []
 
 

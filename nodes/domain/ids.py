@@ -6,6 +6,7 @@ point           ``server1.centro-01``            node, a dot, a slug of 1 to 64
 reservation     ``server1.centro-01.r2-17``      point, ``r``, epoch, sequence
 session         ``server1.centro-01.s2-18``      point, ``s``, epoch, sequence
 trip            ``server1.trip.t2-5``            coordinating node, ``trip``, ``t``, epoch, count
+waiting entry   ``server1.waiting.w2-5``         node, ``waiting``, ``w``, epoch, count
 ==============  ===============================  =============================
 
 All of them are safe in a URL path, an MQTT topic and a file name. A reservation's or session's id holds the
@@ -22,6 +23,7 @@ POINT_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\." + SLUG_PATTERN[1:]
 RESERVATION_ID_PATTERN = POINT_ID_PATTERN[:-1] + r"\.r[0-9]{1,10}-[0-9]{1,15}$"
 SESSION_ID_PATTERN = POINT_ID_PATTERN[:-1] + r"\.s[0-9]{1,10}-[0-9]{1,15}$"
 TRIP_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.trip\.t[0-9]{1,10}-[0-9]{1,15}$"
+ENTRY_ID_PATTERN = NODE_ID_PATTERN[:-1] + r"\.waiting\.w[0-9]{1,10}-[0-9]{1,15}$"
 
 _NODE_ID = re.compile(NODE_ID_PATTERN)
 _SLUG = re.compile(SLUG_PATTERN)
@@ -90,6 +92,11 @@ def session_id(point: str, epoch: int, seq: int) -> str:
 def trip_id(node: str, epoch: int, count: int) -> str:
     """Return the id of the ``count``-th trip that the node begins in that epoch."""
     return f"{node}.trip.t{epoch}-{count}"
+
+
+def entry_id(node: str, epoch: int, count: int) -> str:
+    """Return the id of the ``count``-th waiting entry that the node makes in that epoch."""
+    return f"{node}.waiting.w{epoch}-{count}"
 
 
 def epoch_of_trip(trip: str) -> int:

@@ -7,6 +7,7 @@ from nodes.domain.commands import MoveReservation
 from nodes.domain.events import Event, ReservationMoved
 from nodes.domain.point import Point
 from nodes.domain.refusals import (
+    PointRestricted,
     Refusal,
     ReservationPending,
     TooLateToMove,
@@ -43,6 +44,7 @@ def move(point: Point, command: MoveReservation, now_ms: int) -> Sequence[Event]
         return WindowInPast(wished_ms, now_ms)
     refusal = (
         out_of_service(point)
+        or _restricted(point, held, start_ms, end_ms)
         or too_late(point, held, start_ms, end_ms, now_ms)
         or _wrong_length(point, held, wished_ms, end_ms, now_ms)
         or _taken(point, held, start_ms, end_ms, now_ms)
@@ -72,6 +74,12 @@ def price_after(point: Point, held: Reservation, start_ms: int) -> Offer:
     if start_ms == held.start_ms:
         return Offer(held.price_per_kwh_minor, held.currency, held.tariff_id, held.time_zone)
     return offer(point.tariffs, point.spec, held.driver_id, start_ms)
+
+
+def _restricted(point: Point, held: Reservation, start_ms: int, end_ms: int) -> PointRestricted | None:
+    """Return the refusal of other time at a point that has been kept for a group since the driver reserved it."""
+    takes_other_time = start_ms < held.start_ms or end_ms > held.end_ms
+    return PointRestricted() if takes_other_time and not point.tariffs.admits(point.id, held.driver_id) else None
 
 
 def _wrong_length(point: Point, held: Reservation, start_ms: int, end_ms: int, now_ms: int) -> Refusal | None:

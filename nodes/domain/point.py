@@ -31,6 +31,8 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.sites.site import SiteId
 from nodes.domain.tariffs.catalog import Catalog
+from nodes.domain.waiting.line import Line
+from nodes.domain.waiting.walk_ins import WalkIns
 
 _DAY_S = 86_400
 _LIMIT = Layout(is_sparse=True, since=10)
@@ -227,6 +229,9 @@ class Point:
     """Shared by all points of its node."""
     has_station: Annotated[bool, IN_MEMORY] = field(default=False, compare=False)
     """Whether it is the connector of an OCPP station."""
+    line: Annotated[Line, IN_MEMORY] = field(default_factory=Line, compare=False, repr=False)
+    """This and the walk-ins are shared by all points of its node."""
+    walk_ins: Annotated[WalkIns, IN_MEMORY] = field(default_factory=WalkIns, compare=False, repr=False)
 
     @property
     def out_of_service(self) -> PointStatus | None:
@@ -269,11 +274,11 @@ class Point:
         """Return until when the reservation can be cancelled, unless a session has begun.
 
         One that was made by mistake can be taken back for a short time even if it begins soon: nobody else has been
-        refused for long.
+        refused for long. One that was booked from the line can always be declined.
         """
         due_ms = self.no_show_ms(reservation)
         notice_ms = self.spec.terms.cancel_until_s * 1000
-        if notice_ms == 0:
+        if notice_ms == 0 or reservation.entry_id is not None:
             return due_ms
         return min(due_ms, max(reservation.start_ms - notice_ms, reservation.created_ms + CANCEL_ANYWAY_MS))
 
@@ -283,6 +288,11 @@ class Point:
         """
         is_unusable = self.out_of_service is not None or self.station_state is not None
         return is_unusable or self.restored_ms > reservation.start_ms
+
+    def has_charged_nearby(self, reservation: Reservation) -> bool:
+        """Whether the driver has charged at another point of the site since the reservation could be started."""
+        since_ms = reservation.start_ms - self.spec.terms.early_start_s * 1000
+        return self.walk_ins.has_charged(reservation.driver_id, self.spec.site_id, self.id, since_ms)
 
     def could_be_used(self, reservation: Reservation) -> bool:
         """Whether the driver had a real chance to charge, and so is a no-show if they stay away or give up."""

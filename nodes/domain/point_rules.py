@@ -17,9 +17,20 @@ RETIRED = "point-retired"
 
 
 def completed(point: Point, spec: PointSpec, now_ms: int) -> PointSpec:
-    """Return settings with what the node sets: the tariff in force, and the company's name."""
-    spec = rules.with_tariff_in_force(point, spec, now_ms)
-    return spec if spec.company == point.tariffs.company else replace(spec, company=point.tariffs.company)
+    """Return settings with what the node sets: the tariff in force, and ``with_affiliation``."""
+    return with_affiliation(point, rules.with_tariff_in_force(point, spec, now_ms))
+
+
+def with_affiliation(point: Point, spec: PointSpec) -> PointSpec:
+    """Return settings with the company's name, the site, and whether the point is restricted; the same if they have these."""
+    catalog = point.tariffs
+    site = catalog.site_of(point.id)
+    site_id, site_name = (None, None) if site is None else (site.id, site.name)
+    is_restricted = True if point.id in catalog.kept_for else None
+    shown = spec.company, spec.site_id, spec.site_name, spec.is_restricted
+    if shown == (catalog.company, site_id, site_name, is_restricted):
+        return spec
+    return replace(spec, company=catalog.company, site_id=site_id, site_name=site_name, is_restricted=is_restricted)
 
 
 def change(point: Point, command: ChangePoint, now_ms: int) -> Sequence[Event] | Refusal:

@@ -1,11 +1,12 @@
 """Refusals: the reasons for which a command changes nothing.
 
 ================ =======================================================================================
-of a point       UnknownPoint, PointExists, PointInvalid, PointUnavailable, PointOccupied
+of a point       UnknownPoint, PointExists, PointInvalid, PointUnavailable, PointOccupied, PointRestricted,
+                 OthersWaiting, NoPointFits
 of a window      WindowInvalid, WindowInPast, WindowTooShort, WindowTooLong, WindowBeyondHorizon, WindowTaken
 of a reservation UnknownReservation, ReservationPending, ReservationOver, TooLateToCancel, TooLateToMove,
                  TooEarlyToStart
-of a driver      TooManyReservations, TooMuchReserved
+of a driver      TooManyReservations, TooMuchReserved, AlreadyBooked
 of a session     UnknownSession, SessionOver, MeterWentBack, EnergyImplausible, DepartureTooEarly
 ================ =======================================================================================
 
@@ -115,6 +116,40 @@ class PointOccupied(Refusal):
         return (
             f"the point is in use or reserved until {_utc(self.free_from_ms)} at least{_unless_used(self.no_show_ms)}"
         )
+
+
+@statically_frozen
+class PointRestricted(Refusal):
+    """The point is kept for groups that the driver isn't in."""
+
+    def __str__(self) -> str:
+        return "the point is kept for other drivers"
+
+
+@statically_frozen
+class OthersWaiting(Refusal):
+    """Somebody in line gets that time as soon as the point's station is ready."""
+
+    def __str__(self) -> str:
+        return "another driver waits for this time, and gets it when the point's station is ready"
+
+
+@statically_frozen
+class NoPointFits(Refusal):
+    """The site has no point of the kind that was asked for."""
+
+    def __str__(self) -> str:
+        return "the site has no point, or none with that connector"
+
+
+@statically_frozen
+class AlreadyBooked(Refusal):
+    """The driver has a reservation or a waiting entry there for some of that time."""
+
+    booking_id: str
+
+    def __str__(self) -> str:
+        return f"the driver has {self.booking_id} for some of that time; cancel it first"
 
 
 @statically_frozen

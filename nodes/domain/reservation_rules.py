@@ -1,16 +1,17 @@
 """Rules for reservations: reserve a window, cancel, and how much one driver may hold."""
 
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence, Sized
 from dataclasses import replace
 
 from nodes.domain import ids
-from nodes.domain.calendar import Entry
+from nodes.domain.calendar import Entry, Window
 from nodes.domain.commands import Cancel, Reserve, ReserveNow
 from nodes.domain.events import Event, ReservationMoved, ReservationPrepared, ReservationReleased, ReservationReserved
 from nodes.domain.point import Point
 from nodes.domain.refusals import (
     DepartureTooEarly,
     PointOccupied,
+    PointRestricted,
     PointUnavailable,
     Refusal,
     ReservationOver,
@@ -28,6 +29,7 @@ from nodes.domain.refusals import (
 )
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.tariffs.rules import offer
+from nodes.domain.waiting.entry import WaitingEntry
 
 OPEN_ENDED_S = 7_200
 """First window of a driver who names no end: most cars are charged by then, and others can plan with it."""
@@ -42,6 +44,8 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
     """Reserve a window if the point's terms allow it and it overlaps no other."""
     if (unavailable := out_of_service(point)) is not None:
         return unavailable
+    if point.spec.is_restricted and not point.tariffs.admits(point.id, command.driver_id):
+        return PointRestricted()
     if command.start_ms >= command.end_ms:
         return WindowInvalid(command.start_ms, command.end_ms)
     if command.start_ms < now_ms - START_TOLERANCE_MS or command.end_ms <= now_ms:
@@ -131,9 +135,28 @@ def cancel(point: Point, command: Cancel, now_ms: int) -> Sequence[Event] | Refu
     if reservation.status is not ReservationStatus.RESERVED:
         return ReservationOver(reservation.id, reservation.status)
     until_ms = point.cancel_until_ms(reservation)
-    if now_ms > until_ms:
+    if point.has_charged_nearby(reservation):
+        reason = "charged-nearby"
+    elif now_ms > until_ms:
         return TooLateToCancel(until_ms)
-    return [ReservationReleased(reservation.id, ReservationStatus.CANCELED, now_ms, "driver")]
+    else:
+        reason = "driver" if reservation.entry_id is None else "declined"
+    return [ReservationReleased(reservation.id, ReservationStatus.CANCELED, now_ms, reason)]
+
+
+def unused(point: Point, reservation: Reservation) -> ReservationReleased:
+    """Release a reservation whose driver hasn't come. Only a no-show costs anything."""
+    status = ReservationStatus.CANCELED
+    if point.has_charged_nearby(reservation):
+        reason = "charged-nearby"
+    elif point.is_excused(reservation):
+        reason = "point-unavailable"
+    elif reservation.entry_id is not None:
+        reason = "not-taken"
+    else:
+        status = ReservationStatus.NO_SHOW
+        reason = "no-show"
+    return ReservationReleased(reservation.id, status, point.no_show_ms(reservation), reason)
 
 
 def may_cancel(command: Cancel, reservation: Reservation) -> bool:
@@ -201,25 +224,31 @@ def over_limit(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | 
     The terms of the point that is asked count for all points of its node together. That is exact, because a node decides and
     applies one command at a time, whichever point it is for.
     """
-    terms = point.spec.terms
     event = events[0] if events else None
     if not isinstance(event, (ReservationReserved, ReservationPrepared, ReservationMoved)):
         return None
-    held = held_by(point, event.driver_id)
-    wanted_ms = _time_left_ms(event, now_ms)
+    wanted = Window(event.start_ms, event.end_ms)
     if isinstance(event, ReservationMoved):
-        if wanted_ms <= _time_left_ms(point.reservations[event.reservation_id], now_ms):
+        moved = point.reservations[event.reservation_id]
+        if _time_left_ms(wanted, now_ms) <= _time_left_ms(moved, now_ms):
             return None  # also if the limit was lowered meanwhile
-        held = [each for each in held if each.id != event.reservation_id]
-    else:
-        if len(events) > 1:  # a walk-in: reservations for later don't keep a driver from charging now
-            held = [each for each in held if each.status is ReservationStatus.ACTIVE]
-            if not held:
-                return None
-        if 0 < terms.max_reservations <= len(held):
-            return TooManyReservations(len(held), terms.max_reservations)
-    total_ms = wanted_ms + sum(_time_left_ms(each, now_ms) for each in held)
-    return TooMuchReserved(total_ms, terms.max_reserved_s) if 0 < terms.max_reserved_s * 1000 < total_ms else None
+        others = [held for held in _counted(point, event.driver_id, wanted, now_ms) if held is not moved]
+        return _too_much(point, [*others, wanted], now_ms)
+    if len(events) > 1:  # a walk-in: reservations for later don't keep a driver from charging now
+        charging = [held for held in held_by(point, event.driver_id) if held.status is ReservationStatus.ACTIVE]
+        if not charging:
+            return None
+        return _too_many(point, charging) or _too_much(point, [*charging, wanted], now_ms)
+    return over_limit_with(point, event.driver_id, wanted, now_ms)
+
+
+def over_limit_with(point: Point, driver_id: str, wanted: Window, now_ms: int) -> Refusal | None:
+    """Return the refusal of one more reservation or waiting entry of a driver, if the terms don't allow it."""
+    terms = point.spec.terms
+    if not (terms.max_reservations or terms.max_reserved_s):
+        return None
+    counted = _counted(point, driver_id, wanted, now_ms)
+    return _too_many(point, counted) or _too_much(point, [*counted, wanted], now_ms)
 
 
 def held_by(point: Point, driver_id: str) -> list[Reservation]:
@@ -227,7 +256,40 @@ def held_by(point: Point, driver_id: str) -> list[Reservation]:
     return list(point.holdings.get(driver_id, {}).values())
 
 
-def _time_left_ms(
-    window: Reservation | ReservationReserved | ReservationPrepared | ReservationMoved, now_ms: int
-) -> int:
+def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> list[WaitingEntry]:
+    """Return a driver's entries that overlap a window, at the point or its site. A reservation of that window ends them."""
+    overlapping = (entry for entry in point.line.of_driver(driver_id) if entry.window(now_ms).overlaps(window))
+    site_id = point.spec.site_id
+    return [
+        entry
+        for entry in overlapping
+        if (entry.site_id == site_id if entry.point_id is None else is_neighbour(point, entry.point_id))
+    ]
+
+
+def is_neighbour(point: Point, other_id: str) -> bool:
+    """Whether another point is this one, or in its site."""
+    site = point.tariffs.site_of(other_id)
+    return other_id == point.id or (site is not None and site.id == point.spec.site_id)
+
+
+def _counted(point: Point, driver_id: str, wanted: Window, now_ms: int) -> list[Reservation | Window]:
+    """Return what counts in a driver's limits beside a wanted window: reservations, and the entries that would go on waiting."""
+    ending = {entry.id for entry in entries_there(point, driver_id, wanted, now_ms)}
+    waiting = (entry.window(now_ms) for entry in point.line.of_driver(driver_id) if entry.id not in ending)
+    return [*held_by(point, driver_id), *waiting]
+
+
+def _too_many(point: Point, held: Sized) -> TooManyReservations | None:
+    most = point.spec.terms.max_reservations
+    return TooManyReservations(len(held), most) if 0 < most <= len(held) else None
+
+
+def _too_much(point: Point, windows: Iterable[Reservation | Window], now_ms: int) -> TooMuchReserved | None:
+    most_s = point.spec.terms.max_reserved_s
+    total_ms = sum(_time_left_ms(window, now_ms) for window in windows)
+    return TooMuchReserved(total_ms, most_s) if 0 < most_s * 1000 < total_ms else None
+
+
+def _time_left_ms(window: Reservation | Window, now_ms: int) -> int:
     return max(0, window.end_ms - max(window.start_ms, now_ms))

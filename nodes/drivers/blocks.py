@@ -13,7 +13,15 @@ from dataclasses import replace
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import NodeView, View
 from nodes.domain.cluster import NodeState
-from nodes.domain.commands import MoveReservation, PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
+from nodes.domain.commands import (
+    MoveReservation,
+    PlugIn,
+    PrepareStop,
+    Reserve,
+    ReserveAny,
+    ReserveNow,
+    StartReservation,
+)
 from nodes.domain.drivers import LEEWAY_MS, NOTICES_AT_ONCE, DriverNotice
 from nodes.domain.history.erasure import name_digest
 from nodes.domain.stations.station import Card
@@ -21,7 +29,7 @@ from nodes.drivers import queries
 from nodes.errors import DriverBlocked, NodeBusy, Unauthenticated
 from nodes.ports import Clock
 from nodes.requests.principal import Principal, Role
-from nodes.requests.request import Ask, CallApi, PlanTrip, Request
+from nodes.requests.request import Ask, CallApi, PlanTrip, Request, ReserveWeekly
 from nodes.util.hooks import Hook, Observers
 from nodes.util.tasks import end
 
@@ -31,7 +39,7 @@ _NOTICES_MAX = 50_000
 _RETRY_S = 2.0
 _SUCCESSORS = 2
 """How many nodes each node passes a notice on to."""
-_BEGINNINGS = (Reserve, ReserveNow, PlugIn, PrepareStop, PlanTrip)
+_BEGINNINGS = (Reserve, ReserveNow, ReserveAny, ReserveWeekly, PlugIn, PrepareStop, PlanTrip)
 _USES = (StartReservation, MoveReservation)
 GUARDED = (*_BEGINNINGS, *_USES)
 """The requests that a blocked driver may not make. A station's transaction isn't among them: what it has delivered is billed."""

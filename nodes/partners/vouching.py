@@ -7,12 +7,12 @@ from urllib.parse import parse_qsl, urlencode
 
 import orjson
 
-from nodes.cluster.guests import Booking
+from nodes.cluster.guests import ONLY_NAMED_POINTS, Booking, Choosing
 from nodes.domain.commands import Cancel, PlugIn, PrepareStop, StartReservation
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_reservation_id, owner_of, point_of
 from nodes.domain.partners.contract import Contract, contract_id, home_of
-from nodes.errors import PeerUnreachable, RequestError
+from nodes.errors import NoAgreement, PeerUnreachable, RequestError
 from nodes.partners.agreements import Agreements
 from nodes.partners.authorizations import Authorizations
 from nodes.partners.contracts import Contracts, caller_under
@@ -118,6 +118,8 @@ class Vouching:
         whichever node receives it. For the same reason a node that has ended the agreement isn't skipped.
         """
         assert request.caller is not None and request.caller.principal.nodes is not None
+        if isinstance(request.action, Choosing):
+            raise NoAgreement(ONLY_NAMED_POINTS)
         is_here = is_relayed or isinstance(request.action, PrepareStop)
         homes = [self._node_id] if is_here else sorted(request.caller.principal.nodes)
         answers: list[Answer] = []

@@ -122,6 +122,14 @@ class ReadSession:
 
 
 @statically_frozen
+class ReadEntry:
+    """Read a waiting entry, also one that is over. The request's ``point_id`` is its id."""
+
+    entry_id: str
+    driver_id: str | None = None
+
+
+@statically_frozen
 class FollowPower:
     """Read the power limit of a session, and say which one the client follows. It can be repeated, so it needs no key."""
 
@@ -247,6 +255,7 @@ Query = (
     | ReadCalendar
     | ReadReservation
     | ReadSession
+    | ReadEntry
     | FollowPower
     | FindPoints
     | ReadJournal
@@ -327,18 +336,50 @@ class ReadStop:
     trip_id: str
 
 
+@statically_frozen
+class ReserveWeekly:
+    """Reserve the same local time on some days of each week. The request's ``point_id`` is the site or the point."""
+
+    driver_id: str
+    site_id: str | None
+    point_id: str | None
+    days: tuple[str, ...]
+    start: str
+    """``HH:MM``, like ``end``."""
+    end: str
+    first_day: str
+    """``YYYY-MM-DD``, like ``last_day``."""
+    last_day: str
+    connector: str | None = None
+    wait: bool = False
+
+
+@statically_frozen
+class LeaveLine:
+    """Cancel a waiting entry. The request's ``point_id`` is its id."""
+
+    entry_id: str
+    driver_id: str | None = None
+
+
 PublicQuery = ReadPoint | ReadCalendar | FindPoints
 """What every role may read, at any node."""
 TripQuery = ReadTrip | ReadDecision | ReadStop
 TripAction = PlanTrip | CancelTrip | TripQuery
-Action = Command | Query | TripAction
+Action = Command | Query | TripAction | ReserveWeekly | LeaveLine
 OPTIONAL_KINDS: frozenset[type] = frozenset({AskPartner})
 """Kinds that arrive only by the routes of the feature that answers them. All others need a handler in every node."""
+_COMMANDS = frozenset(get_args(Command))
 _QUERIES = frozenset(get_args(Query))
 _TRIP_ACTIONS = frozenset(get_args(TripAction))
 
 
 # ``isinstance`` with a union compares the classes one after the other, several times for every request.
+
+
+def is_command(action: Action) -> TypeIs[Command]:
+    """Whether the action is a command to a point, or a program's subclass of one."""
+    return type(action) in _COMMANDS or isinstance(action, Command)
 
 
 def is_query(action: Action) -> TypeIs[Query]:
@@ -384,10 +425,14 @@ class Request:
     """Whether the response shall contain ``Server-Timing``. Not part of the fingerprint."""
     caller: Caller | None = field(default=None, compare=False)
     """On whose behalf a node sends it; None: its own, or there is no authentication."""
+    part_of: str | None = None
+    """The fingerprint of the request that a node carries out by this one, at a point or for a day that it has chosen."""
 
     @property
     def fingerprint(self) -> str:
         """A digest of the command, to detect that a key is reused for another request."""
+        if self.part_of is not None:
+            return self.part_of
         if isinstance(self.action, PlanTrip):
             return f"PlanTrip {self.point_id} {sha256(orjson.dumps(self.action)).hexdigest()}"
         witness = "" if self.if_match is None else f" if {self.if_match[0]}-{self.if_match[1]}"

@@ -35,6 +35,7 @@ _MOST_CURRENT_A = 6_300
 """The largest circuit breakers for low voltage."""
 _MOST_VOLTAGE_V = 350
 """Canada's 600 V grids have 347 V. A higher number is that between two phases, which would give 1.7 times the power."""
+_OF_POWER = ("circuits", "points", "scheduler", "min_power_w", "schedule", "load", "solar", "meter", "prices")
 _TIME_OF_DAY = re.compile(r"([01]?[0-9]|2[0-3]):[0-5][0-9]|24:00")
 _SCHEDULER_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_-]{0,63}")
 
@@ -139,7 +140,7 @@ class Definition(BaseModel):
     @model_validator(mode="after")
     def _has_a_limit(self) -> Self:
         names = [name for name in type(self).model_fields if name.endswith(("limit_w", "limit_a"))]
-        if names and all(getattr(self, name) is None for name in names):
+        if names and not isinstance(self, SiteDefinition) and all(getattr(self, name) is None for name in names):
             raise ValueError(f"expected {' or '.join(names)}, found neither")
         return self
 
@@ -202,7 +203,7 @@ _Price = Annotated[PriceDefinition, BeforeValidator(_with_start_ms)]
 
 
 class SiteDefinition(ModelOf[Definition, Site, _definition_field]):
-    """Charging points of one node that share a grid connection, with `limit_w`, `limit_a` or both."""
+    """Charging points of one node at one place. With `limit_w`, `limit_a` or both, they share a grid connection."""
 
     id: str | None = Field(None, description="if given, the site's id, with or without the node's")
     name: Annotated[str, Field(min_length=1, max_length=200), _CHECKS["name"]] | None = None
@@ -236,12 +237,18 @@ def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = No
         if is_slug(point["point_id"]):
             point["point_id"] = f"{node}.{point['point_id']}"
     site: Site = decoder(Site)(values)
-    findings = [*_tree_findings(site), *_point_findings(site), *_time_findings(site), *_unit_findings(site)]
+    findings = [
+        *_limit_findings(site),
+        *_tree_findings(site),
+        *_point_findings(site),
+        *_time_findings(site),
+        *_unit_findings(site),
+    ]
     if definition.id not in (None, slug, site_id):
         findings.append(Finding(("id",), f"expected {site_id!r} or no id, found {found(definition.id)}"))
     if schedulers is not None:
         findings += scheduler_findings(site, schedulers)
-    return findings or list(_share_findings(site)) or site
+    return findings or (site.has_limit and list(_share_findings(site))) or site
 
 
 def scheduler_findings(site: Site, own: Collection[str]) -> list[Finding]:
@@ -251,6 +258,14 @@ def scheduler_findings(site: Site, own: Collection[str]) -> list[Finding]:
     except SchedulerError as error:
         return [Finding(("scheduler",), str(error))]
     return []
+
+
+def _limit_findings(site: Site) -> Iterator[Finding]:
+    """Yield a finding if a site without a limit has settings of power control: its limit was probably forgotten."""
+    plain = Site(id=site.id, name=site.name, points=tuple(SitePoint(point_id=wired.point_id) for wired in site.points))
+    given = [name for name in _OF_POWER if getattr(site, name) != getattr(plain, name)]
+    if given and not site.has_limit:
+        yield Finding((), f"expected limit_w or limit_a, found neither; the settings in {given[0]} need one")
 
 
 def _tree_findings(site: Site) -> Iterator[Finding]:

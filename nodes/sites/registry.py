@@ -86,14 +86,18 @@ class SiteRegistry:
                 return
 
     def define(self, sites: Collection[Site], deleted: Collection[str] = ()) -> None:
-        """Create or replace sites without ``conflicts``, and delete others, in one transaction. Grid limits stay."""
+        """Create or replace sites without ``conflicts``, and delete others, in one transaction.
+
+        Grid limits stay while the site has a limit.
+        """
         changes = {site_id: replace(self._limits[site_id].site, is_deleted=True) for site_id in deleted}
         for site in sites:
             if (known := self.get(site.id)) is None:
                 changes[site.id] = site
             else:
                 digest = site.file_digest or known.file_digest
-                changes[site.id] = replace(site, grid_limits=known.grid_limits + site.grid_limits, file_digest=digest)
+                grid_limits = known.grid_limits + site.grid_limits if site.has_limit else ()
+                changes[site.id] = replace(site, grid_limits=grid_limits, file_digest=digest)
         self._save(changes)
 
     def change(self, site: Site) -> None:

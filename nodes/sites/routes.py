@@ -77,7 +77,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         """Counted power is the most that the points may be drawing. Measured power follows from their readings, and
         is a minute or two old.
         """
-        return await _run(handler, sites, http, site_id, lambda site: ok(power.state(site.id)))
+        return await _run(handler, sites, http, site_id, lambda site: ok(power.state(_limited(site).id)))
 
     _add_check(api, handler, sites, power)
 
@@ -121,7 +121,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
             sites,
             http,
             site_id,
-            lambda site: _limit(node, sites, site, body.limit(name, node.clock.now_ms())),
+            lambda site: _limit(node, sites, _limited(site), body.limit(name, node.clock.now_ms())),
             body,
         )
 
@@ -144,7 +144,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
 def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, power: PowerControl) -> None:
 
     def findings(site: Site) -> Answer:
-        return ok(power.findings(site.id))
+        return ok(power.findings(_limited(site).id))
 
     @api.get("/{id}/check", "getSiteCheck", "Get what a site's stations do", OPERATORS, SiteCheckAnswer, "unknown-site")
     async def get_site_check(http: HttpRequest, site_id: _SitePath) -> Response:
@@ -158,10 +158,17 @@ def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, po
         """
 
         def begin(site: Site) -> Answer:
-            power.controllers[site.id].check()
+            power.controllers[_limited(site).id].check()
             return findings(site)
 
         return await _run(handler, sites, http, site_id, begin, Body())
+
+
+def _limited(site: Site) -> Site:
+    """Return a site whose power is controlled. Raises a validation error for another."""
+    if not site.has_limit:
+        raise invalid("path", "id", f"{site.id} has no limit, so its power isn't controlled; give it one", site.id)
+    return site
 
 
 def _whole_id(node: Core, given: str) -> str:
@@ -216,6 +223,8 @@ def _define(node: Core, sites: SiteRegistry, site: Site, seen_version: int | Non
     points = filter(None, (node.actor.point(each.point_id) for each in site.points))
     most_w = max((each.spec.max_power_w for each in points if each.spec.tariff is None), default=1)
     warnings = gap_warnings(node.actor.tariffs, site.tariff, most_w, node.clock.now_ms())
+    if known is not None and known.has_limit and not site.has_limit:
+        warnings.append("the site has no limit any more: its points take all that they can, and grid limits are lifted")
     shown = _site_json(node, sites.limits(site.id).site)
     return ok(shown | {"warnings": warnings} if warnings else shown)
 

@@ -11,7 +11,7 @@ from nodes.domain.commands import Meter
 from nodes.domain.events import SessionMetered, SessionStateChanged, StationStateChanged
 from nodes.domain.frozen import replaced
 from nodes.domain.sites.allotment import Allotment, Reason, Traits
-from nodes.domain.sites.site import SitePoint
+from nodes.domain.sites.site import Site, SitePoint
 from nodes.errors import StoreError
 from nodes.ports import Clock, JournalEvent
 from nodes.requests.request import FollowPower, ReadSession, Request
@@ -38,7 +38,7 @@ _ENDED = {"version": 0, "limit_w": 0, "until_ms": None, "then_w": 0, "reason": R
 
 
 class PowerControl:
-    """Keeps a ``SiteController`` for each site, and a ``Slot`` for each of its points. Without sites it does nothing."""
+    """Keeps a ``SiteController`` for each site with a limit, and a ``Slot`` for each of its points. Without sites it does nothing."""
 
     def __init__(
         self, sites: SiteRegistry, node_actor: NodeActor, clock: Clock, stations: Stations, *, has_threads: bool
@@ -198,12 +198,12 @@ class PowerControl:
         """Bring a site's controller in line with its definition, its grid limits and its meter."""
         if not self._is_running:
             return
-        site = self._sites.get(site_id)
+        site = _if_limited(self._sites.get(site_id))
         controller = self.controllers.get(site_id)
         wired = {} if site is None else self._sites.limits(site_id).points
         for point_id in [each for each in controller.slots if each not in wired] if controller else ():
             self._remove(point_id)
-            if self._sites.site_of(point_id) is None:  # otherwise its new site is next
+            if _if_limited(self._sites.site_of(point_id)) is None:  # otherwise its new site is next
                 self._leave(point_id)
         if site is None:
             if controller is not None:
@@ -297,3 +297,7 @@ class PowerControl:
                 self._node_actor.journal.register(replace(self._left.pop(point_id), is_deleted=True))
                 break
         del self._releasing[point_id]
+
+
+def _if_limited(site: Site | None) -> Site | None:
+    return site if site is not None and site.has_limit else None

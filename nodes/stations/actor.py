@@ -440,7 +440,7 @@ class StationActor:
                 await self._until_set_up()
                 await self.cards.ask_partners(message.id_tag, has_begun=False)
                 self.cards.show(message.id_tag)
-                card = self.cards.check(message.id_tag, None)
+                card = self.cards.unless_restricted(self.cards.check(message.id_tag, None), message.id_tag)
                 if card.status is CardStatus.ACCEPTED:
                     self.authorized_ms = self._clock.now_ms()
                 return dialect.authorized(self.cards.with_reserved_parent(card, message.id_tag))

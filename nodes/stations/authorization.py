@@ -106,6 +106,19 @@ class Authorization:
             return replace(answer, status=CardStatus.CONCURRENT_TX)
         return answer
 
+    def unless_restricted(self, answer: CardAnswer, id_tag: str) -> CardAnswer:
+        """Return the answer about a card that names no connector; ``Blocked`` if all points are kept for other drivers."""
+        card = self._registry.shown_card(id_tag)
+        if card is None or answer.status is not CardStatus.ACCEPTED or self._connectors is None:
+            return answer
+        points = list(self._connectors.points())
+        if not points or any(point.tariffs.admits(point.id, card.driver_id) for point in points):
+            return answer
+        # A reservation or session from before the restriction stays, and so does one of a card with the same parent.
+        drivers = {card.driver_id, *self._registry.group_of(card)}
+        has_booked = any(held.driver_id in drivers for point in points for held in point.reservations.values())
+        return answer if has_booked else replace(answer, status=CardStatus.BLOCKED)
+
     def name_parent(self, held: Reservation) -> str:
         """Return the parent to tell the station with a reservation. It holds until it is named again, also if a card expires."""
         self._named.pop(held.point_id, None)

@@ -3,10 +3,13 @@
 import logging
 from collections.abc import Collection, Iterable, Mapping
 from dataclasses import replace
+from typing import NamedTuple
 
 from nodes.actors.node_actor import NodeActor
 from nodes.documents import Finding
 from nodes.domain.point import Point
+from nodes.domain.point_rules import with_affiliation
+from nodes.domain.sites.site import Site, SitePoint
 from nodes.domain.tariffs.catalog import MAX_TARIFFS, Company, GroupVersion, TariffVersion, definition_of, name_in
 from nodes.domain.tariffs.pricing import Tariff
 from nodes.domain.tariffs.rules import Offer, assigned, misfit, offer, why_not_in_force, zone_of
@@ -31,14 +34,13 @@ class TariffCatalog:
         self._store = store
         self._clock = clock
         self._sites = sites
-        self._of_sites = {site.id: (site.tariff, site.time_zone, site.points) for site in sites.all()}
+        self._of_sites = {site.id: _shown_by_points(site) for site in sites.all()}
         sites.watch(self._on_site)
 
     async def start(self) -> None:
         """Give the points the versions and prices of now: time has passed, or a crash came after a new version."""
-        if not self.catalog.last and all(
-            each.spec.company == self.catalog.company for each in self._node_actor.points()
-        ):
+        is_current = all(with_affiliation(point, point.spec) is point.spec for point in self._node_actor.points())
+        if is_current and not self.catalog.last:
             return
         for point in self._node_actor.points():
             if reason := why_not_in_force(self.catalog, point.id, point.spec, self._sites.site_of(point.id)):
@@ -161,16 +163,23 @@ class TariffCatalog:
                 self._node_actor.actors[point.id].reprice()
 
     def put_group(
-        self, name: str, drivers: Iterable[str] | None, by: str | None = None, file_digest: str | None = None
+        self,
+        name: str,
+        drivers: Iterable[str] | None,
+        by: str | None = None,
+        file_digest: str | None = None,
+        points: Iterable[str] | None = None,
     ) -> GroupVersion:
-        """Make the next version of a group, unless nothing changes. ``drivers`` None deletes it."""
+        """Make the next version of a group, unless nothing changes. ``drivers`` None deletes it; ``points`` None keeps them."""
         last = self.catalog.groups.get(name)
         members = None if drivers is None else tuple(sorted(set(drivers)))
         digest = file_digest or (None if last is None else last.file_digest)
-        if last is not None and (last.drivers, last.file_digest) == (members, digest):
+        former_points = () if last is None else last.points
+        kept_points = former_points if points is None else tuple(sorted(set(points)))
+        if last is not None and (last.drivers, last.file_digest, last.points) == (members, digest, kept_points):
             return last
         number, created_ms = self._next(last)
-        group = self.catalog.groups[name] = GroupVersion(
+        group = GroupVersion(
             id=self._id(name, number),
             name=name,
             version=number,
@@ -178,8 +187,12 @@ class TariffCatalog:
             created_ms=created_ms,
             created_by=by,
             file_digest=digest,
+            points=kept_points,
         )
+        self.catalog.add_group(group)
         self._node_actor.journal.register(group)
+        for point_id in (*former_points, *kept_points):
+            self._node_actor.actors[point_id].reprice()
         return group
 
     def _add(self, entry: TariffEntry, by: str | None) -> bool:
@@ -215,15 +228,25 @@ class TariffCatalog:
         return f"{self._node_actor.config.node_id}.{name}.v{number}"
 
     def _on_site(self, site_id: str) -> None:
-        """Tell the points that a site had or has, if its tariff may have changed for them."""
-        site = self._sites.get(site_id)
-        before = self._of_sites.get(site_id, (None, None, ()))
-        after = self._of_sites[site_id] = (
-            (None, None, ()) if site is None else (site.tariff, site.time_zone, site.points)
-        )
-        if after != before and self.catalog.last:
-            for wired in (*before[2], *after[2]):
+        """Tell the points that a site had or has, if it has changed for them."""
+        before = self._of_sites.get(site_id, _shown_by_points(None))
+        after = self._of_sites[site_id] = _shown_by_points(self._sites.get(site_id))
+        if after != before:
+            for wired in (*before.points, *after.points):
                 self._node_actor.actors[wired.point_id].reprice()
+
+
+class _ShownByPoints(NamedTuple):
+    """The parts of a site that its points' settings depend on."""
+
+    name: str | None = None
+    tariff: str | None = None
+    time_zone: str | None = None
+    points: tuple[SitePoint, ...] = ()
+
+
+def _shown_by_points(site: Site | None) -> _ShownByPoints:
+    return _ShownByPoints() if site is None else _ShownByPoints(site.name, site.tariff, site.time_zone, site.points)
 
 
 async def offer_at(node_actor: NodeActor, store: Store, point: Point, driver_id: str, at_ms: int) -> Offer:

@@ -7,7 +7,9 @@ from pydantic import Field
 from nodes.api.schemas.fields import Body, DriverId, Millis, NodeId, PointId, Text
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
+from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TAX_NUMBER_CHARS
+from nodes.sites.definition import MAX_SITE_POINTS
 
 _Json = dict[str, Any]
 TariffBody = Annotated[
@@ -22,10 +24,19 @@ _Cost = Annotated[
 ]
 
 
+_PointName = Annotated[str, Field(pattern=f"(?:{SLUG_PATTERN})|(?:{POINT_ID_PATTERN})")]
+
+
 class GroupBody(Body):
-    """All drivers of a group."""
+    """All drivers of a group, and the points that are kept for them."""
 
     drivers: list[DriverId] = Field(max_length=MAX_GROUP_DRIVERS, fail_fast=True)
+    points: list[_PointName] | None = Field(
+        None,
+        max_length=MAX_SITE_POINTS,
+        fail_fast=True,
+        description="with or without the node's id; if missing, they stay. A point that any group lists is only for those groups",
+    )
 
 
 class _Described(AnswerModel):
@@ -100,6 +111,7 @@ class GroupAnswer(AnswerModel):
     name: str
     version: int
     drivers: list[str]
+    points: list[str] = Field([], description="those that are kept for it")
     created_ms: Millis
     created_by: str | None
 

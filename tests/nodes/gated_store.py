@@ -29,6 +29,7 @@ from nodes.stations import queries as station_queries
 from nodes.store.codec import decode_event, encode_event
 from nodes.tariffs import queries as tariff_queries
 from nodes.trips import queries as trip_queries
+from nodes.waiting import queries as waiting_queries
 
 
 @dataclass
@@ -89,6 +90,7 @@ class GatedStore:
             station_queries.load: station_queries.Loaded(stations, cards, []),
             tariff_queries.load: None,
             trip_queries.load: [],
+            waiting_queries.load: waiting_queries.Loaded([], []),
         }
         asked = {load: loaded[load] for load in loaders}
         return Recovered(self.disk.epoch, ver, points, list(self.disk.answers), Catalog(), asked)

@@ -12,7 +12,7 @@ from nodes.api.parameters import ReservationPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver_or_point
 from nodes.api.schemas.requests import MoveBody, ReservationBody, StartBody
-from nodes.api.schemas.responses import ReservationAnswer, ReservationPage, SessionAnswer
+from nodes.api.schemas.responses import EntryAnswer, ReservationAnswer, ReservationPage, SessionAnswer
 from nodes.domain.commands import Cancel, StartReservation
 from nodes.domain.ids import RESERVATION_ID_PATTERN, owner_of, point_of
 from nodes.requests.request import BookingKind, ReadReservation
@@ -27,11 +27,16 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
     @api.post(
         "",
         "reserve",
-        "Reserve a point",
+        "Reserve a point, or any point of a site",
         DRIVERS,
-        success(ReservationAnswer, 201, "Reserved"),
+        success(ReservationAnswer, 201, "Reserved") | success(EntryAnswer, 202, "Waiting in line", point=False),
         "unknown-point",
+        "unknown-site",
         "point-unavailable",
+        "site-full",
+        "no-point-fits",
+        "already-booked",
+        "line-full",
         *WINDOW_PROBLEMS,
         "departure-too-early",
         "idempotency-key-missing",
@@ -39,8 +44,12 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         legacy_roles=NODES,
     )
     async def reserve(body: ReservationBody, http: HttpRequest) -> Response:
-        """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free one."""
-        return await handler.send(http, body.point_id, body.action(driver_who(http, body.driver_id)), needs_key=True)
+        """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free one.
+
+        At a site, the node prefers points that are kept for the driver, then the site's order. With `wait`, a driver for whom
+        nothing is free gets a waiting entry, which is booked as soon as it is the oldest that fits a point.
+        """
+        return await handler.send(http, body.place, body.action(driver_who(http, body.driver_id)), needs_key=True)
 
     @api.get(
         "",

@@ -32,6 +32,7 @@ from nodes.domain.commands import (
     PlugIn,
     ReportFault,
     Reserve,
+    ReserveAny,
     ReserveNow,
 )
 from nodes.domain.fields import MAX_NAME_CHARS, Member
@@ -47,7 +48,7 @@ _DurationS = Annotated[
         ge=1,
         le=31_622_400,
         strict=True,
-        description="seconds from now on; shortened if the next reservation or the point's terms require it",
+        description="seconds from now on; shortened if the next reservation or the point's terms require it, but not with `site_id` or `wait`",
         examples=[3_600],
     ),
 ]
@@ -202,16 +203,42 @@ class NeedsBody(_WithNeeds):
     driver_id: DriverId | None = None
 
 
-class ReservationBody(_WithNeeds):
-    """A window on a point: `start_ms` (or `start`) and `end_ms` (or `end`); or `duration_s` from now on."""
+class PlaceBody(Body):
+    """Where a driver wants to charge, and whether they would wait."""
 
-    point_id: PointId
+    point_id: PointId | None = None
+    site_id: Annotated[str, Field(pattern=POINT_ID_PATTERN)] | None = Field(
+        default=None, description="in place of `point_id`: any point of this site"
+    )
+    connector: Connector | None = Field(default=None, description="with `site_id`: only a point with this connector")
+    wait: StrictBool = Field(default=False, description="if nothing is free, wait in line")
+
+    @model_validator(mode="after")
+    def _has_one_place(self) -> "PlaceBody":
+        if (self.point_id is None) == (self.site_id is None):
+            raise ValueError("expected point_id, or site_id for any point of a site")
+        if self.connector is not None and self.site_id is None:
+            raise ValueError("expected connector only with site_id")
+        return self
+
+    @property
+    def place(self) -> str:
+        """The point or the site."""
+        return self.point_id or self.site_id or ""
+
+
+class ReservationBody(_WithNeeds, PlaceBody):
+    """A window on a point or at a site: `start_ms` (or `start`) and `end_ms` (or `end`); or `duration_s` from now on."""
+
     driver_id: DriverId | None = Field(default=None, description=WHO_DRIVES)
     start_ms: Millis | None = None
     start: DateTime | None = None
     end_ms: Millis | None = None
     end: DateTime | None = None
     duration_s: _DurationS | None = None
+    wait_until_ms: Millis | None = Field(
+        default=None, description="when waiting ends; default: the window's middle, or with `duration_s` in four hours"
+    )
 
     @model_validator(mode="after")
     def _has_one_window(self) -> "ReservationBody":
@@ -219,13 +246,33 @@ class ReservationBody(_WithNeeds):
         ends = (self.end_ms is not None) + (self.end is not None)
         if (starts, ends, self.duration_s is not None) not in ((1, 1, False), (0, 0, True)):
             raise ValueError("expected start_ms or start, and end_ms or end; or only duration_s, which begins now")
+        if self.wait_until_ms is not None and not self.wait:
+            raise ValueError("expected wait_until_ms only with wait")
         return self
 
-    def action(self, driver_id: str) -> Reserve | ReserveNow:
+    def action(self, driver_id: str) -> Reserve | ReserveNow | ReserveAny:
         """Return the command for that driver. Raises ``ValueError``, which validation rules out."""
+        if self.site_id is not None or self.wait:
+            return self._any_point(driver_id)
         if self.duration_s is not None:
             return ReserveNow(driver_id, self.duration_s, *self.needs())
         return Reserve(driver_id, time_ms(self.start_ms, self.start), time_ms(self.end_ms, self.end), *self.needs())
+
+    def _any_point(self, driver_id: str) -> ReserveAny:
+        departure_ms, wanted_wh = self.needs()
+        return ReserveAny(
+            driver_id=driver_id,
+            site_id=self.site_id,
+            point_id=self.point_id,
+            start_ms=self.start_ms if self.start is None else to_ms(self.start),
+            end_ms=self.end_ms if self.end is None else to_ms(self.end),
+            duration_s=self.duration_s,
+            connector=self.connector,
+            wait=self.wait,
+            wait_until_ms=self.wait_until_ms,
+            departure_ms=departure_ms,
+            wanted_wh=wanted_wh,
+        )
 
 
 class MoveBody(Body):

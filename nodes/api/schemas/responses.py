@@ -21,6 +21,7 @@ from nodes.domain.point import Location, PointSpec, PointStatus, StationState, T
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.sites.allotment import Reason
+from nodes.domain.waiting.entry import WaitingEntry
 from nodes.responses.record_models import ModelOf
 
 
@@ -124,6 +125,12 @@ class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
     departure_ms: Millis | None = Field(default=None, description="when the driver means to leave; only if stated")
     wanted_wh: int | None = Field(default=None, description="the energy that the driver wants in all; only if stated")
     witness: Witness
+
+
+class EntryAnswer(ModelOf[AnswerModel, WaitingEntry, response_field]):
+    """A place in the line of a site or a point."""
+
+    position: int | None = Field(description="while it waits: 1 plus the older entries there for an overlapping time")
 
 
 class ChangedPointAnswer(PointAnswer):

@@ -21,6 +21,7 @@ from nodes.domain.commands import (
     PrepareStop,
     ReportFault,
     Reserve,
+    ReserveAny,
     ReserveNow,
     StartReservation,
     StateNeeds,
@@ -36,6 +37,7 @@ from nodes.requests.request import (
     CancelTrip,
     FindPoints,
     FollowPower,
+    LeaveLine,
     Ping,
     PlanTrip,
     Query,
@@ -43,6 +45,7 @@ from nodes.requests.request import (
     ReadCalendar,
     ReadConfirmedPosition,
     ReadDecision,
+    ReadEntry,
     ReadJournal,
     ReadPoint,
     ReadReservation,
@@ -51,6 +54,7 @@ from nodes.requests.request import (
     ReadStop,
     ReadTrip,
     Request,
+    ReserveWeekly,
     SearchHeld,
     StopWish,
     TripAction,
@@ -182,6 +186,8 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
         return _of_query(request.point_id, action)
     if isinstance(action, TripAction):
         return _of_trip(request.point_id, action)
+    if isinstance(action, (ReserveAny, ReserveWeekly, LeaveLine)):
+        return _of_line(action)
     match action:
         case Reserve():
             window = {"start_ms": action.start_ms, "end_ms": action.end_ms, **needs_json(action)}
@@ -226,6 +232,16 @@ def _of_reservation(action: Cancel | MoveReservation | StartReservation) -> tupl
         case StartReservation():
             body = {"driver_id": action.driver_id, "max_energy_wh": action.max_energy_wh}
             return "POST", f"{path}/start", body | needs_json(action)
+
+
+def _of_line(action: ReserveAny | ReserveWeekly | LeaveLine) -> tuple[str, str, dict[str, Any] | None]:
+    match action:
+        case ReserveAny():
+            return "POST", "/v1/reservations", asdict(action)
+        case ReserveWeekly():
+            return "POST", "/v1/reservations/weekly", asdict(action)
+        case LeaveLine():
+            return "DELETE", f"/v1/waiting/{action.entry_id}{_whose(action.driver_id)}", None
 
 
 def _whose(driver_id: str | None) -> str:
@@ -308,6 +324,8 @@ def _query_path(point_id: str, query: Query) -> str:
             return f"/v1/reservations/{query.reservation_id}{_whose(query.driver_id)}"
         case ReadSession():
             return f"/v1/sessions/{query.session_id}{_whose(query.driver_id)}"
+        case ReadEntry():
+            return f"/v1/waiting/{query.entry_id}{_whose(query.driver_id)}"
         case FindPoints():
             return f"/v1/points?node={point_id}&name={quote(query.name, safe='')}"
         case ReadJournal():

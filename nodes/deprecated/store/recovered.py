@@ -108,6 +108,8 @@ def add_released_fields(ports: Any) -> None:
             fields = {name: _FIELDS[name][1]() for name in _LOADED} | fields
             partners = resolve_name("nodes.partners.queries")  # no released store has any
             given["loaded"] = {partners.load: partners.Loaded([], [], [])}
+            waiting = resolve_name("nodes.waiting.queries")
+            given["loaded"][waiting.load] = waiting.Loaded([], [])
         elif fields:  # from ``dataclasses.replace``, which must leave the original as it is
             given["loaded"] = dict(given["loaded"])
             fields = {"groups": given["catalog"].groups.values()} | fields

@@ -134,7 +134,10 @@ class Price:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Site:
-    """Charging points that share a grid connection. ``limit_w`` and ``limit_a`` are the connection's: one or both."""
+    """Charging points that share a grid connection. ``limit_w`` and ``limit_a`` are the connection's.
+
+    Without either it is only a place at which drivers can ask for any point.
+    """
 
     id: SiteId
     name: Name
@@ -162,6 +165,11 @@ class Site:
     """That of its points which have none of their own."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
+
+    @property
+    def has_limit(self) -> bool:
+        """Whether its power is controlled."""
+        return self.limit_w is not None or self.limit_a is not None
 
     def min_power_of(self, point: SitePoint) -> int:
         """Return the least power, in watts, that a car at the point can be given other than none."""

@@ -104,15 +104,27 @@ class GroupVersion:
 class Catalog:
     """The versions that a node's rules can read: the last of each name, and older ones that bookings in memory name."""
 
-    __slots__ = ("_prices", "company", "company_address", "groups", "last", "site_of", "tax_number", "versions")
+    __slots__ = (
+        "_prices",
+        "company",
+        "company_address",
+        "groups",
+        "kept_for",
+        "last",
+        "site_of",
+        "tax_number",
+        "versions",
+    )
 
     def __init__(self, versions: Iterable[TariffVersion] = (), groups: Iterable[GroupVersion] = ()) -> None:
         self.versions: dict[str, TariffVersion] = {}
         """By id."""
         self.last: dict[str, TariffVersion] = {}
         """By name, deletions included."""
-        self.groups = {group.name: group for group in groups}
+        self.groups: dict[str, GroupVersion] = {}
         """The last version of each, deletions included."""
+        self.kept_for: dict[str, set[str]] = {}
+        """By point: the names of the groups that list it, if any do."""
         self.company: str | None = None
         """The name of the node's company."""
         self.company_address: str | None = None
@@ -121,6 +133,24 @@ class Catalog:
         self._prices: dict[tuple[str, str | None, int], tuple[int, int, int]] = {}
         for version in versions:
             self.add(version)
+        for group in groups:
+            self.add_group(group)
+
+    def add_group(self, group: GroupVersion) -> None:
+        """Make a group's newest version known."""
+        former = self.groups.get(group.name)
+        for point_id in () if former is None else former.points:
+            self.kept_for[point_id].remove(group.name)
+            if not self.kept_for[point_id]:
+                del self.kept_for[point_id]
+        self.groups[group.name] = group
+        for point_id in group.points:
+            self.kept_for.setdefault(point_id, set()).add(group.name)
+
+    def admits(self, point_id: str, driver_id: str) -> bool:
+        """Whether a driver may book a point: it is kept for no group, or for one of theirs."""
+        names = self.kept_for.get(point_id)
+        return names is None or any(driver_id in self.groups[name] for name in names)
 
     def add(self, version: TariffVersion) -> None:
         """Make a version known, new or old."""

@@ -18,6 +18,13 @@ class EntryStatus(StrEnum):
     CANCELED = "CANCELED"
 
 
+def asked_window(start_ms: int | None, end_ms: int | None, duration_s: int | None, now_ms: int) -> Window:
+    """Return the window that was asked for, or the duration from now on."""
+    if start_ms is None or end_ms is None:
+        return Window(now_ms, now_ms + (duration_s or 0) * 1000)
+    return Window(start_ms, end_ms)
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WaitingEntry:
     """A request that waits for a point: at a site or at one point, and for a window or for ``duration_s`` from when it is booked."""
@@ -52,13 +59,7 @@ class WaitingEntry:
         """Older entries have a lower one."""
         return self.epoch, self.number
 
-    @property
-    def target(self) -> str:
-        """The site or the point that it waits for."""
-        return self.site_id or self.point_id or ""
-
     def window(self, now_ms: int) -> Window:
         """Return the time that it would be given now: its window, what is left of that, or its duration."""
-        if self.start_ms is None or self.end_ms is None:
-            return Window(now_ms, now_ms + (self.duration_s or 0) * 1000)
-        return Window(max(self.start_ms, now_ms), self.end_ms)
+        start_ms, end_ms = asked_window(self.start_ms, self.end_ms, self.duration_s, now_ms)
+        return Window(max(start_ms, now_ms), end_ms)

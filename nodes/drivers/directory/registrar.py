@@ -19,7 +19,7 @@ from nodes.drivers.directory.ring import Network, Ring, mark_of
 from nodes.drivers.queries import driver_names
 from nodes.ports import Store
 from nodes.requests.request import MARKS_MAX, AskDirectory
-from nodes.store.models import BillRow, ReservationRow, SessionRow, TripRow
+from nodes.store.models import BillRow, ReservationRow, SessionRow, TripRow, WaitingEntryRow
 from nodes.util.backoff import backoff
 from nodes.util.hooks import Hook
 
@@ -30,12 +30,12 @@ _RETRY_S = (0.25, 10.0)
 
 
 def _stored_marks(connection: Connection) -> set[int]:
-    models = ReservationRow, SessionRow, TripRow, BillRow
+    models = ReservationRow, SessionRow, TripRow, BillRow, WaitingEntryRow
     return {mark_of(name) for model in models for name in driver_names(connection, model.__table__)}
 
 
 class Registrar:
-    """The marks of the drivers who have a reservation, session, trip or bill at this node."""
+    """The marks of the drivers who have a reservation, session, trip, bill or waiting entry at this node."""
 
     def __init__(self, network: Network, node_actor: NodeActor, store: Store, calls: Calls) -> None:
         self.pending: dict[int, asyncio.Task[Any]] = {}

@@ -6,7 +6,7 @@ from collections import OrderedDict
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
 from nodes.cluster.membership.members import MembershipDigest
-from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveNow, StartReservation
+from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveAny, ReserveNow, StartReservation
 from nodes.domain.history.erasure import Erasure
 from nodes.drivers.directory.calls import Calls, DirectoryReply
 from nodes.drivers.directory.index import MarkIndex
@@ -14,10 +14,10 @@ from nodes.drivers.directory.registrar import REVOCATION, Registrar
 from nodes.drivers.directory.ring import Network, mark_in, mark_of
 from nodes.ports import Clock, Store
 from nodes.requests.principal import Caller
-from nodes.requests.request import Ask, AskDirectory, PlanTrip, Request
+from nodes.requests.request import Ask, AskDirectory, PlanTrip, Request, ReserveWeekly
 from nodes.responses.answer import Answer
 
-BOOKINGS = (Reserve, ReserveNow, PlugIn, StartReservation, PrepareStop, PlanTrip)
+BOOKINGS = (Reserve, ReserveNow, ReserveAny, ReserveWeekly, PlugIn, StartReservation, PrepareStop, PlanTrip)
 _FORWARDED_MAX = 10_000
 """Drivers for whom a node remembers where it has forwarded their bookings, in case no directory node has confirmed them."""
 

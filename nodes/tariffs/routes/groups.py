@@ -53,28 +53,29 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
     @api.put(
         "/{name}",
         "putGroup",
-        "Create a group, or replace its drivers",
+        "Create a group, or replace its drivers and points",
         OPERATORS,
         GroupAnswer,
         "body-too-large",
         "record-changed",
     )
     async def put_group(http: HttpRequest, name: _GroupPath, body: GroupBody, if_version: IfVersion = None) -> Response:
-        """Reservations and sessions that exist keep their tariff."""
+        """Reservations and sessions that exist stay, and keep their tariff."""
 
         async def answer(own: str) -> Answer:
             known = catalog.group(own)
             check_version(if_version, None if known is None else known.version)
             if known is None and len(_present(node)) >= MAX_TARIFFS:
                 raise invalid("path", "name", f"a node has at most {MAX_TARIFFS:,} groups; delete one first", own)
-            return ok(_group_json(tariffs.put_group(own, body.drivers, operator(http))))
+            points = None if body.points is None else [_own_point(node, given) for given in body.points]
+            return ok(_group_json(tariffs.put_group(own, body.drivers, operator(http), points=points)))
 
-        return await at_owner(handler, http, name, answer, body.model_dump())
+        return await at_owner(handler, http, name, answer, body.model_dump(exclude_none=True))
 
     @api.delete(
         "/{name}",
         "deleteGroup",
-        "Delete a group that no tariff names",
+        "Delete a group that has no points, and that no tariff names",
         OPERATORS,
         GroupAnswer,
         "unknown-group",
@@ -86,6 +87,8 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         def answer(group: GroupVersion) -> Answer:
             if uses := [each.name for each in catalog.all_current() if group.name in dict(each.groups)]:
                 return problem(PROBLEM_TYPES["group-in-use"], f"{group.name} is in the groups of {named(uses)}")
+            if group.points:
+                return problem(PROBLEM_TYPES["group-in-use"], f"{group.name} has the points {named(group.points)}")
             tariffs.put_group(group.name, None, operator(http))
             return ok(_group_json(group))
 
@@ -108,6 +111,15 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
 
 def _present(node: Core) -> list[GroupVersion]:
     return [group for _, group in sorted(node.actor.tariffs.groups.items()) if group.drivers is not None]
+
+
+def _own_point(node: Core, given: str) -> str:
+    """Return the whole id of a point of this node. Raises a validation error if there is none."""
+    point_id = given if "." in given else f"{node.id}.{given}"
+    if node.actor.point(point_id) is None:
+        near = suggestion(point_id, node.actor.actors)
+        raise invalid("body", "points", f"{node.id} has no point {point_id}{near}", given)
+    return point_id
 
 
 async def _run(

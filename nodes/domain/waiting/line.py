@@ -1,0 +1,54 @@
+"""The entries that wait at a node. All its points read them."""
+
+from collections.abc import Iterable
+from operator import attrgetter
+
+from nodes.domain.waiting.entry import WaitingEntry
+
+MAX_ENTRIES = 10_000
+"""Of one node. A point that becomes free reads all those of its site."""
+MAX_DRIVER_ENTRIES = 100
+"""Of one driver at one node: as many as a weekly request can make."""
+
+_Index = dict[str, dict[str, WaitingEntry]]
+
+
+class Line:
+    """Waiting entries by id, by the site or point that they wait for, and by driver. Each index is oldest first."""
+
+    __slots__ = ("_by_driver", "_by_point", "_by_site", "entries")
+
+    def __init__(self) -> None:
+        self.entries: dict[str, WaitingEntry] = {}
+        self._by_site: _Index = {}
+        self._by_point: _Index = {}
+        self._by_driver: _Index = {}
+
+    def add(self, entry: WaitingEntry) -> None:
+        """Add an entry that is younger than all others."""
+        self.entries[entry.id] = entry
+        for index, key in self._places_of(entry):
+            index.setdefault(key, {})[entry.id] = entry
+
+    def remove(self, entry: WaitingEntry) -> None:
+        """Remove an entry."""
+        del self.entries[entry.id]
+        for index, key in self._places_of(entry):
+            del index[key][entry.id]
+            if not index[key]:
+                del index[key]
+
+    def of_driver(self, driver_id: str) -> list[WaitingEntry]:
+        """Return a driver's entries, oldest first."""
+        return list(self._by_driver.get(driver_id, {}).values())
+
+    def waiting_for(self, site_id: str | None, point_ids: Iterable[str] = ()) -> list[WaitingEntry]:
+        """Return the entries for a site and those for some points, oldest first."""
+        for_site = self._by_site.get(site_id or "", {})
+        for_points = [entry for point_id in point_ids for entry in self._by_point.get(point_id, {}).values()]
+        entries = [*for_site.values(), *for_points]
+        return sorted(entries, key=attrgetter("epoch", "number")) if for_points else entries
+
+    def _places_of(self, entry: WaitingEntry) -> list[tuple[_Index, str]]:
+        by_target = (self._by_point, entry.point_id) if entry.point_id else (self._by_site, entry.site_id or "")
+        return [by_target, (self._by_driver, entry.driver_id)]

@@ -1,0 +1,125 @@
+"""Rules for the line: whether a request or an entry fits a point, and who must give way to an entry."""
+
+from collections.abc import Iterator, Sequence
+from dataclasses import replace
+
+from nodes.domain.calendar import Window
+from nodes.domain.commands import Reserve, ReserveAny
+from nodes.domain.events import Event, ReservationMoved, ReservationPrepared, ReservationReserved
+from nodes.domain.point import Point
+from nodes.domain.refusals import (
+    AlreadyBooked,
+    NoPointFits,
+    OthersWaiting,
+    PointOccupied,
+    Refusal,
+    TooManyReservations,
+    TooMuchReserved,
+    WindowBeyondHorizon,
+    WindowTaken,
+    WindowTooLong,
+)
+from nodes.domain.reservation_rules import entries_there, held_by, is_neighbour, over_limit_with, reserve
+from nodes.domain.waiting.entry import WaitingEntry, asked_window
+
+READY_WITHIN_MS = 900_000
+"""A point whose station is offline, unavailable or occupied is given to nobody for a window that begins within this time."""
+DRIVER_RETRY_MS = 4_000
+"""How often a point looks again at an entry that fails only for its driver's other bookings, which end at other points."""
+TAKEN = (WindowTaken, PointOccupied)
+"""The refusals of a point that could serve a request if it were free."""
+
+
+def suits(point: Point, wish: ReserveAny | WaitingEntry) -> bool:
+    """Whether a point is among those that were asked for."""
+    if wish.point_id is not None:
+        return wish.point_id == point.id
+    spec = point.spec
+    return spec.site_id == wish.site_id and spec.retired_ms is None and wish.connector in (None, spec.connector)
+
+
+def reserve_any(point: Point, command: ReserveAny, now_ms: int) -> ReservationReserved | Refusal:
+    """Reserve the whole window or duration at this point."""
+    if not suits(point, command):
+        return NoPointFits()
+    window = asked_window(command.start_ms, command.end_ms, command.duration_s, now_ms)
+    if entries := entries_there(point, command.driver_id, window, now_ms):
+        return AlreadyBooked(entries[0].id)
+    reserved = _reserve(point, command, window, now_ms)
+    if isinstance(reserved, ReservationReserved) and _is_held_back(point, window.start_ms, now_ms):
+        return PointOccupied(now_ms)
+    return reserved
+
+
+def bookings(point: Point, now_ms: int) -> Iterator[ReservationReserved | int]:
+    """Yield a reservation for each entry that fits, oldest first. The caller applies each before it takes the next.
+
+    For an entry that finds its time free, and may fit later without a change of the point, yield when to look again.
+    """
+    for entry, window in _with_free_time(point, now_ms):
+        if _is_held_back(point, window.start_ms, now_ms):
+            continue
+        reserved = _reserve(point, entry, window, now_ms)
+        if isinstance(reserved, ReservationReserved):
+            yield replace(reserved, entry_id=entry.id)
+        elif (later_ms := retry_ms(point, reserved, window, now_ms)) is not None:
+            yield later_ms
+
+
+def retry_ms(point: Point, refusal: Refusal, window: Window, now_ms: int) -> int | None:
+    """Return when a refusal may end although the point doesn't change; None: never."""
+    terms = point.spec.terms
+    if isinstance(refusal, WindowBeyondHorizon):
+        return window.start_ms - terms.horizon_s * 1000
+    if isinstance(refusal, WindowTooLong):
+        return window.end_ms - terms.max_window_s * 1000  # what is left of it is short enough by then
+    if isinstance(refusal, (AlreadyBooked, TooManyReservations, TooMuchReserved)):
+        return now_ms + DRIVER_RETRY_MS
+    return None
+
+
+def others_waiting(point: Point, events: Sequence[Event], now_ms: int) -> OthersWaiting | None:
+    """Return the refusal of a booking that would overtake an entry which waits only for the point's station."""
+    event = events[0] if events else None
+    if not isinstance(event, (ReservationReserved, ReservationPrepared, ReservationMoved)):
+        return None
+    wanted = Window(event.start_ms, event.end_ms)
+    for entry, window in _with_free_time(point, now_ms):
+        if window.overlaps(wanted) and not isinstance(_reserve(point, entry, window, now_ms), Refusal):
+            return None if entry.driver_id == event.driver_id else OthersWaiting()
+    return None
+
+
+def _with_free_time(point: Point, now_ms: int) -> Iterator[tuple[WaitingEntry, Window]]:
+    """Yield the entries for which the point has the time, oldest first. It leaves out cheaply what ``reserve`` would refuse."""
+    if point.out_of_service is not None:
+        return
+    entries = point.line.entries
+    conflict = point.calendar.conflict
+    for entry in point.line.waiting_for(point.spec.site_id, [point.id]):
+        # As ``entry.window``, which takes twice as long: this runs for thousands.
+        start_ms = entry.start_ms if entry.start_ms is not None and entry.start_ms > now_ms else now_ms
+        end_ms = entry.end_ms or now_ms + (entry.duration_s or 0) * 1000
+        if conflict(start_ms, end_ms) is not None:
+            continue
+        is_waiting = now_ms < entry.wait_until_ms and entry.id in entries
+        if is_waiting and suits(point, entry) and point.tariffs.admits(point.id, entry.driver_id):
+            yield entry, Window(start_ms, end_ms)
+
+
+def _reserve(
+    point: Point, wish: ReserveAny | WaitingEntry, window: Window, now_ms: int
+) -> ReservationReserved | Refusal:
+    """Reserve a window. That it is taken is the last reason to refuse it, because only then may the driver wait."""
+    driver_id = wish.driver_id
+    reserved = reserve(point, Reserve(driver_id, *window, wish.departure_ms, wish.wanted_wh), now_ms)
+    if not isinstance(reserved, (ReservationReserved, WindowTaken)):
+        return reserved
+    for held in held_by(point, driver_id):
+        if window.overlaps(Window(held.start_ms, held.end_ms)) and is_neighbour(point, held.point_id):
+            return AlreadyBooked(held.id)
+    return over_limit_with(point, driver_id, window, now_ms) or reserved
+
+
+def _is_held_back(point: Point, start_ms: int, now_ms: int) -> bool:
+    return point.station_state is not None and start_ms < now_ms + READY_WITHIN_MS

@@ -1,0 +1,146 @@
+"""The life of a node's waiting entries: they are made, read and ended here. Points book them (``nodes.domain.waiting.rules``)."""
+
+from collections.abc import Callable, Iterable
+from dataclasses import asdict, replace
+from itertools import takewhile
+
+from nodes.actors.node_actor import NodeActor
+from nodes.actors.timers import PointTimers
+from nodes.domain import ids
+from nodes.domain.calendar import Window
+from nodes.domain.commands import ReserveAny
+from nodes.domain.point import Point
+from nodes.domain.reservation import Reservation
+from nodes.domain.reservation_rules import entries_there
+from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
+from nodes.ports import Clock, Store
+from nodes.requests.request import LeaveLine, ReadEntry, Request
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.responses.record_json import Json, json_bytes, record_json
+from nodes.sites.registry import SiteRegistry
+from nodes.waiting import queries
+
+
+class Entries:
+    """A change of an entry is in memory at once, and on disk with the journal's next batch."""
+
+    def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, sites: SiteRegistry) -> None:
+        self.line = node_actor.line
+        self._node_actor = node_actor
+        self._store = store
+        self._clock = clock
+        self._sites = sites
+        self._made = 0
+        self._timers = PointTimers(clock, self._expire, burst=node_actor.config.limits.alarms_burst)
+        for entry in node_actor.recovered(queries.load).entries:
+            self.line.add(entry)
+
+    def start(self) -> None:
+        """Let entries expire, and the points serve those that fit by now."""
+        for entry in self.line.entries.values():
+            self._timers.set(entry.id, entry.wait_until_ms)
+        for point in self._node_actor.points() if self.line.entries else ():
+            if self.line.waiting_for(point.spec.site_id, [point.id]):
+                self._node_actor.actors[point.id].reprice()
+
+    def halt(self) -> None:
+        """Let no more entries expire."""
+        self._timers.stop()
+
+    def add(self, wish: ReserveAny, wait_until_ms: int) -> WaitingEntry:
+        """Put a request at the end of the line."""
+        self._made += 1
+        node_actor = self._node_actor
+        asked: Json = asdict(wish) | {"wait_until_ms": wait_until_ms}
+        del asked["wait"]
+        entry = WaitingEntry(
+            id=ids.entry_id(node_actor.config.node_id, node_actor.epoch, self._made),
+            created_ms=self._clock.now_ms(),
+            epoch=node_actor.epoch,
+            number=self._made,
+            first_ver=node_actor.journal.ver,
+            **asked,
+        )
+        self.line.add(entry)
+        self._timers.set(entry.id, wait_until_ms)
+        node_actor.journal.register(entry)
+        return entry
+
+    def at_site(self, site_id: str) -> list[WaitingEntry]:
+        """Return the entries for a site and for its points, oldest first."""
+        site = self._sites.get(site_id)
+        return self.line.waiting_for(site_id, () if site is None else (wired.point_id for wired in site.points))
+
+    def shown(self, entry: WaitingEntry) -> Json:
+        """Return an entry as JSON data, with its position."""
+        position = self._position(entry) if entry.status is EntryStatus.WAITING else None
+        return record_json(entry) | {"position": position}
+
+    async def answer(self, request: Request) -> Answer:
+        """Answer ``ReadEntry`` or ``LeaveLine``, when what the answer says is durable."""
+        action = request.action
+        assert isinstance(action, (ReadEntry, LeaveLine))
+        with self._node_actor.count_request():
+            entry = self.line.entries.get(action.entry_id)
+            if entry is None:
+                await self._node_actor.flushed()
+                entry = await self._store.read(queries.find_entry, action.entry_id)
+            if entry is None or action.driver_id not in (None, entry.driver_id):
+                return problem(PROBLEM_TYPES["unknown-entry"], f"there is no waiting entry {action.entry_id}")
+            if isinstance(action, LeaveLine) and entry.status is EntryStatus.BOOKED:
+                detail = f"{entry.id} has been booked; cancel {entry.reservation_id} instead, which is free"
+                return problem(PROBLEM_TYPES["entry-booked"], detail, reservation_id=entry.reservation_id)
+            if isinstance(action, LeaveLine) and entry.status is EntryStatus.WAITING:
+                entry = self._end(entry, EntryStatus.CANCELED, "driver")
+            answer = Answer(200, json_bytes(self.shown(entry)))
+            await self._node_actor.flushed()
+            return answer
+
+    def on_booked(self, point: Point, reservation: Reservation) -> None:
+        """End the entry that a reservation is for, and its driver's others for that place and time."""
+        if (booked := self.line.entries.get(reservation.entry_id or "")) is not None:
+            self._end(replace(booked, reservation_id=reservation.id), EntryStatus.BOOKED)
+        window = Window(reservation.start_ms, reservation.end_ms)
+        self._cancel(entries_there(point, reservation.driver_id, window, point.updated_ms), "booked-otherwise")
+
+    def on_site_changed(self, site_id: str) -> None:
+        """Cancel the entries for a site that was deleted."""
+        if self._sites.get(site_id) is None:
+            self._cancel(self.line.waiting_for(site_id), "site-deleted")
+
+    def on_point_changed(self, point_id: str) -> None:
+        """Cancel the entries for a point that was retired."""
+        if self._node_actor.actors[point_id].point.spec.retired_ms is not None:
+            self._cancel(self.line.waiting_for(None, [point_id]), "point-retired")
+
+    def cancel_blocked(self, is_blocked: Callable[[str], bool]) -> None:
+        """Cancel the entries of blocked drivers."""
+        self._cancel([entry for entry in self.line.entries.values() if is_blocked(entry.driver_id)], "driver-blocked")
+
+    def _position(self, entry: WaitingEntry) -> int:
+        if entry.point_id is None:
+            there = self.at_site(entry.site_id or "")
+        else:
+            site = self._sites.site_of(entry.point_id)
+            there = self.line.waiting_for(None if site is None else site.id, [entry.point_id])
+        now_ms = self._clock.now_ms()
+        window = entry.window(now_ms)
+        older = takewhile(lambda other: other is not entry, there)
+        return 1 + sum(other.window(now_ms).overlaps(window) for other in older)
+
+    def _expire(self, entry_id: str) -> None:
+        self._end(self.line.entries[entry_id], EntryStatus.EXPIRED)
+
+    def _cancel(self, entries: Iterable[WaitingEntry], reason: str) -> None:
+        for entry in entries:
+            self._end(entry, EntryStatus.CANCELED, reason)
+
+    def _end(self, entry: WaitingEntry, status: EntryStatus, reason: str | None = None) -> WaitingEntry:
+        journal = self._node_actor.journal
+        ended = replace(entry, status=status, reason=reason, ended_ms=self._clock.now_ms(), last_ver=journal.ver)
+        self.line.remove(entry)
+        self._timers.set(entry.id, None)
+        journal.register(ended)
+        return ended

@@ -1,0 +1,76 @@
+"""How any point of a site, the waiting list and weekly reservations plug into a node."""
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from nodes.core import Core
+from nodes.domain.commands import ReserveAny
+from nodes.domain.session import Session
+from nodes.drivers.blocks import Blocks
+from nodes.feature import Feature
+from nodes.requests.request import LeaveLine, ReadEntry, ReserveWeekly
+from nodes.sites.registry import SiteRegistry
+from nodes.waiting import queries
+from nodes.waiting.choice import Chooser
+from nodes.waiting.entries import Entries
+from nodes.waiting.weekly import Weekly
+
+if TYPE_CHECKING:
+    from fastapi import APIRouter
+    from prometheus_client import Metric
+
+    from nodes.api.request_handler import RequestHandler
+
+
+class WaitingFeature(Entries, Feature):
+    """A node's waiting entries, and the requests that may make one."""
+
+    loaders = (queries.load,)
+
+    def __init__(self, core: Core, sites: SiteRegistry, blocks: Blocks) -> None:
+        actor = core.actor
+        super().__init__(actor, core.store, core.clock, sites)
+        self._blocks = blocks
+        chooser = Chooser(actor, core.clock, sites, self, blocks.check_driver)
+        core.dispatcher.route([ReserveAny], chooser.answer)
+        core.dispatcher.route([ReserveWeekly], Weekly(actor, sites, chooser).answer)
+        core.dispatcher.route([ReadEntry, LeaveLine], self.answer)
+        actor.booked.add(self.on_booked)
+        actor.point_changed.add(self.on_point_changed)
+        sites.watch(self.on_site_changed)
+        blocks.on_change.add(self._on_blocks)
+        self._recover_walk_ins()
+
+    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+        """See ``Feature.routers``."""
+        from nodes.waiting.routes import reservations_router, waiting_router
+
+        return [reservations_router(handler, self._sites), waiting_router(handler, self)]
+
+    def metrics(self) -> "Iterable[Metric]":
+        """See ``Feature.metrics``."""
+        from nodes.metrics import gauge
+
+        return [gauge("recarga_waiting_entries", "Entries that wait for a point", len(self.line.entries))]
+
+    async def on_start(self) -> None:
+        """See ``Feature.on_start``."""
+        self._on_blocks()
+        self.start()
+
+    def on_halt(self) -> None:
+        """See ``Feature.on_halt``."""
+        self.halt()
+
+    def _on_blocks(self) -> None:
+        self.cancel_blocked(self._blocks.is_blocked)
+
+    def _recover_walk_ins(self) -> None:
+        """A session that is still in memory is taken from there, because its energy may grow."""
+        actor = self._node_actor
+        for stored in actor.recovered(queries.load).walk_ins:
+            point_actor = actor.actors[stored.point_id]
+            in_memory = point_actor.in_force(stored.id)
+            site_id = point_actor.point.spec.site_id
+            if site_id is not None and actor.reservations_of(stored.driver_id):
+                actor.walk_ins.add(site_id, in_memory if isinstance(in_memory, Session) else stored)

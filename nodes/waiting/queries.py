@@ -1,0 +1,66 @@
+"""Reads waiting entries, the walk-ins that may excuse a no-show, and the reservations of a site."""
+
+from collections.abc import Iterable
+from typing import NamedTuple
+
+from sqlalchemy import Connection
+from sqlmodel import col, func, select
+
+from nodes.domain.calendar import Window
+from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.session import Session
+from nodes.domain.waiting.entry import WaitingEntry
+from nodes.ports import Start
+from nodes.store.models import IS_WAITING, ReservationRow, SessionRow, WaitingEntryRow
+from nodes.store.queries import first_record, records
+
+
+class Loaded(NamedTuple):
+    """Both are oldest first."""
+
+    entries: list[WaitingEntry]
+    walk_ins: list[Session]
+
+
+def load(start: Start) -> Loaded:
+    """Return the entries that wait, and the walk-ins that are running or may count for a reservation in force."""
+    waiting = select(WaitingEntryRow).filter(IS_WAITING)
+    entries = waiting.order_by(col(WaitingEntryRow.epoch), col(WaitingEntryRow.number))
+    return Loaded(records(start.connection, WaitingEntry, entries), _load_walk_ins(start))
+
+
+def _load_walk_ins(start: Start) -> list[Session]:
+    at_sites = [point for point in start.points.values() if point.spec.site_id is not None]
+    if not at_sites:
+        return []
+    could_start_ms = (
+        held.start_ms - point.spec.terms.early_start_s * 1000
+        for point in at_sites
+        if (held := point.first()) is not None and held.status is ReservationStatus.RESERVED
+    )
+    ended_ms = col(SessionRow.ended_ms)
+    is_recent = ended_ms.is_(None) | (ended_ms >= min([start.now_ms, *could_start_ms]))
+    with_reservation = select(SessionRow).join(ReservationRow, col(ReservationRow.id) == SessionRow.reservation_id)
+    is_walk_in = col(ReservationRow.created_ms) >= SessionRow.started_ms
+    query = with_reservation.where(is_recent, is_walk_in).order_by(col(SessionRow.started_ms))
+    return records(start.connection, Session, query)
+
+
+def find_entry(connection: Connection, entry_id: str) -> WaitingEntry | None:
+    """Return an entry."""
+    return first_record(connection, WaitingEntry, select(WaitingEntryRow).where(WaitingEntryRow.id == entry_id))
+
+
+def reservations_at(connection: Connection, point_ids: Iterable[str], span: Window, limit: int) -> list[Reservation]:
+    """Return up to ``limit`` reservations that have held or hold some of a span, by point and time."""
+    until_ms = func.coalesce(ReservationRow.released_ms, ReservationRow.end_ms)
+    in_span = select(ReservationRow).where(
+        ReservationRow.start_ms < span.end_ms, until_ms > span.start_ms, until_ms > ReservationRow.start_ms
+    )
+    found: list[Reservation] = []
+    for point_id in point_ids:
+        of_point = in_span.where(ReservationRow.id >= f"{point_id}.r", ReservationRow.id < f"{point_id}.s")
+        found += records(connection, Reservation, of_point.order_by(col(ReservationRow.start_ms)).limit(limit))
+        if len(found) >= limit:
+            break
+    return found[:limit]

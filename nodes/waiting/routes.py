@@ -1,0 +1,168 @@
+"""``/v1/waiting``, weekly reservations, and the reservations of all points of a site."""
+
+import asyncio
+from heapq import merge
+from operator import itemgetter
+from typing import Annotated
+
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.documentation import command_docs, listed, query_docs
+from nodes.api.middleware.caller import caller_of, driver_of, driver_who
+from nodes.api.operations import DRIVERS, OPERATORS, Operations
+from nodes.api.parameters import WhoseQuery, invalid
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.api.schemas.fields import NodeId
+from nodes.api.schemas.responses import EntryAnswer
+from nodes.cluster.fan_out import Json, Question, api_get
+from nodes.domain.calendar import Window
+from nodes.domain.fields import MS_MAX
+from nodes.domain.ids import ENTRY_ID_PATTERN, POINT_ID_PATTERN, owner_of
+from nodes.domain.waiting.entry import WaitingEntry
+from nodes.errors import Forbidden
+from nodes.requests.request import LeaveLine, ReadEntry
+from nodes.responses.answer import Answer
+from nodes.responses.record_json import reservation_json
+from nodes.sites.registry import SiteRegistry
+from nodes.waiting import queries
+from nodes.waiting.choice import unknown_place
+from nodes.waiting.entries import Entries
+from nodes.waiting.schemas import EntryList, SiteReservations, WeeklyAnswer, WeeklyBody
+
+_MAX_SPAN_MS = 7 * 86_400_000
+_MAX_RESERVATIONS = 5_000
+"""In one response about a site: a day of a thousand points."""
+_EntryPath = Annotated[str, Path(alias="id", pattern=ENTRY_ID_PATTERN, examples=["server1.waiting.w2-5"])]
+_SitePath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.yard"])]
+_Millis = Annotated[int, Query(ge=0, le=MS_MAX, description="milliseconds since the Unix epoch")]
+
+
+def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
+    """Return the routes of the waiting list."""
+    api = Operations("waiting", "/v1/waiting")
+    node = handler.node
+
+    @api.get(
+        "", "listWaiting", "List the waiting entries of a driver or a site", DRIVERS, listed(EntryList), "unknown-node"
+    )
+    async def list_waiting(
+        http: HttpRequest,
+        driver_id: WhoseQuery = None,
+        site_id: Annotated[str | None, Query(pattern=POINT_ID_PATTERN, description="for operators")] = None,
+        from_ms: _Millis = 0,
+        until_ms: _Millis = MS_MAX,
+        limit: Annotated[int, Query(ge=1, le=1_000)] = 200,
+        asked: Annotated[NodeId | None, Query(alias="node", description="only this node; default: all")] = None,
+    ) -> Response:
+        """Those that wait for some time between `from_ms` and `until_ms`, oldest first. A site's include those for its points."""
+        if site_id is not None and driver_of(http, None) is not None:
+            raise Forbidden("only an operator lists the entries of a site")
+        driver = driver_of(http, driver_id)
+        if (driver is None) == (site_id is None):
+            raise invalid("query", "driver_id", "expected either driver_id or site_id", driver)
+        caller = caller_of(http)
+        only_node = asked if site_id is None else owner_of(site_id)
+        node_ids = node.fan_out.nodes_of(caller) if only_node is None else [only_node]
+
+        async def own() -> Json:
+            found = entries.line.of_driver(driver or "") if site_id is None else entries.at_site(site_id)
+            page = await _page(entries, found, Window(from_ms, until_ms), limit, node.clock.now_ms())
+            await node.actor.flushed()
+            return page
+
+        async def answer() -> Answer:
+            ask = api_get(
+                "/v1/waiting", driver_id=driver, site_id=site_id, from_ms=from_ms, until_ms=until_ms, limit=limit
+            )
+            gathered = await node.fan_out.gather(node_ids, Question(caller, own, ask, _read_page, driver_id=driver))
+            pages = gathered.parts.values()
+            items = list(merge(*(page["items"] for page in pages), key=itemgetter("created_ms")))
+            has_more = len(items) > limit or any(page["has_more"] for page in pages)
+            return gathered.answer({"items": items[:limit], "has_more": has_more})
+
+        return await handler.answer_of_nodes(http, node_ids, answer)
+
+    @api.get("/{id}", "getEntry", "Get a waiting entry", DRIVERS, EntryAnswer, "unknown-entry", docs=query_docs())
+    async def get_entry(entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
+        """Also after it has ended. Drivers can only get their own; others are not found."""
+        return await handler.send(http, entry_id, ReadEntry(entry_id, driver_of(http, driver_id)))
+
+    @api.delete(
+        "/{id}", "leaveLine", "Leave the line", DRIVERS, EntryAnswer, "unknown-entry", "entry-booked", docs=query_docs()
+    )
+    async def leave_line(entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
+        """Repeating it changes nothing. Of an entry that has been booked, cancel the reservation instead."""
+        return await handler.send(http, entry_id, LeaveLine(entry_id, driver_of(http, driver_id)))
+
+    return api.router
+
+
+async def _page(entries: Entries, found: list[WaitingEntry], span: Window, limit: int, now_ms: int) -> Json:
+    """Return the first entries that overlap a span. Other work runs between them, because each position takes a pass."""
+    wanted = [entry for entry in found if entry.window(now_ms).overlaps(span)]
+    items = []
+    for entry in wanted[:limit]:
+        if entry.id in entries.line.entries:
+            items.append(entries.shown(entry))
+        await asyncio.sleep(0)
+    return {"items": items, "has_more": len(wanted) > limit}
+
+
+def _read_page(node_id: str, page: Json) -> Json | None:
+    """Return another node's page, if it has only entries of that node."""
+    items = [EntryAnswer.model_validate(item).model_dump(mode="json") for item in page["items"]]
+    is_own = all(owner_of(item["id"]) == node_id for item in items)
+    return {"items": items, "has_more": bool(page["has_more"])} if is_own else None
+
+
+def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRouter:
+    """Return the routes of reservations on several days, and at several points."""
+    api = Operations("reservations", "/v1")
+    node = handler.node
+
+    @api.post(
+        "/reservations/weekly",
+        "reserveWeekly",
+        "Reserve some days of each week",
+        DRIVERS,
+        WeeklyAnswer,
+        "unknown-site",
+        "unknown-point",
+        "idempotency-key-missing",
+        docs=command_docs(needs_key=True),
+    )
+    async def reserve_weekly(body: WeeklyBody, http: HttpRequest) -> Response:
+        """Each day is answered as its own request would be, so one conflict spoils no other day. After a 5xx or 429, a
+        repetition with the same key continues. One with a new key fills the gaps.
+        """
+        return await handler.send(http, body.place, body.action(driver_who(http, body.driver_id)), needs_key=True)
+
+    @api.get(
+        "/sites/{id}/reservations",
+        "listSiteReservations",
+        "List the reservations of a site's points",
+        OPERATORS,
+        SiteReservations,
+        "unknown-site",
+    )
+    async def list_site_reservations(
+        site_id: _SitePath, http: HttpRequest, from_ms: _Millis, until_ms: _Millis
+    ) -> Response:
+        """Those that hold or have held some time in a span of at most 7 days."""
+        if not 0 < until_ms - from_ms <= _MAX_SPAN_MS:
+            raise invalid("query", "until_ms", "expected a time within 7 days after from_ms", until_ms)
+
+        async def answer() -> Answer:
+            if (site := sites.get(site_id)) is None:
+                return unknown_place(site_id, None)
+            point_ids = [wired.point_id for wired in site.points]
+            await node.actor.flushed()
+            span = Window(from_ms, until_ms)
+            found = await node.store.read_long(queries.reservations_at, point_ids, span, _MAX_RESERVATIONS + 1)
+            items = [reservation_json(held, node.actor.point(held.point_id)) for held in found[:_MAX_RESERVATIONS]]
+            return ok({"items": items, "has_more": len(found) > _MAX_RESERVATIONS})
+
+        return await handler.answer_at(http, owner_of(site_id), answer)
+
+    return api.router

@@ -1,0 +1,72 @@
+"""Bodies and responses of weekly reservations and of the waiting list."""
+
+from datetime import date
+from typing import Annotated, Any
+
+from pydantic import Field, model_validator
+
+from nodes.api.schemas.fields import WHO_DRIVES, DriverId
+from nodes.api.schemas.requests import PlaceBody
+from nodes.api.schemas.responses import AnswerModel, EntryAnswer, MissingAnswer, ReservationAnswer
+from nodes.domain.sites.site import Weekday
+from nodes.requests.request import ReserveWeekly
+from nodes.waiting.weekly import MAX_DAYS
+
+_TimeOfDay = Annotated[
+    str,
+    Field(pattern=r"^([01][0-9]|2[0-3]):[0-5][0-9]$", description="HH:MM in the place's time zone", examples=["08:00"]),
+]
+_Day = Annotated[date, Field(strict=False, ge=date(1971, 1, 1), le=date(9998, 12, 31))]
+
+
+class WeeklyBody(PlaceBody):
+    """The same local time on some days of each week. An `end` that isn't after `start` is on the next day."""
+
+    driver_id: DriverId | None = Field(default=None, description=WHO_DRIVES)
+    days: list[Annotated[Weekday, Field(strict=False)]] = Field(min_length=1, max_length=7)
+    start: _TimeOfDay
+    end: _TimeOfDay
+    first_day: _Day
+    last_day: _Day
+
+    @model_validator(mode="after")
+    def _has_few_days(self) -> "WeeklyBody":
+        if not 0 <= (self.last_day - self.first_day).days < MAX_DAYS:
+            raise ValueError(f"expected 1 to {MAX_DAYS} days from first_day to last_day")
+        return self
+
+    def action(self, driver_id: str) -> ReserveWeekly:
+        """Return the request for that driver."""
+        given = self.model_dump(mode="json")
+        given.update(driver_id=driver_id, days=tuple(given["days"]))
+        return ReserveWeekly(**given)
+
+
+class DayAnswer(AnswerModel):
+    """What one day's request was answered."""
+
+    day: date
+    status: int
+    body: dict[str, Any] = Field(description="a reservation (201), a waiting entry (202), or a problem")
+
+
+class WeeklyAnswer(AnswerModel):
+    """The days, in order."""
+
+    items: list[DayAnswer]
+
+
+class EntryList(AnswerModel):
+    """Entries that wait, oldest first."""
+
+    items: list[EntryAnswer]
+    has_more: bool
+    nodes: list[str] = Field(description="the nodes that it covers")
+    missing: list[MissingAnswer]
+
+
+class SiteReservations(AnswerModel):
+    """Reservations by point and time."""
+
+    items: list[ReservationAnswer]
+    has_more: bool

@@ -1,0 +1,86 @@
+"""Reserves the same local time on some days of each week, as one request for each day."""
+
+from collections.abc import Iterator
+from datetime import date, datetime, time, timedelta
+from zoneinfo import ZoneInfo
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.calendar import Window
+from nodes.domain.commands import Reserve, ReserveAny
+from nodes.domain.frozen import replaced
+from nodes.domain.sites.site import Weekday
+from nodes.domain.tariffs.rules import zone_of
+from nodes.requests.request import Request, ReserveWeekly
+from nodes.responses.answer import Answer
+from nodes.responses.problems import INVALID_REQUEST, KEY_REUSED, is_problem, problem
+from nodes.responses.record_json import json_bytes
+from nodes.sites.registry import SiteRegistry
+from nodes.waiting.choice import Chooser, unknown_place
+
+MAX_DAYS = 100
+"""From the first day to the last, both included: a little more than a quarter of a year."""
+_WEEKDAYS = tuple(Weekday)
+
+
+class Weekly:
+    """Executes ``ReserveWeekly``. Nothing is stored of the series itself."""
+
+    def __init__(self, node_actor: NodeActor, sites: SiteRegistry, chooser: Chooser) -> None:
+        self._node_actor = node_actor
+        self._sites = sites
+        self._chooser = chooser
+
+    async def answer(self, request: Request) -> Answer:
+        """Answer with each day's own answer. An error that is raised ends the request, and a repetition continues it."""
+        weekly = request.action
+        assert isinstance(weekly, ReserveWeekly)
+        zones = self._time_zones(weekly)
+        if zones is None:
+            return unknown_place(weekly.site_id, weekly.point_id)
+        if len(zones) != 1:
+            return problem(INVALID_REQUEST, f"{request.point_id} needs one time_zone, which its operator can set")
+        fingerprint = request.fingerprint
+        items = []
+        for number, (day, window) in enumerate(windows(weekly, ZoneInfo(zones.pop()))):
+            # No client's key has a newline. The caller's name stays at the end, where an erasure looks for it.
+            key = None if request.key is None else f"day {number}\n{request.key}"
+            answer = await self._reserve(replaced(request, key=key, part_of=fingerprint), weekly, window)
+            if is_problem(answer, KEY_REUSED):
+                return answer
+            items.append({"day": day, "status": answer.status, "body": answer.json()})
+        return Answer(200, json_bytes({"items": items}))
+
+    async def _reserve(self, request: Request, weekly: ReserveWeekly, window: Window) -> Answer:
+        if weekly.site_id is None and not weekly.wait:
+            return await self._node_actor.handle(replaced(request, action=Reserve(weekly.driver_id, *window)))
+        place = weekly.site_id, weekly.point_id
+        wish = ReserveAny(weekly.driver_id, *place, *window, connector=weekly.connector, wait=weekly.wait)
+        return await self._chooser.answer(replaced(request, action=wish))
+
+    def _time_zones(self, weekly: ReserveWeekly) -> set[str] | None:
+        """Return the zone of the point or else its site, or that of the site or else its points; None: no such place."""
+        if weekly.point_id is not None:
+            point = self._node_actor.point(weekly.point_id)
+            return None if point is None else set(filter(None, [zone_of(point.spec, self._sites.site_of(point.id))]))
+        site = self._sites.get(weekly.site_id or "")
+        if site is None:
+            return None
+        if site.time_zone is not None:
+            return {site.time_zone}
+        points = filter(None, (self._node_actor.point(wired.point_id) for wired in site.points))
+        return {point.spec.time_zone for point in points if point.spec.time_zone is not None}
+
+
+def windows(weekly: ReserveWeekly, zone: ZoneInfo) -> Iterator[tuple[date, Window]]:
+    """Yield each day with its window. An end that isn't after the start is on the next day."""
+    first_day = date.fromisoformat(weekly.first_day)
+    days = (date.fromisoformat(weekly.last_day) - first_day).days + 1
+    for day in (first_day + timedelta(number) for number in range(days)):
+        if _WEEKDAYS[day.weekday()] in weekly.days:
+            end_day = day if weekly.end > weekly.start else day + timedelta(1)
+            yield day, Window(_instant_ms(day, weekly.start, zone), _instant_ms(end_day, weekly.end, zone))
+
+
+def _instant_ms(day: date, time_of_day: str, zone: ZoneInfo) -> int:
+    """With ``fold`` 0, a time that the clock skips moves forward, and one that it repeats is the first (PEP 495)."""
+    return int(datetime.combine(day, time.fromisoformat(time_of_day), zone).timestamp()) * 1000
