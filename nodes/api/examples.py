@@ -21,6 +21,7 @@ BODIES: dict[str, dict[str, Any]] = {
         "max_power_w": 22_000,
         "connector": "IEC_62196_T2",
         "price_per_kwh_minor": 189,
+        "time_zone": "America/Recife",
     },
     "changePoint": {"price_per_kwh_minor": 199},
     "reserve": {"point_id": _POINT, **_DRIVER, "duration_s": 3_600},
@@ -78,7 +79,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "reservar": {"server_id": "server1", "nome_posto": "Boa Vista", "nome_cliente": "ana"},
 }
 """Bodies without times, by operation."""
-_LISTS = ("listReservations", "listSessions", "listTrips", "exportDriver", "exportDriverPage")
+_LISTS = ("listReservations", "listSessions", "listTrips", "listWaiting", "exportDriver", "exportDriverPage")
 """Operations that need a driver or a point, unless the caller is a driver."""
 _KEY = "example-"
 """Begins the idempotency keys. ``/docs`` replaces them by new ones (``docs_page``)."""
@@ -116,6 +117,9 @@ def _body(operation: str, now_ms: int) -> dict[str, Any]:
         return {"point_id": _POINT, "trip_id": _TRIP, "stop": 0, **_DRIVER, **window}
     if operation == "putGridLimit":
         return {"limit_w": 20_000, "start": _iso(start_ms), "end": _iso(start_ms + 2 * _HOUR_MS)}
+    if operation == "reserveWeekly":
+        days = {"first_day": _iso(start_ms + _DAY_MS)[:10], "last_day": _iso(start_ms + 14 * _DAY_MS)[:10]}
+        return {"point_id": _POINT, **_DRIVER, "days": ["mon", "wed"], "start": "08:00", "end": "17:00", **days}
     if operation == "moveReservation":
         return {**_DRIVER, "end": _iso(start_ms - _DAY_MS + 3 * _HOUR_MS)}
     if operation == "stateNeeds":

@@ -35,7 +35,10 @@ _MAX_RESERVATIONS = 5_000
 """In one response about a site: a day of a thousand points."""
 _EntryPath = Annotated[str, Path(alias="id", pattern=ENTRY_ID_PATTERN, examples=["server1.waiting.w2-5"])]
 _SitePath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.yard"])]
-_Millis = Annotated[int, Query(ge=0, le=MS_MAX, description="milliseconds since the Unix epoch")]
+_Millis = Annotated[
+    int, Query(ge=0, le=MS_MAX, description="milliseconds since the Unix epoch", examples=[1_793_602_800_000])
+]
+_Until = Annotated[int, Query(ge=0, le=MS_MAX, description="the same", examples=[1_793_689_200_000])]
 
 
 def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
@@ -51,7 +54,7 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
         driver_id: WhoseQuery = None,
         site_id: Annotated[str | None, Query(pattern=POINT_ID_PATTERN, description="for operators")] = None,
         from_ms: _Millis = 0,
-        until_ms: _Millis = MS_MAX,
+        until_ms: _Until = MS_MAX,
         limit: Annotated[int, Query(ge=1, le=1_000)] = 200,
         asked: Annotated[NodeId | None, Query(alias="node", description="only this node; default: all")] = None,
     ) -> Response:
@@ -147,7 +150,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
         "unknown-site",
     )
     async def list_site_reservations(
-        site_id: _SitePath, http: HttpRequest, from_ms: _Millis, until_ms: _Millis
+        site_id: _SitePath, http: HttpRequest, from_ms: _Millis, until_ms: _Until
     ) -> Response:
         """Those that hold or have held some time in a span of at most 7 days."""
         if not 0 < until_ms - from_ms <= _MAX_SPAN_MS:
