@@ -1,4 +1,4 @@
-"""Tells the sessions of one station, where they have a tariff, whether their vehicles charge and whether that is known."""
+"""Tells the sessions of one station whether their vehicles charge and, where they have a tariff, whether that is known."""
 
 from collections.abc import Iterator
 
@@ -92,7 +92,7 @@ class ChargeStates:
             return
         if report.status.startswith("Suspended") and self._connectors.point(report.connector) is not None:
             self._suspended[report.connector] = report
-        for point, session in self.sessions():
+        for point, session in self._running():
             if report.connector in (0, self._connectors.number_of(point.id)):
                 await self._tell_status(point, session, report)
 
@@ -105,7 +105,7 @@ class ChargeStates:
             del self.last_reported[next(iter(self.last_reported))]
         if report.phase is Phase.ENDED or (report.charging_state is None and report.phase is not Phase.STARTED):
             return
-        for point, session in self.sessions():
+        for point, session in self._running():
             if session.transaction_id != transaction_id:
                 continue
             if (word := report.charging_state) is not None:
@@ -121,10 +121,13 @@ class ChargeStates:
 
     def sessions(self) -> Iterator[tuple[Point, Session]]:
         """Yield each point's latest session of this station, if that has a tariff and its time counts."""
+        return ((point, session) for point, session in self._running() if session.tariff_id is not None)
+
+    def _running(self) -> Iterator[tuple[Point, Session]]:
         for point in self._connectors.points():
             for session in (point.session, *reversed(point.open_sessions.values())):
                 if session is not None and session.station_id == self._connectors.id:
-                    if session.tariff_id is not None and is_running(session):
+                    if is_running(session):
                         yield point, session
                     break
 

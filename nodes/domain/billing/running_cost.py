@@ -1,6 +1,7 @@
 """Rules for sessions under a tariff: which readings and states they keep, and the cost that their events carry.
 
-The other rules decide about energy, and price it per kWh. ``with_usage`` completes their events.
+The other rules decide about energy, and price it per kWh. ``with_usage`` completes their events. A session without a tariff
+keeps only the states of its vehicle, so that its driver can be told when the car is full.
 """
 
 from collections.abc import Sequence
@@ -40,7 +41,7 @@ _STATES_MAX = 1_000
 
 
 def priced_session(point: Point, command: Command) -> Session | None:
-    """Return the session that a command may change, if it has a tariff."""
+    """Return the session that a command may change, if it has a tariff or the command reports its vehicle's state."""
     session = point.session
     if isinstance(command, ChangePoint) and not command.retired:
         return None
@@ -51,11 +52,16 @@ def priced_session(point: Point, command: Command) -> Session | None:
         session = point.open_sessions.get(command.session_id, point.ended_session)
         if session is not None and session.id != command.session_id:
             return None
-    return None if session is None or session.tariff_id is None else session
+    if session is None or session.tariff_id is not None:
+        return session
+    has_state = isinstance(command, (Meter, ReportChargeState)) and command.state in OF_VEHICLE
+    return session if has_state else None
 
 
 def with_usage(point: Point, session: Session, command: Command, events: Sequence[Event], now_ms: int) -> list[Event]:
     """Return the events of an accepted command about ``session``, with its new readings and states, and the tariff's cost."""
+    if session.tariff_id is None:
+        return _with_vehicle_state(session, command, events, now_ms)
     points = _new_points(session, command, events, now_ms)
     if not events and points and session is point.session:  # the meter stands still, but time may cost money
         events = [SessionMetered(**_reading(session))]
@@ -84,6 +90,17 @@ def with_usage(point: Point, session: Session, command: Command, events: Sequenc
             cost = cost_of(session, point, now_ms)
             times = idle_times(session, point, now_ms)
             done.append(SessionStateChanged(session.id, entry[1], entry[0], cost, *times, session.tariff_id))
+    return done
+
+
+def _with_vehicle_state(session: Session, command: Command, events: Sequence[Event], now_ms: int) -> list[Event]:
+    """Return the events of a session without a tariff, and its vehicle's new state. That changes no cost."""
+    done = list(events)
+    cost_minor = next((event.cost_minor for event in events if isinstance(event, SessionMetered)), session.cost_minor)
+    for report in _reported_states(session, command, events):
+        if (entry := new_state(session, report, now_ms)) is not None:
+            at_ms, state = entry
+            done.append(SessionStateChanged(session.id, state, at_ms, cost_minor))
     return done
 
 
@@ -123,7 +140,9 @@ def new_state(session: Session, command: ReportChargeState, now_ms: int) -> tupl
         state = ChargeState.LIMITED
     last_ms, last = vehicle if state in OF_VEHICLE else site if state in OF_SITE else link
     is_known = (last == state and state is not ChargeState.LOWERED) or (at_ms, state) in session.states
-    if is_known or (command.is_by_limit and site[1] == ChargeState.UNUSED):
+    # A site takes back what a full car doesn't use. It reports that only to a session under a tariff.
+    is_taken_back = site[1] == ChargeState.UNUSED or (session.tariff_id is None and vehicle[1] == ChargeState.IDLE)
+    if is_known or (command.is_by_limit and is_taken_back):
         return None
     if state is ChargeState.IDLE:
         if at_ms < session.started_ms:  # the status has another clock than the transaction, or is from before it

@@ -22,7 +22,7 @@ _Span = tuple[int, int]
 """From and until before, in milliseconds."""
 _Curve = Sequence[tuple[int, int]]
 
-_SHORTEST_IDLE_MS = 60_000
+SHORTEST_IDLE_MS = 60_000
 """Stations report an idle car for some seconds when it starts, and before it is unplugged."""
 _REACTION_MS = 60_000
 """For how long a car may go on charging under a lower limit."""
@@ -146,10 +146,24 @@ def idle_times(session: Session, point: Point, now_ms: int) -> tuple[int | None,
     if not (has_been_idle or session.is_parked):
         return None, None
     tariff = _tariff(session, point)
-    usage = usage_for(tariff, session, now_ms + _SHORTEST_IDLE_MS)
+    usage = usage_for(tariff, session, now_ms + SHORTEST_IDLE_MS)
     if not usage.idle or usage.idle[-1][1] < usage.end_ms:
         return None, None
     return usage.idle[-1][0], idle_fee_from_ms(tariff, usage, session.time_zone or "UTC")
+
+
+def full_since_ms(session: Session) -> int | None:
+    """Return since when a session's vehicle has been idle, with or without a tariff; None: it isn't.
+
+    A session without a tariff has no curve, so the report is believed, unless the car may only be asleep after a pause.
+    """
+    if session.tariff_id is not None:
+        return session.idle_since_ms
+    since_ms, state = session.last_of(OF_VEHICLE)
+    if state != ChargeState.IDLE or not is_running(session) or session.energy_wh <= _CHARGED_WH:
+        return None
+    pauses = _spans(session, OF_VEHICLE, ChargeState.PAUSED, since_ms)
+    return None if pauses and since_ms - pauses[-1][1] < _REACTION_MS else since_ms
 
 
 def _tariff(session: Session, point: Point) -> Tariff:
@@ -236,7 +250,7 @@ def _after_charging(spans: Iterable[_Span], disturbed_ms: Sequence[int], curve: 
 
 
 def _long(spans: Iterable[_Span]) -> list[_Span]:
-    return [(since, until) for since, until in spans if until - since >= _SHORTEST_IDLE_MS]
+    return [(since, until) for since, until in spans if until - since >= SHORTEST_IDLE_MS]
 
 
 def _merged(spans: Iterable[_Span]) -> list[_Span]:

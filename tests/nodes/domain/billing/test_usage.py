@@ -227,12 +227,12 @@ def test_a_session_over_http_says_that_it_is_idle_and_pays_for_its_reservation()
     assert charge.session.cost_minor == 630 + 250
 
 
-def test_a_session_without_a_tariff_keeps_nothing() -> None:
+def test_a_session_without_a_tariff_keeps_only_the_states_of_its_vehicle() -> None:
     point = new_point()
     accepted(point, PlugIn("ana"), at(0))
     (session,) = point.sessions.values()
     accepted(point, Meter(session.id, 1_000, state="idle"), at(10))
-    assert (session.curve, session.states, session.cost_minor) == ((), (), 150)
+    assert (session.curve, session.states, session.cost_minor) == ((), ((at(10), "idle"),), 150)
 
 
 @pytest.mark.parametrize("interval_s", [18, 90, 900, 7_200])
