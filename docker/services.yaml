@@ -33,6 +33,9 @@ services:
       RECARGA_LOG_FORMAT: json
       RECARGA_WEBHOOKS: ${RECARGA_WEBHOOKS:-} # addresses that get alerts, separated by spaces
       RECARGA_WEBHOOK_SECRET: ${RECARGA_WEBHOOK_SECRET:-}
+      RECARGA_MAIL_URL: ${RECARGA_MAIL_URL:-} # mail to drivers: docs/guides/mail.md
+      RECARGA_MAIL_FROM: ${RECARGA_MAIL_FROM:-}
+      RECARGA_MAIL_PASSWORD: ${RECARGA_MAIL_PASSWORD:-}
       RECARGA_TRACES: ${RECARGA_TRACES:-} # 1 turns traces on; the next line is the collector's URL
       OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
 

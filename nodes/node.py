@@ -18,11 +18,12 @@ from nodes.drivers.directory.feature import DirectoryFeature
 from nodes.drivers.feature import DriversFeature
 from nodes.feature import Feature
 from nodes.history.feature import HistoryFeature
+from nodes.mail.feature import MailFeature
 from nodes.partners.feature import PartnersFeature
 from nodes.points.importer import PointsImporter
 from nodes.points.site_entries import SiteEntry, import_sites
 from nodes.points.tariff_entries import CatalogEntries
-from nodes.ports import Buggify, Bus, Clock, Peers, Store, never
+from nodes.ports import Buggify, Bus, Clock, Mailer, Peers, Store, never
 from nodes.sites.feature import PowerFeature, SitesFeature
 from nodes.stations.feature import StationsFeature
 from nodes.tariffs.feature import TariffsFeature
@@ -41,6 +42,7 @@ LOADERS = (
     *HistoryFeature.loaders,
     *WaitingFeature.loaders,
     *PartnersFeature.loaders,
+    *MailFeature.loaders,
     *AlertsFeature.loaders,
 )
 """What the features load when the store is opened."""
@@ -95,6 +97,7 @@ class Node(Core):
         has_threads: bool = False,
         lease: Lease | None = None,
         key_limits: KeyLimits | None = None,
+        mailer: Mailer | None = None,
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
@@ -104,6 +107,7 @@ class Node(Core):
         secrets; only simulations replace it. ``has_threads``: whether a site's scheduler may run in a thread.
         ``lease``: that of a process with standbys, started. The node answers and sends only while it is valid, and releases it.
         ``key_limits``: of a node with keys; they tell which peers are other companies'.
+        ``mailer`` sends mail to drivers; None: they get none.
         """
         super().__init__(
             config,
@@ -134,6 +138,7 @@ class Node(Core):
         self.history = history = add(HistoryFeature(self, tariffs, directory, trips, drivers, stations, billing))
         self.waiting = add(WaitingFeature(self, sites, drivers))  # after the history, whose erasures block drivers
         self.partners = add(PartnersFeature(self, tariffs, directory, trips, drivers, stations, billing, history))
+        self.mail = add(MailFeature(self, drivers, power, history, mailer))
         self.alerts = add(AlertsFeature(self, stations, power, billing, history))
 
         self.dispatcher.check_routes()

@@ -17,6 +17,7 @@ from nodes.domain.events import Event
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.history.erasure import Erasure, Rewrite
 from nodes.domain.history.retention import ArchivedReadings, Removal, RetentionState
+from nodes.domain.mail import Contact, SentMail
 from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Authorization, Contract, GuestCard
@@ -112,6 +113,8 @@ Registered = (
     | Withdrawal
     | Alert
     | WebhookMessage
+    | Contact
+    | SentMail
     | Station
     | Card
     | Site
@@ -344,3 +347,31 @@ class Receiver(Protocol):
 
     async def post(self, message_id: str, body: str) -> Outcome:
         """Sign and send a message, once and within a limited time."""
+
+
+class Letter(NamedTuple):
+    """A mail to one recipient, as plain text."""
+
+    key: str
+    """The same in every attempt; its ``Message-ID`` derives from this."""
+    kind: str
+    to: str
+    subject: str
+    text: str
+
+
+class MailFailure(NamedTuple):
+    """Why a mail wasn't accepted. ``text`` is for people, and has no password."""
+
+    text: str
+    is_of_server: bool = True
+    """Whether other mails would fail, too."""
+    is_final: bool = False
+    """Whether the recipient is refused for good."""
+
+
+class Mailer(Protocol):
+    """A server that delivers mail."""
+
+    async def send(self, letter: Letter) -> MailFailure | None:
+        """Hand a mail over, once and within a limited time."""

@@ -394,6 +394,8 @@ def _node(client: Client) -> None:
     client.ask("signIn", "POST", "/v1/session", {})
     client.ask("signOut", "DELETE", "/v1/session")
     client.ask("putCompany", "PUT", "/v1/company", BODIES["putCompany"])
+    client.ask("changeContact", "PATCH", "/v1/contacts/ana", BODIES["changeContact"])
+    client.ask("getContact", "GET", "/v1/contacts/ana")
     client.ask("testWebhooks", "POST", "/v1/webhooks/test")
     client.ask("ping", "POST", "/v1/ping", BODIES["ping"])
     client.ask("removeNode", "DELETE", "/v1/nodes/server9", status=404)

@@ -232,6 +232,8 @@ def described(alert: Alert) -> str:
             return f"The archive of {subject} cannot be written, so no history is removed ({details.fault})"
         case AlertKind.NO_STANDBY:
             return f"Node {subject} has no standby that could take over"
+        case AlertKind.MAIL_FAILING:
+            return f"Node {subject} cannot send mail: {details.fault}"
         case AlertKind.CLOCK_JUMPED:
             return f"The clock of {subject} has jumped ahead, or the node was off for days: archiving pauses"
         case AlertKind.UNPRICED_ENERGY:

@@ -63,6 +63,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "putTariff": _TARIFF,
     "previewTariff": _TARIFF,
     "putCompany": {"name": "Recarga Sul"},
+    "changeContact": {"language": "pt", "muted": ["full"]},
     "putPartner": {"accept_drivers": True, "send_drivers": True},
     "disputeBill": {"reason": "The driver was charged an idle fee while the cable was locked"},
     "takePartnerMessage": {"message": {}},

@@ -31,6 +31,8 @@ class AlertKind(StrEnum):
     """Its subject is a session, or a station that has many."""
     SITE_PROBLEM = "site_problem"
     """Its subject is a point of a site that doesn't charge, or whose limit can't be set or verified. `fault` names the cure."""
+    MAIL_FAILING = "mail_failing"
+    """`fault` says why the mail server has accepted nothing."""
     RIVAL_CLAIM = "rival_claim"
     """Another company's node says that this process must not serve. Of this kind and the following, that node is the subject."""
     BILL_DISPUTED = "bill_disputed"

@@ -10,7 +10,7 @@ from sqlmodel import col, func, select
 from nodes.domain.drivers import DEVICE_S, DriverNotice, DriverQuery, Invitation
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.ports import Start
-from nodes.store.models import BillRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
+from nodes.store.models import BillRow, ContactRow, DriverNoticeRow, InvitationRow, ReservationRow, SessionRow
 from nodes.store.queries import records
 from nodes.util.names import folded
 
@@ -36,11 +36,12 @@ def load(start: Start) -> Loaded:
 
 
 def list_drivers(connection: Connection, query: DriverQuery, others: Collection[str]) -> list[str]:
-    """Return a page of the names in bookings and bills, and of ``others``."""
+    """Return a page of the names in bookings, bills and contacts, and of ``others``."""
     booked = {
         name for model in (ReservationRow, SessionRow, BillRow) for name in driver_names(connection, model.__table__)
     }
     names = {name for name in booked if not name.startswith(UNKNOWN_DRIVER)}.union(others)
+    names.update(connection.scalars(select(ContactRow.id)))
     part = folded(query.part or "")
     like = None if query.like is None else folded(query.like)
     after = ("", "") if query.after is None else (folded(query.after), query.after)

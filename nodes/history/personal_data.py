@@ -28,13 +28,14 @@ Key = str | int
 _TABLES = Row.metadata.tables
 _BEGINS = {
     "reservation": "created_ms",
+    "waiting_entry": "created_ms",
     "session": "started_ms",
     "trip": "created_ms",
     "bill": "started_ms",
     "old_charge": "started_ms",
 }
 """The tables of bookings, and when a row's began."""
-_INDEXED = ("reservation", "session", "trip", "bill")
+_INDEXED = ("reservation", "session", "trip", "bill", "waiting_entry")
 """By driver."""
 _SCANNED_ROWS = 10_000
 """Of one step; the database compares them, in about 10 ms."""
@@ -54,7 +55,7 @@ _SHOWN = {
     "idempotency_key": ("key", "fingerprint", "status", "location", "created_ms"),
 }
 """What an export has of rows that also hold others' data, or secrets."""
-EXPORTED = (*_INDEXED, *_SHOWN, "station", "journal")
+EXPORTED = (*_INDEXED, *_SHOWN, "contact", "sent_mail", "station", "journal")
 
 
 def find_person(connection: Connection, erasure: Erasure) -> Person:
@@ -94,7 +95,7 @@ def _known_names(connection: Connection) -> Iterator[str]:
     card = _TABLES["card"].c
     answer = _TABLES["idempotency_key"].c
     named = (_TABLES[table].c.driver_id for table in ("card", "contract", "driver_notice"))
-    for column in (*named, _TABLES["invitation"].c.holder):
+    for column in (*named, _TABLES["invitation"].c.holder, _TABLES["contact"].c.id):
         yield from filter(None, connection.scalars(select(column).distinct()).all())
     for drivers in connection.scalars(select(_TABLES["driver_group"].c.drivers).distinct()).all():
         yield from orjson.loads(drivers or "[]")
@@ -284,8 +285,10 @@ def export_driver(
     in_use = select(card.id, card.created_ms).where(card.driver_id == driver_id, card.is_deleted.is_not(True))
     # Since when each is theirs: what is older may be of the card's former holder.
     cards = {row.id: row.created_ms for row in connection.execute(in_use)} if table.startswith("station") else {}
-    if table in (*_INDEXED, "card", "contract", "driver_notice"):
+    if table in (*_INDEXED, "card", "contract", "driver_notice", "sent_mail"):
         wanted = source.c.driver_id == driver_id
+    elif table == "contact":
+        wanted = source.c.id == driver_id
     elif table == "partner_bill":
         contract = _TABLES["contract"].c
         wanted = source.c.contract_id.in_(select(contract.id).where(contract.driver_id == driver_id))

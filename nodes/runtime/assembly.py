@@ -21,6 +21,7 @@ from nodes.errors import ConfigError
 from nodes.extras import install_command
 from nodes.http_server.uvicorn_server import url_of
 from nodes.node import Node
+from nodes.ports import Mailer
 from nodes.requests.principal import Role
 from nodes.store.sql_store import SqlStore
 from nodes.util.clocks import LaboratoryTime, LiveClock
@@ -78,6 +79,8 @@ class Settings:
     """The server of the map's streets; None: no streets."""
     standby: bool = False
     """Whether this is one of several processes of the node, of which one serves."""
+    mailer: Mailer | None = None
+    """None: drivers get no mail."""
 
     @property
     def has_keys(self) -> bool:
@@ -124,6 +127,7 @@ def assemble(
         has_threads=True,
         lease=lease,
         key_limits=None if authenticator is None else authenticator.key_limits,
+        mailer=settings.mailer,
     )
     store.watch(node.actor.journal.fail)
     return node, authenticator

@@ -4,7 +4,7 @@ import logging
 import os
 from dataclasses import replace
 from pathlib import Path
-from typing import Annotated
+from typing import TYPE_CHECKING, Annotated
 
 import typer
 
@@ -32,6 +32,9 @@ from nodes.server_options import (
     survive_hangups,
 )
 from nodes.util.logs import LogFormat
+
+if TYPE_CHECKING:
+    from nodes.ports import Mailer
 
 
 def node(
@@ -224,6 +227,18 @@ def node(
     trusted_proxy: TrustedProxy = None,
     max_connections: MaxConnections = CONNECTIONS_MAX,
     max_connections_per_address: MaxConnectionsPerAddress = None,
+    mail_url: Annotated[
+        str | None,
+        typer.Option(
+            envvar="RECARGA_MAIL_URL",
+            metavar="URL",
+            help="Server for mail to drivers: smtp://user@host:587 or smtps://user@host, with the password in "
+            "RECARGA_MAIL_PASSWORD (docs/guides/mail.md).",
+        ),
+    ] = None,
+    mail_from: Annotated[
+        str | None, typer.Option(envvar="RECARGA_MAIL_FROM", metavar="ADDRESS", help="Sender of that mail.")
+    ] = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     survive_hangups()
@@ -287,10 +302,19 @@ def node(
             webhooks=tuple(webhook or ()),
             webhook_secret_file=webhook_secret_file,
             webhook_secret=os.environ.get("RECARGA_WEBHOOK_SECRET") or None,
+            mailer=_mailer(mail_url, mail_from),
         )
         code = run_server(serve(settings, ready, waiting), stop_with_parent=stop_with_parent)
         say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)
         raise typer.Exit(code)
+
+
+def _mailer(url: str | None, sender: str | None) -> "Mailer | None":
+    if not url and not sender:
+        return None
+    from nodes.runtime.smtp_mailer import read_mailer
+
+    return read_mailer(url or None, sender or None, os.environ.get("RECARGA_MAIL_PASSWORD") or None)
 
 
 def _peer(text: str) -> tuple[str, str]:

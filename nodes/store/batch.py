@@ -32,6 +32,7 @@ from nodes.store.models import (
     AnswerRow,
     AuthorizationRow,
     BillRow,
+    ContactRow,
     DueBillRow,
     JournalRow,
     NodeRow,
@@ -41,6 +42,7 @@ from nodes.store.models import (
     PointRow,
     ReadingRow,
     Row,
+    SentMailRow,
     SessionRow,
     SignedValueRow,
     SiteRow,
@@ -172,6 +174,8 @@ _DELETE: dict[type, Statement] = {
         AlertRow,
         WebhookMessageRow,
         AuthorizationRow,
+        ContactRow,
+        SentMailRow,
     )
 }
 """For the records whose row goes when they are deleted. A deleted card keeps its row."""
@@ -202,6 +206,7 @@ REWRITTEN = {
     "invitation": ("id",),
     "driver_group": ("id", "drivers", "file_digest"),
     "reservation": ("id", "driver_id", "idempotency_key"),
+    "waiting_entry": ("id", "driver_id"),
     "trip": ("id", "driver_id", "idempotency_key", "fingerprint"),
     "session": ("id", "driver_id", "id_tag", "start_key"),
     "old_charge": ("id", "driver_id", "folded_driver", "id_tag"),

@@ -17,6 +17,7 @@ from nodes.domain.billing.bill import Bill, DueBill
 from nodes.domain.drivers import DriverNotice, Invitation
 from nodes.domain.history.erasure import Erasure
 from nodes.domain.history.retention import ArchivedReadings, RetentionState
+from nodes.domain.mail import Contact, SentMail
 from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Authorization, Contract, GuestCard
@@ -668,6 +669,33 @@ class WebhookMessageRow(Row, table=True):
     receiver: str
     created_ms: int
     body: str = Field(sa_type=_JSON)
+
+
+class ContactRow(Row, table=True):
+    """A driver's address for mail."""
+
+    record = Contact
+    __tablename__ = "contact"
+
+    id: str = Field(primary_key=True)
+    email: str
+    language: str
+    muted: str = Field(sa_type=_JSON)
+    last_error: str | None = None
+    created_ms: int
+
+
+class SentMailRow(Row, table=True):
+    """A recent mail, or one about a booking that isn't over."""
+
+    record = SentMail
+    __tablename__ = "sent_mail"
+
+    id: str = Field(primary_key=True)
+    driver_id: str
+    booking_id: str
+    sent_ms: int
+    is_refused: bool
 
 
 class SiteRow(Row, table=True):

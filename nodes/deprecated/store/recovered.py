@@ -110,6 +110,8 @@ def add_released_fields(ports: Any) -> None:
             given["loaded"] = {partners.load: partners.Loaded([], [], [])}
             waiting = resolve_name("nodes.waiting.queries")
             given["loaded"][waiting.load] = waiting.Loaded([], [])
+            mail = resolve_name("nodes.mail.queries")
+            given["loaded"][mail.load] = mail.Loaded([], [])
         elif fields:  # from ``dataclasses.replace``, which must leave the original as it is
             given["loaded"] = dict(given["loaded"])
             fields = {"groups": given["catalog"].groups.values()} | fields

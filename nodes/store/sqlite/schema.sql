@@ -152,6 +152,16 @@ CREATE TABLE company (
   PRIMARY KEY (id)
 );
 
+CREATE TABLE contact (
+  id VARCHAR NOT NULL,
+  email VARCHAR NOT NULL,
+  language VARCHAR NOT NULL,
+  muted TEXT NOT NULL,
+  last_error VARCHAR,
+  created_ms BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE contract (
   id VARCHAR NOT NULL,
   partner VARCHAR NOT NULL,
@@ -410,6 +420,15 @@ CREATE TABLE retention (
   station_event_id BIGINT NOT NULL,
   clock_ms BIGINT NOT NULL,
   jumped_ms BIGINT,
+  PRIMARY KEY (id)
+);
+
+CREATE TABLE sent_mail (
+  id VARCHAR NOT NULL,
+  driver_id VARCHAR NOT NULL,
+  booking_id VARCHAR NOT NULL,
+  sent_ms BIGINT NOT NULL,
+  is_refused BOOLEAN NOT NULL,
   PRIMARY KEY (id)
 );
 

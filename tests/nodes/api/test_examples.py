@@ -22,7 +22,7 @@ putSite getSite getSitePower getSiteCheck checkSite listSites pushSiteMeter putG
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
-exportDriver exportDriverPage eraseDriver getErasure
+changeContact getContact exportDriver exportDriverPage eraseDriver getErasure
 takeHomeMessage takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """

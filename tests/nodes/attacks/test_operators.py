@@ -81,6 +81,8 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "exportDriverPage": ("GET", "/v1/driver-data/pages?node=server2&driver_id=ana", None),
     "eraseDriver": ("POST", "/v1/erasures?node=server2", {"driver_id": "ana"}),
     "getErasure": ("GET", "/v1/erasures?node=server2&driver_id=ana", None),
+    "getContact": ("GET", "/v1/contacts/ana?node=server2", None),
+    "changeContact": ("PATCH", "/v1/contacts/ana?node=server2", {"language": "pt"}),
     "listAlerts": ("GET", "/v1/alerts?node=server2", None),
     "dismissAlert": ("DELETE", "/v1/alerts/server2.a1-1", None),
     "testWebhooks": ("POST", "/v1/webhooks/test?node=server2", None),

@@ -7,6 +7,7 @@ from collections.abc import Callable
 from contextlib import closing
 from pathlib import Path
 from typing import Any
+from urllib.parse import quote
 
 import orjson
 import pytest
@@ -37,7 +38,7 @@ card_withdrawal.id webhook_message.body erasure.name erasure.cards erasure.secre
 partner_bill.dispute partner_bill.ended_dispute
 """
 """Erased by changing the record that is written there."""
-DELETED = ("card", "invitation", "signed_value")
+DELETED = ("card", "invitation", "signed_value", "contact", "sent_mail")
 IMPERSONAL = """
 alert: id kind subject told
 allotment: id station_id grants wiring traits
@@ -46,9 +47,9 @@ bill: id kind cause session_id reservation_id point_id site_id tariff_id time_zo
 bill: periods lines taxes place company_address tax_number
 bill_due: id
 charging_point: id name address connector connector_label currency terms file_digest time_zone station_state tariff
-charging_point: tariff_id company
+charging_point: tariff_id company site_id site_name
 company: id name file_name address tax_number
-driver_group: name created_by
+driver_group: name created_by points
 driver_notice: id subject nodes text
 erasure: id card_digests
 idempotency_key: location
@@ -61,7 +62,7 @@ partner: id own theirs sent_key sent_month received_key received_month
 partner_authorization: id contract_id point_id key trip_id currency tariff_id tariff_digest
 partner_bill: id partner month bill_id contract_id point_id booking_id credits currency document tariff spent cancels
 reading: session_id
-reservation: point_id status trip_id trip_points currency reason tariff_id time_zone
+reservation: point_id status trip_id trip_points currency reason tariff_id time_zone entry_id
 retention: id file
 session: point_id reservation_id status currency reason station_id transaction_id stop_reason tariff_id time_zone curve states
 site: id name time_zone circuits points scheduler schedule load solar meter prices grid_limits file_digest tariff
@@ -71,6 +72,7 @@ station_event: station_id kind code
 station_online: station_id
 tariff: id name definition groups short_form created_by file_digest
 trip: status wanted stops reason outcomes
+waiting_entry: site_id point_id connector status reason reservation_id
 webhook_message: id receiver
 """
 """Columns of text that hold no name and no card of this node's drivers."""
@@ -110,6 +112,7 @@ async def live(place: Site, station: Any) -> None:
     await place.ask("PUT", "/v1/groups/staff", drivers=[NAME, "rui"])
     await place.ask("PUT", "/v1/groups/staff", drivers=[NAME, "rui", "eva"])
     await place.ask("POST", "/v1/invitations", driver_id=NAME)
+    await place.ask("PATCH", f"/v1/contacts/{quote(NAME)}", email="zuleika@example.com")
     await station.boot()
     await charge(station, CARD, 1_000, OCMF.hex(), b64encode(OCMF).decode())
     await charge(station, "RUI1", 3_000)
@@ -176,6 +179,9 @@ async def test_all_is_exported_and_then_nothing_is_left_but_the_amounts(tmp_path
                 "session": 2,
                 "trip": 1,
                 "bill": 5,
+                "waiting_entry": 0,
+                "contact": 1,
+                "sent_mail": 0,
                 "card": 3,
                 "invitation": 1,
                 "driver_group": 2,

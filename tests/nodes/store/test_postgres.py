@@ -240,7 +240,13 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
         store_at(url, "server2").open(NOW, LOADERS)
 
 
-AS_SCHEMA_12 = """
+AS_SCHEMA_15 = """
+    drop table contact, sent_mail, waiting_entry;
+    alter table charging_point drop site_id, drop site_name, drop is_restricted;
+    alter table reservation drop entry_id;
+    alter table driver_group drop points;
+    update node set schema_version = 15;"""
+AS_SCHEMA_12 = f"""{AS_SCHEMA_15}
     drop table partner, contract, partner_authorization, guest_card, partner_bill;
     alter table company drop address, drop tax_number;
     alter table bill drop company_address, drop tax_number;

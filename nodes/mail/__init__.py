@@ -1,0 +1,1 @@
+"""Mail to drivers about their bookings, and the contacts that it goes to."""

@@ -1,0 +1,90 @@
+"""A node's contacts, and the mails that each driver has been sent."""
+
+from dataclasses import replace
+from typing import Any
+
+from nodes.actors.node_actor import NodeActor
+from nodes.domain.history.erasure import Person
+from nodes.domain.ids import point_of
+from nodes.domain.mail import Contact, Mail, SentMail
+from nodes.mail import queries
+from nodes.ports import Clock
+
+_HOUR_MS = 3_600_000
+_MAILS_PER_HOUR_MAX = 10
+"""Of one driver, so that a flapping station or a script can't fill a mailbox."""
+_KEPT_MS = 7 * 24 * _HOUR_MS
+"""How long a mail's row is kept at least, for operators who are asked about it."""
+
+
+class Contacts:
+    """Keeps both in memory, and writes each change to the journal."""
+
+    def __init__(self, node_actor: NodeActor, clock: Clock) -> None:
+        loaded = node_actor.recovered(queries.load)
+        self.by_driver = {contact.id: contact for contact in loaded.contacts}
+        self._node_actor = node_actor
+        self._journal = node_actor.journal
+        self._clock = clock
+        self._sent: dict[str, dict[str, SentMail]] = {}
+        """By driver and key."""
+        for sent in loaded.sent_mails:
+            self._sent.setdefault(sent.driver_id, {})[sent.id] = sent
+        loaded.contacts.clear()  # an erasure must leave no copy
+        loaded.sent_mails.clear()
+
+    def get(self, driver_id: str) -> Contact:
+        """Return a driver's contact, or an empty one."""
+        return self.by_driver.get(driver_id) or Contact(id=driver_id, created_ms=self._clock.now_ms())
+
+    def change(self, driver_id: str, **members: Any) -> None:
+        """Set members of a driver's contact. A new address has no ``last_error``."""
+        before = self.get(driver_id)
+        contact = replace(before, **members)
+        if contact.email != before.email:
+            contact = replace(contact, last_error=None)
+        if contact != before:
+            self.by_driver[driver_id] = contact
+            self._journal.register(contact)
+
+    def allowed_from_ms(self, mail: Mail) -> int | None:
+        """Return from when the hourly limit allows a mail; None: its driver doesn't want it, or has got it."""
+        contact = self.by_driver.get(mail.booking.driver_id)
+        if contact is None or not contact.email or mail.kind in contact.muted:
+            return None
+        sent_mails = self._sent.get(contact.id, {})
+        if mail.key in sent_mails:
+            return None
+        times_ms = sorted(sent.sent_ms for sent in sent_mails.values())
+        return 0 if len(times_ms) < _MAILS_PER_HOUR_MAX else times_ms[-_MAILS_PER_HOUR_MAX] + _HOUR_MS
+
+    def record(self, mail: Mail, driver_id: str, *, is_refused: bool) -> None:
+        """Note that a mail needs no further attempt. Deletes the driver's old rows, so the table doesn't grow."""
+        now_ms = self._clock.now_ms()
+        sent_mails = self._sent.setdefault(driver_id, {})
+        for old in list(sent_mails.values()):
+            if now_ms - old.sent_ms > _KEPT_MS and not self._is_current(old.booking_id):
+                self._journal.register(replace(sent_mails.pop(old.id), is_deleted=True))
+        sent = SentMail(
+            id=mail.key, driver_id=driver_id, booking_id=mail.booking.id, sent_ms=now_ms, is_refused=is_refused
+        )
+        sent_mails[sent.id] = sent
+        self._journal.register(sent)
+
+    def erase(self, person: Person) -> None:
+        """Delete a driver's contact and mails, unless they are of a new driver with the same name."""
+        contact = self.by_driver.get(person.name or "")
+        if contact is None or contact.created_ms >= person.until_ms:
+            return
+        del self.by_driver[contact.id]
+        self._journal.register(replace(contact, is_deleted=True))
+        for sent in self._sent.pop(contact.id, {}).values():
+            self._journal.register(replace(sent, is_deleted=True))
+
+    def _is_current(self, booking_id: str) -> bool:
+        """Whether a booking may still cause mails."""
+        point = self._node_actor.point(point_of(booking_id))
+        if point is None:
+            return False
+        session = point.session or point.ended_session
+        return booking_id in point.reservations or (session is not None and session.id == booking_id)

@@ -1,0 +1,75 @@
+"""How mail plugs into a node."""
+
+import asyncio
+from collections.abc import Iterable
+from typing import TYPE_CHECKING, Any
+
+from nodes.core import Core
+from nodes.domain.history.erasure import Person, name_digest
+from nodes.drivers.blocks import Blocks
+from nodes.feature import Feature
+from nodes.history.feature import HistoryFeature
+from nodes.mail import queries
+from nodes.mail.contacts import Contacts
+from nodes.mail.sender import MailSender
+from nodes.ports import Mailer
+from nodes.sites.service import PowerControl
+from nodes.util.tasks import end
+
+if TYPE_CHECKING:
+    from fastapi import APIRouter
+
+    from nodes.api.request_handler import RequestHandler
+
+
+class MailFeature(Feature):
+    """A node's contacts. Only with a ``mailer`` does it observe events, run a timer and send."""
+
+    loaders = (queries.load,)
+
+    def __init__(
+        self, core: Core, blocks: Blocks, power: PowerControl, history: HistoryFeature, mailer: Mailer | None
+    ) -> None:
+        self.contacts = Contacts(core.actor, core.clock)
+        self.sender = None if mailer is None else MailSender(core, self.contacts, power, mailer)
+        self._node_actor = core.actor
+        self._blocks = blocks
+        self._task: asyncio.Task[None] | None = None
+        history.eraser.on_erasing.add(self._erase)
+        if self.sender is not None:
+            core.events.durable.add(self.sender.on_durable)
+            core.condition_sources.append(self.sender.conditions)
+
+    def change_contact(self, driver_id: str, **members: Any) -> None:
+        """Set members of a contact, and send what that makes due. Raises ``DriverBlocked`` during the driver's erasure."""
+        if name_digest(driver_id) in self._blocks.erasing:
+            self._blocks.check_driver(driver_id)
+        self.contacts.change(driver_id, **members)
+        if self.sender is not None:
+            for reservation in self._node_actor.reservations_of(driver_id):
+                self.sender.review(reservation.point_id)
+
+    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+        """See ``Feature.routers``."""
+        from nodes.mail.routes import contacts_router
+
+        return [contacts_router(handler, self.contacts, self.change_contact, has_mail=self.sender is not None)]
+
+    async def on_start(self) -> None:
+        """See ``Feature.on_start``."""
+        if self.sender is not None:
+            self._task = asyncio.create_task(self.sender.run())
+
+    def on_halt(self) -> None:
+        """See ``Feature.on_halt``."""
+        if self._task is not None:
+            self._task.cancel()
+
+    async def on_stop(self) -> None:
+        """See ``Feature.on_stop``."""
+        await end(self._task)
+
+    def _erase(self, person: Person) -> None:
+        self.contacts.erase(person)
+        if self.sender is not None:
+            self.sender.retries.pop(person.name or "", None)
