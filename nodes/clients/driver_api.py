@@ -1,8 +1,11 @@
-"""Responses about drivers and their invitations, as far as clients read them."""
+"""Responses about drivers, their invitations and contacts, as far as clients read them."""
+
+from urllib.parse import quote
 
 from nodes.clients.objects import ApiObject
 from nodes.drivers import schemas
 from nodes.history import schemas as history
+from nodes.mail import schemas as mail
 from nodes.responses.record_models import ClientModelOf
 
 
@@ -20,6 +23,15 @@ class Invitation(Device):
     """A new invitation."""
 
     url: str
+
+
+class Contact(ApiObject, ClientModelOf[mail.ContactAnswer, None]):
+    """Where and how a driver gets mail from one node."""
+
+
+def contact_path(driver_id: str, node_id: str) -> str:
+    """Return the path of a driver's contact at a node."""
+    return f"/v1/contacts/{quote(driver_id, safe='')}?node={node_id}"
 
 
 class Notice(ApiObject):

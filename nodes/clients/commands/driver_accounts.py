@@ -1,4 +1,4 @@
-"""``recarga driver``: invite drivers, see their devices, block, export and erase them."""
+"""``recarga driver``: import and invite drivers, set their contacts, see their devices, block, export and erase them."""
 
 import json
 import re
@@ -12,14 +12,15 @@ from rich.table import Table
 from rich.text import Text
 
 from nodes.clients.commands.command import CommandContext, ExitCode, Yes, add_command, is_asked
+from nodes.clients.commands.driver_import import import_drivers
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
 from nodes.clients.errors import BadInput, ClientError, InvalidResponse, Unreachable
-from nodes.clients.output import Localizer, plain
+from nodes.clients.output import Localizer, json_line, plain
 from nodes.clients.texts import find_text
 
 if TYPE_CHECKING:
-    from nodes.clients.driver_api import Device, Driver, Erasure
+    from nodes.clients.driver_api import Contact, Device, Driver, Erasure
 
 _SILENCE_S = 30.0
 """A node that is exporting sends something every few seconds."""
@@ -57,6 +58,51 @@ async def _invite(
 
         segno.make_qr(invitation.url).terminal(compact=True)
     context.print_object(invitation, plain(invitation.url))
+
+
+async def _contact(
+    context: CommandContext,
+    name: _Name,
+    email: Annotated[str | None, typer.Option(metavar="ADDRESS", help="Where mail goes; '' for none.")] = None,
+    mail_language: Annotated[str | None, typer.Option(metavar="en|pt", help="Language of the mail.")] = None,
+    mute: Annotated[
+        str | None,
+        typer.Option(metavar="KINDS", help="Which of booked,no-show,full,idle-fee aren't sent; '' for none."),
+    ] = None,
+    new: _New = False,
+) -> None:
+    """Show or change a driver's address for mail, at all nodes. What isn't given stays."""
+    from nodes.clients.driver_api import Contact, contact_path
+
+    await check_name(context, name, is_new=new)
+    muted = None if mute is None else mute.replace(",", " ").split()
+    given = {"email": email, "language": mail_language, "muted": muted}
+    body = {member: value for member, value in given.items() if value is not None}
+    contacts: dict[str, Contact] = {}
+
+    async def ask(node_id: str) -> tuple[()]:
+        method = "PATCH" if body else "GET"
+        contacts[node_id] = await context.network.read(Contact, method, contact_path(name, node_id), body or None)
+        return ()
+
+    errors = (await context.network.everywhere(ask)).errors
+    for node_id, contact in sorted(contacts.items()):
+        context.print_line(
+            json_line(contact.raw | {"node": node_id}) if context.json else _contact_line(node_id, contact)
+        )
+    if errors:
+        raise errors[0]
+
+
+def _contact_line(node_id: str, contact: "Contact") -> str:
+    parts = [contact.email or "no address", contact.language]
+    if contact.muted:
+        parts.append(f"muted: {', '.join(contact.muted)}")
+    if contact.last_error is not None:
+        parts.append(contact.last_error)
+    if not contact.has_mail:
+        parts.append("this node sends no mail")
+    return plain(f"{node_id}: {'; '.join(parts)}")
 
 
 async def _devices(context: CommandContext, name: _Name) -> None:
@@ -223,5 +269,6 @@ def _devices_table(devices: "Iterable[Device]", localizer: Localizer, now_ms: in
 
 
 driver = _group("Drivers: invite them, see their devices, block, export and erase them. For operators, at any node.")
-for _function in (_list, _invite, _devices, _sign_out, _block, _unblock, _export, _erase, _erasure):
+for _function in (_list, _invite, _contact, _devices, _sign_out, _block, _unblock, _export, _erase, _erasure):
     add_command(driver, _function, _function.__name__.lstrip("_").replace("_", "-"))
+add_command(driver, import_drivers, "import")

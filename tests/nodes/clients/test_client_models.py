@@ -70,6 +70,7 @@ REQUIRED = {
     alert_api.Alert: "details kind node since_ms subject",
     alert_api.WebhookOutcome: "node receiver",
     bill_api.Bill: "cause currency driver_id ended_ms energy_wh excl_minor has_net_prices id incl_minor issued_ms kind lines place point_id started_ms taxes",
+    driver_api.Contact: "driver_id email has_mail language muted",
     driver_api.Device: "expires_ms id",
     driver_api.Driver: "blocked cards devices id",
     driver_api.NodeErasure: "node state",
