@@ -86,7 +86,17 @@ def _stations(city: "City", urls: dict[str, str]) -> list["StationPlan"]:
 
 
 async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: bool) -> None:
+    from sim.cli.demo_mail import printing_mail
+
+    async with printing_mail(json=json) as prints_mail:
+        await _run_network(city, port, data, json=json, has_stations=has_stations, prints_mail=prints_mail)
+
+
+async def _run_network(
+    city: "City", port: int, data: Path, *, json: bool, has_stations: bool, prints_mail: bool
+) -> None:
     from nodes.util.process import stop_signals
+    from sim.cli.demo_mail import give_addresses
     from sim.report.wording import count
     from sim.worlds.local import LocalWorld
 
@@ -99,6 +109,8 @@ async def _up(city: "City", port: int, data: Path, *, json: bool, has_stations: 
     try:
         await world.wait_until_ready()
         await _make_partners(world.urls)
+        if prints_mail:
+            await give_addresses(world.urls.values())
         with stop_signals() as stop:
             _say_where(world.urls, json=json, has_stations=has_stations)
             if has_stations:
