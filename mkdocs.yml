@@ -72,6 +72,8 @@ nav:
           - guides/write_a_tariff.md
           - guides/manage_bills.md
           - guides/charge_at_partners.md
+          - guides/import_drivers.md
+          - guides/mail.md
           - guides/receive_alerts.md
           - guides/erase_a_driver.md
       - Run servers:

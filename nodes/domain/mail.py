@@ -77,7 +77,8 @@ def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
         if reservation.entry_id is not None and reservation.status is ReservationStatus.RESERVED:
             yield Mail(MailKind.BOOKED, reservation, now_ms)
     first = point.first()  # windows are disjoint, so no later one starts before this one has ended
-    if first is not None and (release_ms := point.unused_until_ms(first)) is not None and now_ms < release_ms:
+    release_ms = None if first is None else point.unused_until_ms(first)
+    if first is not None and release_ms is not None and now_ms < release_ms and not point.has_charged_nearby(first):
         yield Mail(MailKind.NO_SHOW, first, (first.start_ms + release_ms) // 2)
     if (session := point.session or point.ended_session) is not None:
         yield from _mails_of_session(session, now_ms)

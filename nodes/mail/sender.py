@@ -124,7 +124,7 @@ class MailSender:
             return False
         since_ms = full_since_ms(session) or 0
         if self._idle_causes.get(point.id, (None,))[0] != since_ms:
-            is_told = slot.grant is not None or slot.has_station
+            is_told = slot.grant is not None or (slot.has_station and slot.allotment.default_w is not None)
             is_too_low = is_told and slot.share(now_ms + CLOCK_ERROR_MS).power_w < max(1, slot.min_w)
             is_wanted = slot.usage.most_w(now_ms / 1000, slot.min_w) > 0
             self._idle_causes[point.id] = since_ms, is_too_low and is_wanted

@@ -18,6 +18,7 @@ from nodes.domain.stations.station import Card, Registration
 from nodes.node import Node
 from nodes.ocpp.connection import Connection
 from nodes.ocpp.schemas import Version
+from nodes.ports import Mailer
 from nodes.requests.request import Request
 from nodes.sites.definition import site_from
 from nodes.stations.operator import StationOperator
@@ -55,6 +56,7 @@ class Garage:
 
     node: Node
     operator: StationOperator
+    mailer: Mailer | None = None
 
     def __init__(self, loop: VirtualLoop, folder: Path, points: int, max_w: int) -> None:
         self.clock = VirtualClock(loop, START_MS, Random(1))
@@ -69,7 +71,9 @@ class Garage:
     async def start(self) -> None:
         store = _Store(self._disk)
         self._writes = store.may_write
-        self.node = Node(NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1")
+        self.node = Node(
+            NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1", mailer=self.mailer
+        )
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         spec = PointSpec("Garage", Location(), self.max_w, None, 1_000)
         await self.node.import_points((point_id.partition(".")[2], spec) for point_id in self.points)

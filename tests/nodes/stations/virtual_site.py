@@ -18,6 +18,7 @@ from nodes.node import Node
 from nodes.ocpp.connection import Connection
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
+from nodes.ports import Mailer
 from nodes.requests.request import ReadPoint, ReadSession, Request
 from nodes.responses.answer import Answer
 from nodes.stations.operator import StationOperator
@@ -47,6 +48,7 @@ class VirtualSite:
 
     node: Node
     operator: StationOperator
+    mailer: Mailer | None = None
 
     def __init__(self, loop: VirtualLoop, folder: Path, start_ms: int) -> None:
         self.clock = VirtualClock(loop, start_ms, Random(1))
@@ -56,7 +58,9 @@ class VirtualSite:
 
     async def start(self) -> None:
         store = VirtualStore(self._disk)
-        self.node = Node(NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1")
+        self.node = Node(
+            NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1", mailer=self.mailer
+        )
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         is_new = not self.node.actor.points()
         await self.node.import_points(
