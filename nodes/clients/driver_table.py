@@ -4,11 +4,9 @@ import re
 import unicodedata
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
 
 from pydantic import TypeAdapter, ValidationError
 
-from nodes.api.schemas.fields import DriverId
 from nodes.documents import Problem
 from nodes.documents.problems import quoted
 from nodes.documents.tables import Row, Table, parse_table, read_content, simplified
@@ -23,15 +21,16 @@ _HEADINGS = {
     "card": ("card", "cardid", "rfid", "idtag", "cartao"),
     "group": ("group", "grupo"),
 }
+_NAME_CHARS_MAX = 100
+"""As in the API."""
 _EXPECTED = {
-    "name": "a name of up to 100 printable characters",
+    "name": f"a name of up to {_NAME_CHARS_MAX} printable characters",
     "email": "one address without accents, such as ana@example.com",
     "card": "one card of up to 36 ASCII characters, from a column that is formatted as text",
     "group": "a name of letters without accents, digits and hyphens, such as night-shift",
 }
 _NO_CARD = re.compile(r"[,;\"]|^[\d.]+E\+\d+$|^\d+\.\d+$")
 """Several cards, or one that a spreadsheet has turned into a number: ``0012E100`` becomes ``1.2E+101``."""
-_NAME: TypeAdapter[str] = TypeAdapter(DriverId)
 _EMAIL: TypeAdapter[str] = TypeAdapter(Email)
 
 
@@ -106,9 +105,10 @@ def _checked(column: str, text: str) -> str | None:
     """Return a cell as the API takes it; None: it is invalid."""
     match column:
         case "name":
-            return _validated(_NAME, " ".join(unicodedata.normalize("NFC", text).split()))
+            name = " ".join(unicodedata.normalize("NFC", text).split())
+            return name if 0 < len(name) <= _NAME_CHARS_MAX and name.isprintable() else None
         case "email":
-            return _validated(_EMAIL, text)
+            return text if _is_address(text) else None
         case "card":
             card = canonical_tag(text)
             return card if re.fullmatch(ID_TAG_PATTERN, card) and not _NO_CARD.search(card) else None
@@ -116,9 +116,9 @@ def _checked(column: str, text: str) -> str | None:
             return text.lower() if re.fullmatch(SLUG_PATTERN, text.lower()) else None
 
 
-def _validated(adapter: TypeAdapter[Any], text: str) -> str | None:
+def _is_address(text: str) -> bool:
     try:
-        adapter.validate_python(text)
+        _EMAIL.validate_python(text)
     except ValidationError:
-        return None
-    return text
+        return False
+    return True
