@@ -10,13 +10,13 @@ never invokes again; the vehicle continues under a new process number.
 ``process``         number of the logical process; below 0: the laboratory's own; ``"run"`` for records of the run
                     itself, ``"nemesis"`` for faults
 ``type``            ``invoke``, ``ok``, ``fail``, ``info``
-``f``               ``reserve cancel start meter stop trip cancel_trip operate read move``; of the run ``begin heal
-                    gauges copy fate members agreement calm workers resources end``; of faults their kind
+``f``               ``reserve cancel start meter stop trip cancel_trip operate read move leave``; of the run ``begin
+                    heal gauges copy fate members agreement calm workers resources end``; of faults their kind
 ``value``           parameters of the request, or content of the response
-``error``           problem type (``window-taken``), ``timeout`` or ``disconnected``
+``error``           problem type (``window-taken``), ``timeout``, ``disconnected``, or ``in-line`` for a waiting entry
 ``status``          HTTP status of a completion
 ``node``            the node that received the request
-``point``           the point that the request is about; absent for trips, which involve several
+``point``           the point that the request is about; absent for trips, sites and waiting entries
 ``witness``         version of the response: ``[epoch, seq]``
 ``key``             idempotency key
 ``trip``            trip id: of a trip that is cancelled or read, and of the trip in a response to ``trip``
@@ -42,7 +42,7 @@ from sim.errors import LaboratoryError
 
 Json = dict[str, Any]
 
-FUNCTIONS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move")
+FUNCTIONS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move", "leave")
 """The ``f`` of requests."""
 
 

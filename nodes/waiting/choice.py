@@ -15,7 +15,7 @@ from nodes.domain.point import Point
 from nodes.domain.refusals import AlreadyBooked, NoPointFits, Refusal, UnknownPoint
 from nodes.domain.waiting.entry import asked_window
 from nodes.domain.waiting.line import MAX_DRIVER_ENTRIES, MAX_ENTRIES
-from nodes.domain.waiting.rules import TAKEN, retry_ms, suits
+from nodes.domain.waiting.rules import TAKEN, suits
 from nodes.errors import DeadlineExceeded
 from nodes.ports import Clock
 from nodes.requests.request import ReadPoint, Request
@@ -157,8 +157,8 @@ class Chooser:
             return problem(PROBLEM_TYPES["line-full"], detail)
         entry = self._entries.add(wish, until_ms)
         for point, refusal in refusals:
-            if retry_ms(point, refusal, window, now_ms) is not None:
-                self._node_actor.actors[point.id].reprice()  # so that it sets its timer
+            if not isinstance(refusal, TAKEN):  # it may fit later without a change of the point, which needs a timer
+                self._node_actor.actors[point.id].reprice()
         return Answer(202, json_bytes(self._entries.shown(entry)), location=f"/v1/waiting/{entry.id}")
 
 

@@ -15,6 +15,7 @@ from sim.audit.rows import (
     DRIVER_LIMITS,
     SCHEMA_VERSIONS,
     AnswerRow,
+    EntryRow,
     Event,
     JournalRow,
     NodeRow,
@@ -187,6 +188,7 @@ T = TypeVar(
     ReservationRow,
     SessionRow,
     TripRow,
+    EntryRow,
     JournalRow,
     AnswerRow,
     TariffRow,
@@ -216,6 +218,7 @@ class Database:
     archive: Archive = field(default_factory=Archive)
     alerted: frozenset[str] = frozenset()
     """The subjects of alerts about doubtful bills."""
+    entries: list[EntryRow] = field(default_factory=list)
 
     def owns(self, point_id: str) -> bool:
         """Whether the point is this node's."""
@@ -276,6 +279,7 @@ def _read(path: Path, connection: sqlite3.Connection) -> Database:
         _books(path, connection, tables),
         archive,
         frozenset(subject for (subject,) in connection.execute(_ALERTED)) if "alert" in tables else frozenset(),
+        _table(path, connection, "waiting_entry", EntryRow) if "waiting_entry" in tables else [],
     )
 
 

@@ -26,6 +26,7 @@ def with_names(database: Database, history: History, folder: Path) -> Database:
         *database.reservations.values(),
         *database.sessions.values(),
         *database.trips.values(),
+        *database.entries,
         *(bills or ()),
     ]
     pseudonyms = {row.id: row.driver_id for row in rows if _PSEUDONYM.fullmatch(str(row.driver_id))}
@@ -53,7 +54,7 @@ def substituted(whole: Any, pattern: re.Pattern[str], originals: Mapping[str, st
 
     if not isinstance(whole, Database):
         return named(whole)
-    tables = ("reservations", "sessions", "trips", "journal", "answers", "books")
+    tables = ("reservations", "sessions", "trips", "entries", "journal", "answers", "books")
     return replace(whole, **{name: named(getattr(whole, name)) for name in tables})
 
 
@@ -61,7 +62,7 @@ def _witnessed(database: Database, history: History, folder: Path) -> Iterator[t
     """Yield ids of bookings and bills, each with the driver that a vehicle, a station or the operator has seen."""
     for operation in history.operations:
         if operation.f in ("reserve", "start", "trip") and (name := operation.asked.get("driver_id")):
-            yield operation.told.get("id") or operation.trip, name
+            yield operation.told.get("id") or operation.told.get("entry") or operation.trip, name
     for line in (read_operator_log(folder / FILE) or {"bill": []})["bill"]:
         yield line["bill"]["id"], line["bill"]["driver_id"]
     if (stations := read_stations(folder)) is not None:

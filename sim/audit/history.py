@@ -84,6 +84,11 @@ class Operation:
         return self.f == "read" and self.asked.get("what") == "view"
 
     @property
+    def lets_node_choose(self) -> bool:
+        """Whether it asks for any point of a site, or would wait in line. No single point's state explains its refusal."""
+        return "site_id" in self.asked or "wait" in self.asked
+
+    @property
     def subject(self) -> str | None:
         """The reservation or session in the request; None if it was to create one."""
         found = self.asked.get("reservation_id") if self.f == "start" else self.asked.get("id")
@@ -201,6 +206,8 @@ class Pairing:
         operation.end_index = line["index"]
         operation.end_ns = line["time_ns"]
         operation.told = told if isinstance(told, dict) else {}
+        if "site_id" in operation.asked:
+            operation.point = _point_in(operation.told)  # the one that the node has chosen
         operation.error = self._text(line, "error")
         operation.witness = self._witness(line)
         if "trip" in line:

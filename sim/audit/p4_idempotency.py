@@ -17,7 +17,7 @@ from sim.audit.databases import Database
 from sim.audit.history import Operation
 from sim.audit.moves import check_moves
 from sim.audit.p3_trips import CONFIRMED
-from sim.audit.requests import Request
+from sim.audit.requests import IN_LINE, Request
 from sim.audit.rows import AnswerRow, ReservationRow, TripRow
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import members_text, version_text
@@ -176,6 +176,9 @@ def _differs(decision: Operation, kept: AnswerRow) -> str | None:
         return "the stored response is not JSON"
     if not isinstance(body, dict):
         return "the stored response is not a JSON object"
+    if decision.error == IN_LINE:
+        entry = decision.told.get("entry")
+        return None if body.get("id") == entry else f"the vehicle got {entry}, the stored response has {body.get('id')}"
     if decision.outcome == "fail":
         kept_error = str(body.get("type", "")).removeprefix(_PROBLEM_PREFIX)
         if kept_error == decision.error:
@@ -273,13 +276,16 @@ def _not_as_asked(audit_input: AuditInput, request: Request, row: ReservationRow
     first = request.attempts[0]
     if first.f not in ("reserve", "start"):
         return f"{first.f} was requested"
-    if row.point_id != first.point:
+    log = audit_input.logs.get(row.point_id)
+    if (site_id := first.asked.get("site_id")) is not None:
+        if log is not None and all(event.data.get("spec", {}).get("site_id") != site_id for event in log.about[""]):
+            return f"it is on {row.point_id}, which is no point of {site_id}"
+    elif row.point_id != first.point:
         return f"it is on {row.point_id}, requested was {first.point}"
     driver_id = first.asked.get("driver_id")
     end_ms = first.asked.get("end_ms")
     if driver_id not in (None, row.driver_id):
         return f"its driver is {row.driver_id}, requested was {driver_id}"
-    log = audit_input.logs.get(row.point_id)
     events = [] if log is None else log.about.get(row.id, [])
     made_end_ms = next((event.data["end_ms"] for event in events if event.type == "reservation.reserved"), end_ms)
     return None if end_ms in (None, made_end_ms) else f"its end_ms is {made_end_ms}, requested was {end_ms}"

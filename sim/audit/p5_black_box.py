@@ -75,6 +75,8 @@ def overlap_groups(audit_input: AuditInput) -> Iterator[Group]:
         first = request.attempts[0]
         if request.is_reuse or request.first_index in trespasses:
             continue  # it must have no effect, which other checks verify
+        if first.lets_node_choose:
+            continue  # its reservation counts as one of a client outside the run
         if first.f in ("reserve", "cancel") and first.point is not None:
             by_point[first.point].append(request)
     for point_id, requests in by_point.items():
@@ -166,7 +168,8 @@ def _take_row(audit_input: AuditInput, events: _CausedEvents, group: Group, row:
 
 
 def _are(callers: list[Request], f: str) -> bool:
-    return bool(callers) and all(request.attempts[0].f == f for request in callers)
+    firsts = [request.attempts[0] for request in callers]
+    return bool(firsts) and all(first.f == f and not first.lets_node_choose for first in firsts)
 
 
 def _is_unknowable(request: Request) -> bool:

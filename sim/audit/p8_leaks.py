@@ -145,7 +145,7 @@ _LEAK_GRACE_MS = 90_000
 of the clock fire no timer, and needs time to start."""
 
 
-_BY_TIME = frozenset({"no-show", "window-over"})
+_BY_TIME = frozenset({"no-show", "not-taken", "window-over"})
 """Release reasons that depend on time alone."""
 
 

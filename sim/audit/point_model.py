@@ -52,6 +52,7 @@ AGAINST_TERMS = {
     "cancelled-late": "cancelled later than the terms allow",
     "no-show-blamed": "a no-show, although the point was out of service",
     "no-show-excused": "cancelled as unusable, although the point was in service",
+    "not-from-line": "ended free of charge, although it was not booked from the line",
     "window-stretched": "extended by more than the terms allow",
     "moved-late": "moved or shortened when it could no longer be cancelled",
     "moved-too-far": "moved to a window that the terms don't allow",
@@ -143,7 +144,8 @@ class PointState:
             return notice_ms
         anyway_ms = reservation.created_ms + _CANCEL_ANYWAY_MS
         due_ms = self.no_show_ms(reservation)
-        return min(due_ms, max(notice_ms, anyway_ms)) if self._cancel_until_ms else due_ms
+        needs_notice = self._cancel_until_ms > 0 and reservation.entry_id is None
+        return min(due_ms, max(notice_ms, anyway_ms)) if needs_notice else due_ms
 
     def describe(self, event: Event) -> None:
         """Set the description from an event."""
@@ -315,6 +317,8 @@ def _wrong_release(state: PointState, event: Event, held: ReservationRow) -> str
     match event.data["reason"]:
         case "driver":
             return "cancelled-late" if event.at_ms > state.cancel_until_ms(held) else None
+        case "declined" | "not-taken":
+            return "not-from-line" if held.entry_id is None else None
         case "no-show":
             return "no-show-blamed" if state.was_out_since(held.start_ms) else None
         case "point-unavailable":

@@ -71,12 +71,14 @@ _MALFORMED = frozenset(
     }
 )
 """Refusals before the request reached a point. They aren't cached under the key."""
+IN_LINE = "in-line"
+"""What the history has in place of a problem type if a request has made a waiting entry."""
 _UNDECIDED = PASSING | _MALFORMED
 
 
 def is_decision(operation: Operation) -> bool:
-    """Whether the response is the owner's decision: success, or a final refusal."""
-    if operation.outcome == "ok":
+    """Whether the response is the owner's decision: success, a final refusal, or a place in line."""
+    if operation.outcome == "ok" or operation.error == IN_LINE:
         return True
     status = operation.status or 0
     error = operation.error
@@ -198,7 +200,7 @@ class Callers:
             case "reservation.prepared" | "reservation.confirmed":
                 planned = self.by_key.get(self._trip_keys.get(_trip_of(reservation), ""))
                 return [] if planned is None else [planned]
-            case "reservation.released" if data["reason"] == "driver":
+            case "reservation.released" if data["reason"] in ("driver", "declined"):
                 trip = _trip_of(reservation)
                 return [*self.about("cancel", data["reservation_id"]), *self.about("cancel_trip", trip)]
             case "reservation.moved":

@@ -57,6 +57,7 @@ class PointRow(NamedTuple):
     tariff_id: str | None = None
     retired_ms: int | None = None
     company: str | None = None
+    site_id: str | None = None
 
 
 class ReservationRow(NamedTuple):
@@ -83,6 +84,8 @@ class ReservationRow(NamedTuple):
     tariff_id: str | None = None
     """None: the price per kWh is all that it costs."""
     time_zone: str | None = None
+    entry_id: str | None = None
+    """The waiting entry that it was booked for."""
 
     @property
     def used_until_ms(self) -> int:
@@ -149,6 +152,29 @@ class TripRow(NamedTuple):
     seq: int
 
 
+class EntryRow(NamedTuple):
+    """A waiting entry. It has waited from after the journal's event ``first_ver`` until after ``last_ver``."""
+
+    id: str
+    driver_id: str
+    site_id: str | None
+    point_id: str | None
+    connector: str | None
+    start_ms: int | None
+    end_ms: int | None
+    duration_s: int | None
+    departure_ms: int | None
+    wait_until_ms: int
+    status: str
+    reservation_id: str | None
+    created_ms: int
+    ended_ms: int | None
+    epoch: int
+    number: int
+    first_ver: int
+    last_ver: int | None
+
+
 class AnswerRow(NamedTuple):
     """A cached response."""
 
@@ -211,7 +237,7 @@ class Event(NamedTuple):
         return self.data.get("stop_reason") is not None
 
 
-Row = PointRow | ReservationRow | SessionRow | TripRow | AnswerRow
+Row = PointRow | ReservationRow | SessionRow | TripRow | EntryRow | AnswerRow
 """Rows that a violation can show."""
 
 BLOCKING = frozenset({"PENDING", "RESERVED", "ACTIVE"})
@@ -276,6 +302,7 @@ def reservation_row(event: Event) -> ReservationRow:
         epoch=event.epoch,
         seq=event.seq,
         open_ended=data.get("open_ended"),
+        entry_id=data.get("entry_id"),
         tariff_id=data.get("tariff_id"),
         time_zone=data.get("time_zone"),
     )

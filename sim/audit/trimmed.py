@@ -18,6 +18,7 @@ _WITHOUT_REPLAY = {
     "P7": "members-differ dead-vouched-for epoch-reused",
     "P8": "never-answered never-resolved in-doubt-leaked trip-leaked",
     "P9": "cost energy room bill-gap bill-lost bill-changed credit-differs lines-differ",
+    "P15": "entry-lost unused-billed",
 }
 """The checks that hold without a point's events, of the promises whose other checks would take their absence for a violation."""
 _REPLAYING = {"P1", "P3", "P4", *_WITHOUT_REPLAY}

@@ -5,7 +5,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from sim.audit.history import Operation
-from sim.audit.rows import AnswerRow, Event, PointRow, ReservationRow, Row, SessionRow, TripRow, Witness
+from sim.audit.rows import AnswerRow, EntryRow, Event, PointRow, ReservationRow, Row, SessionRow, TripRow, Witness
 from sim.audit.verdicts import Violation
 from sim.wording import flow_text
 
@@ -50,6 +50,7 @@ _TABLES: dict[type, str] = {
     ReservationRow: "reservation",
     SessionRow: "session",
     TripRow: "trip",
+    EntryRow: "waiting_entry",
     AnswerRow: "idempotency_key",
 }
 _SHOWN: dict[type, tuple[str, ...]] = {
@@ -81,6 +82,17 @@ _SHOWN: dict[type, tuple[str, ...]] = {
         "seq",
     ),
     TripRow: ("driver_id", "status", "idempotency_key", "reason", "settled", "cancel_asked", "epoch", "seq"),
+    EntryRow: (
+        "driver_id",
+        "status",
+        "start_ms",
+        "end_ms",
+        "duration_s",
+        "wait_until_ms",
+        "reservation_id",
+        "first_ver",
+        "last_ver",
+    ),
     AnswerRow: ("status", "epoch", "seq"),
 }
 

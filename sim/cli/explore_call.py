@@ -159,6 +159,8 @@ class Exploring:
         bugs = [bug for bug in (CATALOGUE if has_standbys else bugs) if ("takeover" in bug.scenario) == has_standbys]
         has_companies = bool(network.companies)
         bugs = [bug for bug in (CATALOGUE if has_companies else bugs) if bug.needs_companies == has_companies]
+        has_line = bool(loaded.scenario.asking_classes)
+        bugs = [bug for bug in (CATALOGUE if has_line else bugs) if ("line" in bug.scenario) == has_line]
         found: dict[str, BugResult] = {}
         with ExplorationDisplay(json=self.json) as display, closing(search.run(bugs)) as results:
             display.phase("bug", len(bugs))

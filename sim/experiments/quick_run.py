@@ -55,7 +55,7 @@ def _may_be_quick(scenario: Scenario) -> bool:
         counts_requests = any(each.name in COUNTS and not each.needs_nodes for each in limit.comparison.figures)
         if counts_requests or limit.abort_after_s is not None:
             return False
-    return has_plain_visits(scenario) and not scenario.network.companies
+    return has_plain_visits(scenario) and not scenario.network.companies and not scenario.asking_classes
 
 
 def _play(loaded: LoadedScenario, command: str) -> QuickRun:

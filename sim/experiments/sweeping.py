@@ -24,7 +24,14 @@ from sim.experiments.schedule import CellState, Schedule, StoppingRule
 from sim.experiments.summary import SweepOptions, summarise
 from sim.fleet.fleet import Fleet
 from sim.scenario.load import load_sweep
-from sim.scenario.modes import check_local, refuse_companies, warnings_in_mode, warnings_without_nodes, without_effect
+from sim.scenario.modes import (
+    check_local,
+    refuse_asking,
+    refuse_companies,
+    warnings_in_mode,
+    warnings_without_nodes,
+    without_effect,
+)
 from sim.scenario.overridden import overriding
 from sim.scenario.schema import Scenario
 from sim.scenario.sweep import Sweep
@@ -79,6 +86,8 @@ class SweepPlan:
         no_effect += self._check_effect_in_scenario(varied, cells)
         if not self.has_nodes:
             refuse_companies(cells[0].loaded)
+            for cell in cells:
+                refuse_asking(cell.loaded)
         city = Fleet(cells[0].loaded.scenario, cells[0].loaded.problem).city  # reads the files that the scenario names
         ignored = [] if self.has_nodes else self._warnings_without_nodes(cells[0].loaded.scenario)
         ignored += self._check_local(cells) if self.is_local else []

@@ -80,6 +80,8 @@ class City:
     """The sites by which power is shared and counted: those of the scenario, and one for all other points."""
     power_site_of: dict[str, PowerSite] = field(default_factory=dict)
     """By point, also of stations."""
+    site_ids: dict[str, str] = field(default_factory=dict)
+    """By point: the site that its node has it in, if any."""
     prices: dict[str, PointPrices] = field(default_factory=dict)
     """Of the points that have a tariff."""
     companies: Companies | None = None

@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any, ClassVar, Protocol
 from simpy import Environment
 from simpy.events import Event, Timeout
 
+from nodes.domain.commands import ReserveAny
 from nodes.domain.frozen import replaced
-from nodes.requests.request import CancelTrip, PlanTrip, ReadBookings, ReadTrip, Request
+from nodes.requests.request import CancelTrip, LeaveLine, PlanTrip, ReadBookings, ReadEntry, ReadTrip, Request
 from nodes.responses.answer import Answer
 from sim.engine.pacing import Lateness
 from sim.engine.randomness import Randomness
@@ -30,7 +31,7 @@ if TYPE_CHECKING:
 
 _BUSY_STATUSES = (429, 503)
 """HTTP statuses whose ``Retry-After`` the history keeps."""
-_OF_TRIPS = (PlanTrip, CancelTrip, ReadTrip)
+_OF_NO_POINT = (PlanTrip, CancelTrip, ReadTrip, ReadEntry, LeaveLine)
 _CIRCLE_POINTS_MAX = 200
 LONG_TIMEOUT_MS = 10_000
 """Timeout of requests in the liveness phase: long enough for slow disks and links."""
@@ -405,14 +406,14 @@ class FleetClient:
 
 
 def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None) -> Json:
-    """Return what the history says of a request. Its subject is a point or an existing trip."""
+    """Return what the history says of a request. Its subject is a point or an existing trip; a site or entry is in ``value``."""
     members: Json = {"value": value}
     action = request.action
     if request.point_id == ALL_NODES and isinstance(action, ReadBookings):
         return members
-    if not isinstance(action, _OF_TRIPS):
+    if _names_a_point(request):
         members["point"] = request.point_id
-    elif not isinstance(action, PlanTrip):
+    elif isinstance(action, (CancelTrip, ReadTrip)):
         members["trip"] = action.trip_id
     if request.key is not None:
         members["key"] = request.key
@@ -449,7 +450,10 @@ def _changed_point(request: Request) -> str | None:
     match request.action:
         case PlanTrip():
             return next((point_id for stop in request.action.stops for point_id in stop.points), None)
-        case CancelTrip():
-            return None
         case _:
-            return None if request.key is None else request.point_id
+            return request.point_id if request.key is not None and _names_a_point(request) else None
+
+
+def _names_a_point(request: Request) -> bool:
+    action = request.action
+    return action.site_id is None if isinstance(action, ReserveAny) else not isinstance(action, _OF_NO_POINT)

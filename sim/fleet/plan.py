@@ -96,6 +96,8 @@ class Plan:
     """What it needs for its next duty, if it doesn't return from that within the run."""
     watches: bool = False
     """Whether the driver waits for a taken point to be freed, instead of trying another point or time."""
+    asks_for: str = "point"
+    """See ``VehicleClass.asks_for``."""
 
     def own_record(self) -> dict[str, str | float] | None:
         """Return what ``sim.power_log`` keeps of a site's own vehicle."""
@@ -201,8 +203,12 @@ def draw_visit(
         plan = replaced(plan, moves=True)
     if _is_drawn(kind.avoids_idle_fee_share, randomness, "idle_fee", stream):
         plan = replaced(plan, idle_fee_delay_s=kind.idle_fee_delay_s.draw(randomness.stream("idle_delay", stream)))
+    if kind.asks_for != "point":
+        plan = replaced(plan, asks_for=kind.asks_for)
     if site is not None and plan.walks_up and plan.overstay_s:  # without a reservation there is no window to overstay
         plan = replaced(plan, overstay_s=0.0)
+    if plan.walks_up and plan.asks_for != "point" and not plan.trip_stops:  # the driver is there, and asks for now
+        plan = replaced(plan, walks_up=False, lead_s=0.0, lateness_s=0.0, shows_up=True, cancels=False, moves=False)
     wishes = (kind.battery.max_ac_power_w, kind.wanted_soc, kind.wanted_wh, kind.ready_by)
     return plan if wishes == _NO_WISHES else _with_wishes(plan, kind, randomness.stream("wishes", stream), time)
 

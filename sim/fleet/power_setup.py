@@ -31,7 +31,7 @@ _PHASES = ("L1", "L2", "L3")
 
 
 def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate | None = None) -> None:
-    """Put every point of the city into a site, and the sites with a limit into their nodes' points files.
+    """Put every point of the city into a site, and into the nodes' points files those with a limit or that drivers ask for.
 
     ``end_s``: when the run ends at the latest. Raises ``DocumentError``.
     """
@@ -41,6 +41,8 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
         city.power_sites.append(site)
         city.power_site_of |= dict.fromkeys(site.points, site)
         is_costed = path[1] == "sites" and _check_economics(city, site, scenario, path[:-1], locate)
+        if scenario.asking_classes and path[1] == "sites" and not (site.power and site.power.has_limit):
+            _add_to_file(city, site, {"id": site.slug, "name": _printable(site.name), "points": _slugs(site)})
         if site.power is None:
             continue
         for key, file_name in site.power.files():
@@ -55,8 +57,22 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
             site.billing_ends_s = billing_ends_s(scenario, site)
             city.warnings += _read_curves(site, site.power, scenario.time, end_s)
             _define(site, _name_of(site.power.scheduler, names), scenario.time, end_s, partial(_within, locate, path))
-            file = city.files[site.node_id]
-            file["sites"] = [*file.get("sites", ()), site.definition]
+            _add_to_file(city, site, site.definition)
+
+
+def _add_to_file(city: City, site: PowerSite, definition: Json | None) -> None:
+    assert site.node_id is not None
+    file = city.files[site.node_id]
+    file["sites"] = [*file.get("sites", ()), definition]
+    city.site_ids |= dict.fromkeys(site.points, point_id(site.node_id, site.slug))
+
+
+def _slugs(site: PowerSite) -> list[str]:
+    return [each.partition(".")[2] for each in site.points]
+
+
+def _printable(name: str) -> str:
+    return "".join(char if char.isprintable() else " " for char in name)
 
 
 def _check_economics(city: City, site: PowerSite, scenario: Scenario, path: Path, locate: Locate) -> bool:
@@ -191,7 +207,7 @@ def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: L
         raise DocumentError([locate(("scheduler",), str(error))]) from error
     definition: Json = {
         "id": site.slug,
-        "name": "".join(char if char.isprintable() else " " for char in site.name),
+        "name": _printable(site.name),
         "time_zone": zone_for_nodes(time),
         "scheduler": scheduler,
         **power.model_dump(include={"limit_w", "limit_a", "voltage_v", "period_s", "min_power_w"}, exclude_none=True),
@@ -220,7 +236,7 @@ def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: L
 
 def _wiring(site: PowerSite, power: Power, locate: Locate) -> Iterator[Json]:
     """Yield the entries of ``points`` in a site's definition."""
-    slugs = [each.partition(".")[2] for each in site.points]
+    slugs = _slugs(site)
     circuits: dict[str, str] = {}
     for number, circuit in enumerate(power.circuits):
         for place, charger in enumerate(circuit.chargers):

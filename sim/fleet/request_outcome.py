@@ -16,6 +16,8 @@ _NOT_EXECUTED = frozenset(
 """Problem types after which the same request may be repeated, because nothing was decided."""
 _PROBLEM_PREFIX = "urn:recarga:problem:"
 _ACCEPTED_STATUS = 202
+IN_LINE = "in-line"
+"""In place of a problem type: the request has reserved nothing, and its driver has a waiting entry."""
 
 
 @statically_frozen
@@ -55,6 +57,8 @@ def read_answer(answer: Answer) -> RequestOutcome:
         body = None
     retry_after_s = float(answer.retry_after_s or 0)
     if answer.status == _ACCEPTED_STATUS and isinstance(body, dict):
+        if "wait_until_ms" in body:
+            return RequestOutcome("fail", answer.status, body, IN_LINE)
         return RequestOutcome("info", answer.status, body, "not-decided", retry_after_s)
     if answer.status < 400 and isinstance(body, dict):
         return RequestOutcome("ok", answer.status, body, witness=answer.witness)
@@ -95,6 +99,8 @@ def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:
         return {name: body.get(name) for name in kept}
     if is_of_trip(f, asked):
         return _recorded_trip(body)
+    if "wait_until_ms" in body:
+        return {"entry": body.get("id"), "entry_status": body.get("status")}
     if kind != "ok":
         return {"next_free_start_ms": body["next_free_start_ms"]} if body.get("next_free_start_ms") else None
     if f == "read" and asked.get("what") in _RECORDED_READS:

@@ -8,6 +8,7 @@ from simpy.events import Event
 
 from nodes.domain.commands import Cancel, MoveReservation, Reserve
 from nodes.requests.request import Request
+from sim.fleet.asking import Asker
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.client import FleetClient
 from sim.fleet.driver import Driver
@@ -70,7 +71,7 @@ class Mover:
 class Vehicle:
     """One vehicle's behaviour, as a SimPy process: ``environment.process(vehicle.run())``.
 
-    1. Search for a free point and reserve it, at another point or later if it is refused.
+    1. Search for a free point and reserve it, at another point or later if it is refused. Or ask a site (``Asker``).
     2. Perhaps move the reservation. Cancel, not show up, or drive there and plug in.
     3. Charge, unplug, and record the outcome.
 
@@ -111,7 +112,11 @@ class Vehicle:
         if plan.walks_up:
             yield from self._walk_in()
             return
-        reservation = yield from self._find_reservation(wished_s)
+        asker = self._asker()
+        reservation = yield from self._find_reservation(wished_s) if asker is None else asker.find_reservation(wished_s)
+        if asker is not None and asker.has_left:
+            driver.end("canceled")
+            return
         if reservation is None:
             driver.give_up(self._wanted_wh)
             return
@@ -126,6 +131,13 @@ class Vehicle:
             driver.end("no_show", attempts=driver.attempts)
             return
         yield from self._arrive_and_charge(reservation, wished_s)
+
+    def _asker(self) -> Asker | None:
+        """Return what asks for a site or a place in line; None: the driver asks for single points."""
+        if self._plan.asks_for == "point" or not (drawn := self._driver.any_point()):
+            return None
+        is_alone = drawn[0] not in self._client.city.site_ids
+        return None if is_alone and self._plan.asks_for == "site" else Asker(self._driver, drawn[0])
 
     def _find_reservation(self, wished_s: float) -> Generator[Event, Any, Json | None]:
         """Try to reserve until it succeeds, or attempts, patience or candidates are exhausted."""

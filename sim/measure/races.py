@@ -52,7 +52,8 @@ def fiercest_races(operations: Operations, history: Path) -> Iterator[Race]:
     """
     rows_by_point: defaultdict[int, list[int]] = defaultdict(list)
     for row in operations.rows_of("reserve"):
-        rows_by_point[operations.point[row]].append(row)
+        if operations.point[row]:  # otherwise it asked for a site
+            rows_by_point[operations.point[row]].append(row)
     sent_ns = operations.sent_ns
     done_ns = operations.done_ns
     points = list(operations.points)

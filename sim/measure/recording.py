@@ -24,6 +24,7 @@ _LINES_AT_ONCE = 128
 _LINES_PER_CALL = 20_000
 _UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)
 _WINDOW_TAKEN = "window-taken"
+_IN_LINE = "in-line"
 _TRIP = "trip"
 _PENDING = "PENDING"
 _AFTERMATH = range(-3_999_999, -3_000_000)
@@ -55,6 +56,8 @@ class Recording:
     claims: Claims = field(default_factory=Claims)
     repeats: int = 0
     """Requests that were sent again although they may have had their effect, by their sender or by the network."""
+    entry_classes: dict[str, str] = field(default_factory=dict)
+    """By id of a waiting entry: the class of its driver."""
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -209,6 +212,8 @@ class Recorder:
             self._undecided[key] = sent
         elif key is not None:
             self._undecided.pop(key, None)
+        if line.get("error") == _IN_LINE:
+            self.recording.entry_classes[line["value"]["entry"]] = line.get("class", "")
         if self._has_takeovers:
             self._take_trip_wait(sent, invoked.get("value") or {}, line)
         if f == _TRIP:

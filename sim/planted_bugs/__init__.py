@@ -18,6 +18,7 @@ from sim.planted_bugs import (
     standby,
     stations,
     trips,
+    waiting,
     wallboxes,
 )
 from sim.planted_bugs.planting import Change, PlantedBug, PlantingError, UnknownBug, plant
@@ -39,6 +40,7 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
         history,
         standby,
         partners,
+        waiting,
     )
     for value in vars(module).values()
     if isinstance(value, PlantedBug)

@@ -53,7 +53,7 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that it breaks, ``P1`` to ``P14`` (docs/explanation/promises.md)."""
+    """The promise that it breaks, ``P1`` to ``P15`` (docs/explanation/promises.md)."""
     budget_seeds: int
     """Number of seeds within which the exploration must find it."""
     description: str

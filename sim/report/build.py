@@ -17,6 +17,7 @@ from sim.measure.intervals import Interval
 from sim.measure.latency import latencies
 from sim.measure.latency_breakdown import latency_breakdown, queues, slowest
 from sim.measure.limits import Measured, failed_by_lateness, is_undecided, judge_limit
+from sim.measure.lines import line_figures
 from sim.measure.nodes import node_figures
 from sim.measure.ocpp import OCPP
 from sim.measure.operation_table import main_booking, operation_table
@@ -174,6 +175,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         balance_problems=problems,
         economics=economics,
         companies=company_charges(scenario.network.companies, files.folder.nodes),
+        lines=line_figures(recording.entry_classes, files.folder.nodes),
         notes=[*control_notes(control), *notes_of(files)],
         diagrams=diagrams(files, promises, faults),
         races=count_races(recording.claims, operations) if run.has_nodes else None,

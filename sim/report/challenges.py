@@ -49,6 +49,7 @@ def _challenges(report: Report, recording: Recording, strategy: str) -> dict[str
         "P12": Challenge("inspected message", report.promises["P12"].checked, "fleet.vehicles"),
         "P13": Challenge("limited site", tight_sites, "network.power"),
         "P14": _lies(lies, roaming),
+        "P15": Challenge("line booking", sum(line.booked for line in report.lines), "fleet.classes.0.asks_for=line"),
     }
 
 

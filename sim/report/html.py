@@ -21,7 +21,7 @@ from sim.measure.nodes import total_revenue
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import Gauge
 from sim.measure.vehicle_outcomes import FATES, ClassOutcomes
-from sim.report import answers, captions, companies, economics, key_figures, power, stations, takeovers, wording
+from sim.report import answers, captions, companies, economics, key_figures, lines, power, stations, takeovers, wording
 from sim.report.captions import WAY_PARTS
 from sim.report.challenges import challenge_words
 from sim.report.charts import chart_data, drawings, first_charts
@@ -120,6 +120,7 @@ _TITLES = {
     "companies": "Companies",
     "power": "Power",
     "drivers": "Drivers",
+    "lines": "Waiting list",
     "occupancy": "Chargers",
     "contention": "Reservations",
     "races": "Races",
@@ -140,6 +141,7 @@ _SERVERS_FIRST = (
     "races",
     "power",
     "drivers",
+    "lines",
     "occupancy",
     "appendix",
 )
@@ -202,6 +204,7 @@ def _environment() -> Environment:
         "captions": captions,
         "station_words": stations,
         "company_words": companies,
+        "line_words": lines,
         "key_figures": key_figures,
         "outcomes": list(Outcome),
     }
@@ -282,6 +285,7 @@ def _sections(report: Report) -> list[str]:
         shown |= {"drivers": False, "latency": bool(report.latency_ms)}
     shown["power"] = bool(report.power)
     shown["companies"] = bool(report.companies)
+    shown["lines"] = bool(report.lines)
     shown["stations"] = report.stations is not None
     shown["races"] = bool(_further_diagrams(report))
     return [name for name in order if shown.get(name, True)]

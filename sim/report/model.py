@@ -15,6 +15,7 @@ from sim.measure.faults import Fault
 from sim.measure.latency import LatencyPair
 from sim.measure.latency_breakdown import Queues, SlowRequest, WaySpread
 from sim.measure.limits import LimitVerdict
+from sim.measure.lines import LineFigures
 from sim.measure.nodes import NodeFigures
 from sim.measure.ocpp import OCPP, StationLoad
 from sim.measure.operation_table import OperationCounts, bookings, main_booking
@@ -158,7 +159,7 @@ class Report(BaseModel):
     explanation: str
     """The verdict's reasons."""
     promises: dict[str, Promise]
-    """The audit's result, for ``P1`` to ``P14``."""
+    """The audit's result, for ``P1`` to ``P15``."""
     generator: GeneratorHealth
     slo: list[LimitVerdict]
     """Limits of the scenario."""
@@ -212,6 +213,8 @@ class Report(BaseModel):
     """A year of each site that has the key ``economics``."""
     companies: list[CompanyCharges] = []
     """With ``network.companies``: who charged where, and who owes whom."""
+    lines: list[LineFigures] = []
+    """With ``asks_for: line``: who waited at which site, and for how long."""
     notes: list[Note] = []
     """Limits and defaults that changed the figures, warnings first."""
     diagrams: list[Diagram] = []

@@ -39,7 +39,8 @@ def sweep_command(scenario: Scenario, mode: str, command: str) -> str | None:
     if words[:2] != ["recarga", "run"] or len(words) < 3:
         return None
     changes = [word for at, word in enumerate(words) if "--set" in (word, words[at - 1])]
-    return shlex.join(["recarga", "sweep", words[2], *changes, "--mode", "model"])
+    mode_option = [] if scenario.asking_classes else ["--mode", "model"]
+    return shlex.join(["recarga", "sweep", words[2], *changes, *mode_option])
 
 
 def random_day(run: Run) -> tuple[str, str] | None:

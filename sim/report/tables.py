@@ -35,6 +35,7 @@ def tables(report: Report) -> dict[str, bytes]:
         "site_months": [row for site in report.power for row in _months(site)],
         "site_classes": [{"site": site.site, **asdict(each)} for site in report.power for each in site.classes],
         "economics": [_flat(asdict(each)) for each in report.economics],
+        "lines": [asdict(line) for line in report.lines],
         "hours": [asdict(each) for each in report.service_by_hour],
         "attempts": _attempts(report),
         "faults": [_flat(asdict(fault)) for fault in report.faults],

@@ -14,6 +14,7 @@ from sim.measure.latency import ALL
 from sim.measure.points import most_contended
 from sim.measure.run_metadata import NO_DATA
 from sim.report import balance, companies, economics, key_figures, power, stations, takeovers
+from sim.report import lines as waiting_lines
 from sim.report.answers import (
     all_requests,
     broken_promises,
@@ -127,6 +128,8 @@ def _tables(report: Report) -> list[_Section]:
     requests = [_requests(report)] if report.operations or report.stations is None else []
     sections = [*_bills(report), *_sites(report), *compared, *_limits(report), *_takeovers(report), *requests]
     sections += [*_contended(report), *_ocpp(report)]
+    if report.lines:
+        sections.append(_Section(waiting_lines.TITLE, waiting_lines.COLUMNS, waiting_lines.rows(report), words=2))
     return [*sections, *(_Section(*table, words=2) for table in companies.tables(report))]
 
 

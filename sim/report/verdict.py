@@ -154,6 +154,12 @@ PROMISES: dict[str, PromiseText] = {
         "stops no node, and a bill beyond what the company's own records allow is refused or disputed, with an alert.",
         "the companies' books agreed",
     ),
+    "P15": PromiseText(
+        "Nobody is passed over",
+        "No time is reserved while an older waiting entry fits it, and an entry that fits is booked within five seconds. "
+        "It gets one reservation, which costs nothing unless it is used.",
+        "nobody in line was passed over",
+    ),
 }
 
 

@@ -92,6 +92,7 @@ _CLIENT_ERRORS = {
     "disconnected": "The connection broke before the response",
     "timeout": "There was no response in time",
     "not-decided": "The trip was not decided yet when the node responded",
+    "in-line": "No point was free, so the driver got a place in line",
     "no-completion": "There was no response when the run ended",
 }
 """Errors that vehicles record themselves. All others are the nodes' problem types."""

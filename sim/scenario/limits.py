@@ -28,7 +28,7 @@ from sim.scenario.economics import OF_ECONOMICS, PAYBACK
 from sim.scenario.quantities import ScenarioModel, Seconds
 from sim.scenario.site_limits import OF_GROUPS, OF_POWER
 
-KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move")
+KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move", "leave")
 """Kinds of request: the names in histories."""
 OUTCOMES = ("accepted", "refused", "unavailable", "unknown")
 

@@ -194,6 +194,13 @@ def refuse_companies(loaded: LoadedScenario) -> None:
         raise DocumentError([loaded.problem(("network", "companies"), message, on_key=True)])
 
 
+def refuse_asking(loaded: LoadedScenario) -> None:
+    """Raise ``DocumentError`` if drivers ask for a site or a place in line. For the modes without nodes of their own."""
+    message = "only point works in this mode, because a node chooses the point and keeps the line; use --mode virtual"
+    if paths := loaded.scenario.asking_classes:
+        raise DocumentError([loaded.problem((*path, "asks_for"), message) for path in paths])
+
+
 def check_local(loaded: LoadedScenario) -> None:
     """Check that a scenario can run on real processes. Raises ``DocumentError`` with every problem and its position.
 
@@ -235,6 +242,7 @@ def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:
 def check_remote(loaded: LoadedScenario) -> None:
     """Check that a scenario can run on nodes as they are. Raises ``DocumentError`` with every problem and its position."""
     refuse_companies(loaded)
+    refuse_asking(loaded)
     scenario = loaded.scenario
     problems = [
         loaded.problem(("faults", at, "kind"), f"{fault.kind}: {_NO_REMOTE_FAULTS}")

@@ -181,6 +181,11 @@ class Scenario(ScenarioModel):
         return any(kind in STANDBY_KINDS for kind in (*drawn, *(fault.kind for fault in self.faults)))
 
     @property
+    def asking_classes(self) -> list[tuple[str, str, int]]:
+        """The paths of the classes whose drivers ask for a site or a place in line."""
+        return [("fleet", "classes", at) for at, kind in enumerate(self.fleet.classes) if kind.asks_for != "point"]
+
+    @property
     def visited_sites(self) -> list[Site]:
         """The sites with a demand of their own."""
         return [site for site in self.network.sites if site.has_demand]
@@ -289,6 +294,18 @@ class Scenario(ScenarioModel):
             raise ValueError(f"network.stations.per_node: expected at most {2 * POINTS_MAX} connectors")
         if self.network.companies and self.virtual.through_api:
             raise ValueError("virtual.through_api: expected false with network.companies: simulated nodes have no keys")
+        return self
+
+    @model_validator(mode="after")
+    def _has_what_drivers_ask_for(self) -> "Scenario":
+        for number, kind in enumerate(self.fleet.classes):
+            key = f"fleet.classes[{number}].asks_for"
+            if kind.asks_for == "site" and not self.network.sites:
+                raise ValueError(f"{key}: there is no site to ask for; add network.sites")
+            if kind.asks_for != "point" and self.network.companies:
+                raise ValueError(f"{key}: expected point with network.companies, as partners' drivers name their point")
+            if kind.asks_for != "point" and any(site.owns(kind.name) for site in self.network.sites):
+                raise ValueError(f"{key}: expected point, as a site's own vehicles don't reserve")
         return self
 
     @model_validator(mode="after")

@@ -87,6 +87,10 @@ class VehicleClass(ScenarioModel):
     watch_share: Share = 0.0
     """Share of drivers whose app watches a point that has refused their reservation, and asks again the moment that a
     vehicle leaves it. Several who watch one point race for it."""
+    asks_for: Literal["point", "site", "line"] = "point"
+    """What a driver asks the node for: one ``point``, any point of its ``site``, or that and else a place in ``line``, until
+    ``patience_s`` ends. With the last two, drivers who would come without a reservation ask when they arrive. These need
+    nodes of the run's own, and don't apply to trips."""
     no_show_share: Share = 0.05
     """Share of drivers who reserve and don't come."""
     cancel_share: Share = 0.05

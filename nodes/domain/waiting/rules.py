@@ -62,11 +62,11 @@ def bookings(point: Point, now_ms: int) -> Iterator[ReservationReserved | int]:
         reserved = _reserve(point, entry, window, now_ms)
         if isinstance(reserved, ReservationReserved):
             yield replace(reserved, entry_id=entry.id)
-        elif (later_ms := retry_ms(point, reserved, window, now_ms)) is not None:
+        elif (later_ms := _retry_ms(point, reserved, window, now_ms)) is not None:
             yield later_ms
 
 
-def retry_ms(point: Point, refusal: Refusal, window: Window, now_ms: int) -> int | None:
+def _retry_ms(point: Point, refusal: Refusal, window: Window, now_ms: int) -> int | None:
     """Return when a refusal may end although the point doesn't change; None: never."""
     terms = point.spec.terms
     if isinstance(refusal, WindowBeyondHorizon):

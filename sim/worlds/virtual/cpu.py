@@ -19,7 +19,7 @@ from functools import cache
 from typing import Any
 
 from nodes.cluster.gossip.topics import Kind, is_watched
-from nodes.domain.commands import AbortStop, CommitStop, PrepareStop, Reserve, ReserveNow
+from nodes.domain.commands import AbortStop, CommitStop, PrepareStop, Reserve, ReserveAny, ReserveNow
 from nodes.ports import Message
 from nodes.requests.request import CancelTrip, PlanTrip, SearchHeld, TripQuery, is_query
 from sim.engine.loop import VirtualLoop
@@ -36,7 +36,7 @@ SEARCHED_POINTS_MAX = 512
 
 def _kind_of(action: Any) -> str:
     """Return the cost of ``LoopCosts`` that the action of a request has."""
-    if isinstance(action, Reserve | ReserveNow):
+    if isinstance(action, Reserve | ReserveNow | ReserveAny):
         return "reserve"
     if isinstance(action, PrepareStop | CommitStop | AbortStop):
         return "stop_call"

@@ -1,0 +1,189 @@
+"""P15: nobody is passed over. Replays each node's journal together with its waiting entries.
+
+- No time is reserved while an older entry fits it (``passed-over``).
+- No entry fits for more than five seconds while its node serves (``left-waiting``).
+- An acknowledged entry exists (``entry-lost``). It has one reservation if it is booked, and otherwise none (``entry-differs``).
+- Such a reservation costs nothing unless it is used (``unused-billed``).
+
+Only what certainly fits counts. So points that are kept for groups are left out, because the journal doesn't say who was in these.
+"""
+
+from collections import defaultdict, deque
+from collections.abc import Iterator
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.databases import Database
+from sim.audit.line_model import LineModel, Pair
+from sim.audit.requests import IN_LINE
+from sim.audit.rows import EntryRow, Event
+from sim.audit.verdicts import Findings
+from sim.audit.violation_story import civil, span
+
+SERVED_WITHIN_MS = 5_000
+_RECOVERY_MS = 90_000
+"""After the last fault, from when a node counts as serving: see ``sim.audit.p8_leaks``."""
+_BOOKED = ("reservation.reserved", "reservation.prepared", "reservation.moved")
+
+
+def check_line(audit_input: AuditInput, findings: Findings) -> None:
+    """Check promise P15."""
+    _check_acknowledged(audit_input, findings)
+    for database in audit_input.databases.values():
+        _check_bookings(database, findings)
+        _check_unused(audit_input, database, findings)
+        if database.entries:
+            _Replay(audit_input, database, findings).run()
+
+
+def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
+    entries = {entry.id: entry for database in audit_input.databases.values() for entry in database.entries}
+    for operation in audit_input.history.operations:
+        if operation.error == IN_LINE:
+            findings.checked += 1
+            name = operation.told.get("entry", "")
+            driver_id = operation.asked["driver_id"]
+            if name not in entries or entries[name].driver_id != driver_id:
+                message = f"{driver_id} was acknowledged the waiting entry {name}, but the database doesn't have it"
+                findings.violated("entry-lost", None, message, operations=[operation])
+
+
+def _check_bookings(database: Database, findings: Findings) -> None:
+    """Check that an entry ends with the event of its one reservation, which so are in one transaction."""
+    made: dict[str, list[Event]] = defaultdict(list)
+    for event in database.own_events():
+        if (entry_id := event.data.get("entry_id")) is not None:
+            made[entry_id].append(event)
+    for entry in database.entries:
+        findings.checked += 1
+        events = made.pop(entry.id, [])
+        found = [(event.data["reservation_id"], event.data["driver_id"], event.ver) for event in events]
+        expected = [(entry.reservation_id, entry.driver_id, entry.last_ver)] if entry.status == "BOOKED" else []
+        if found != expected:
+            names = ", ".join(f"{name} (event {ver})" for name, _, ver in found) or "nothing"
+            message = f"{entry.id} is {entry.status} since event {entry.last_ver}, but {names} was reserved for it"
+            findings.violated("entry-differs", entry.point_id or entry.site_id, message, events=events, rows=[entry])
+    for entry_id, events in made.items():
+        message = f"{events[0].data['reservation_id']} was reserved for {entry_id}, which the database doesn't have"
+        findings.violated("entry-differs", events[0].point_id, message, events=events)
+
+
+def _check_unused(audit_input: AuditInput, database: Database, findings: Findings) -> None:
+    billed = {bill.reservation_id for bill in database.books.bills or () if bill.incl_minor}
+    for row in database.reservations.values():
+        if row.entry_id is not None and not audit_input.sessions_of.get(row.id):
+            findings.checked += 1
+            if row.status == "NO_SHOW" or row.reason == "driver" or row.id in billed:
+                message = f"{row.id} was booked from the line and not used, but isn't free: {row.status} ({row.reason})"
+                findings.violated("unused-billed", row.point_id, message, rows=[row])
+
+
+class _Replay:
+    """Goes through one node's events, and the beginnings and ends of its entries.
+
+    A point serves the line in the transaction that makes an entry fit. So an entry that fits after a change of the point, or when
+    it is made, can't wait at any node. One that comes to fit by time alone can wait while its node is down; that is judged
+    only where no fault is near.
+    """
+
+    def __init__(self, audit_input: AuditInput, database: Database, findings: Findings) -> None:
+        metadata = audit_input.history.metadata
+        self._database = database
+        self._findings = findings
+        self._model = LineModel()
+        self._allowed_ms = int(SERVED_WITHIN_MS * max(1.0, metadata.scale))
+        self._fits_since: dict[Pair, int] = {}
+        self._ended_ms = metadata.clocks_ms.get(database.node.id) if metadata.ended else None
+        self._calm_from_ms = metadata.civil_start_ms if metadata.mode == "virtual" else None
+        """From when the node certainly serves; None: that is unknown."""
+        if metadata.faults or database.node.epoch > 1:
+            healed_ms = None if metadata.heal_ns is None else metadata.civil_ms(metadata.heal_ns)
+            is_known = healed_ms is not None and database.node.id not in metadata.bent_clocks()
+            self._calm_from_ms = (healed_ms or 0) + _RECOVERY_MS if is_known else None
+
+    def run(self) -> None:
+        """Replay all."""
+        events = list(self._database.own_events())
+        changes = deque(sorted(self._changes()))
+        for event, following in zip(events, [*events[1:], None], strict=False):
+            while changes and changes[0][0] < event.ver:
+                self._change_entry(*changes.popleft()[-2:])
+            self._apply(event, following)
+        for *_, has_ended, entry in changes if events else ():
+            self._change_entry(has_ended, entry)
+        for entry in list(self._model.entries.values()) if self._ended_ms is not None else ():
+            self._close(self._model.pairs_of(entry), self._ended_ms or 0)
+
+    def _changes(self) -> Iterator[tuple[int, tuple[int, int], bool, EntryRow]]:
+        """Yield each beginning and end: after which event, the entry's age, and whether it is the end."""
+        for entry in self._database.entries:
+            yield entry.first_ver, (entry.epoch, entry.number), False, entry
+            if entry.last_ver is not None:
+                yield entry.last_ver, (entry.epoch, entry.number), True, entry
+
+    def _change_entry(self, has_ended: bool, entry: EntryRow) -> None:
+        model = self._model
+        if has_ended:
+            self._close(model.pairs_of(entry), entry.ended_ms or 0)
+            model.end(entry)
+            return
+        model.add(entry)
+        # A window that has begun is refused as a whole, although its rest may fit. The point books that a moment later.
+        for pair in model.pairs_of(entry):
+            at_ms = max(entry.created_ms, model.time_of(pair.point_id))
+            if entry.start_ms is None or entry.start_ms >= at_ms:
+                self._open(pair, at_ms)
+
+    def _apply(self, event: Event, following: Event | None) -> None:
+        model = self._model
+        self._close(model.pairs_at(event.point_id), event.at_ms)
+        if event.type in _BOOKED and not _is_reported_charge(event, following):
+            self._check_booking(event)
+        model.apply(event)
+        for pair in model.pairs_at(event.point_id):
+            self._open(pair, event.at_ms)
+
+    def _check_booking(self, event: Event) -> None:
+        """Check that no entry which is older than the booking, or than the entry that it is for, fits its time."""
+        data = event.data
+        for pair in self._model.pairs_at(event.point_id):
+            entry = pair.entry
+            if entry.id == data.get("entry_id"):
+                return
+            self._findings.checked += 1
+            window = self._model.fitting_window(pair, event.at_ms)
+            overlaps = window is not None and window[0] < data["end_ms"] and data["start_ms"] < window[1]
+            if overlaps and entry.driver_id != data["driver_id"]:
+                given = f"{data['driver_id']} got {span(data['start_ms'], data['end_ms'])}"
+                message = f"{given}, although {entry.id} of {entry.driver_id} is older, and fitted"
+                self._findings.violated("passed-over", event.point_id, message, events=[event], rows=[entry])
+
+    def _open(self, pair: Pair, at_ms: int) -> None:
+        if self._model.fitting_window(pair, at_ms) is not None:
+            self._fits_since[pair] = at_ms
+
+    def _close(self, pairs: list[Pair], at_ms: int) -> None:
+        """Check that these entries haven't fitted these points for too long, now that either changes."""
+        for pair in pairs:
+            self._findings.checked += 1
+            since_ms = self._fits_since.pop(pair, None) or self._fitted_by_time(pair, at_ms)
+            if since_ms is not None and at_ms - since_ms > self._allowed_ms:
+                message = (
+                    f"{pair.entry.id} fitted {pair.point_id} from {civil(since_ms)}, and still waited at {civil(at_ms)}"
+                )
+                self._findings.violated("left-waiting", pair.point_id, message, rows=[pair.entry])
+
+    def _fitted_by_time(self, pair: Pair, at_ms: int) -> int | None:
+        """Return a time just too long ago, if the entry has fitted since then while its node served."""
+        last_ms = min(at_ms, pair.entry.wait_until_ms - 1)
+        since_ms = last_ms - self._allowed_ms - 1
+        if self._calm_from_ms is None or since_ms < max(self._calm_from_ms, self._model.unchanged_since(pair)):
+            return None
+        has_fitted = all(self._model.fitting_window(pair, time_ms) for time_ms in (since_ms, last_ms))
+        return since_ms if has_fitted else None
+
+
+def _is_reported_charge(event: Event, following: Event | None) -> bool:
+    """Whether a reservation is that of a charge which a station has reported. That is never undone."""
+    if following is None or following.type != "session.started" or not following.is_of_station:
+        return False
+    return bool(following.data["reservation_id"] == event.data["reservation_id"])

@@ -1,0 +1,104 @@
+"""A driver who asks a node for any point of a site, and perhaps waits in its line."""
+
+from collections.abc import Generator
+from typing import Any
+
+from simpy.events import Event
+
+from nodes.domain.commands import ReserveAny
+from nodes.domain.ids import point_of
+from nodes.requests.request import LeaveLine, ReadEntry, ReadReservation, Request
+from sim.fleet.driver import Driver
+from sim.fleet.request_outcome import IN_LINE, RequestOutcome
+from sim.history import Json
+
+_LOOKS_PER_NO_SHOW = 3
+"""How often a driver in line looks at the app within ``no_show_s``, besides whenever a vehicle leaves. It stands for the mail."""
+_PAUSE_S = (1.0, 300.0)
+"""The shortest and the longest time between two looks."""
+
+
+class Asker:
+    """Gets a vehicle its reservation. The methods are parts of its SimPy process."""
+
+    def __init__(self, driver: Driver, point_id: str) -> None:
+        """``point_id``: the driver asks for its site; or waits for that point, if it has no site."""
+        self.has_left = False
+        """Whether the driver has left the line, because they no longer want to charge."""
+        self._driver = driver
+        self._point_id = point_id
+        city = driver.client.city
+        self._site_id = city.site_ids.get(point_id)
+        self._points = [point_id] if self._site_id is None else list(city.power_site_of[point_id].points)
+
+    def find_reservation(self, wished_s: float) -> Generator[Event, Any, Json | None]:
+        """Ask until there is a reservation or a place in line, or attempts or patience are exhausted."""
+        driver = self._driver
+        plan = driver.plan
+        until_s = wished_s + plan.patience_s
+        while not driver.client.closing.triggered:
+            outcome = yield from self._ask(max(wished_s, driver.now_s), until_s)
+            if outcome.kind == "ok":
+                return dict(outcome.body)
+            if outcome.error == IN_LINE:
+                return (yield from self._wait(outcome.body))
+            if driver.attempts >= plan.attempts_max:
+                break
+            yield from driver.think()
+            if driver.now_s > until_s:
+                break
+        return None
+
+    def _ask(self, start_s: float, until_s: float) -> Generator[Event, Any, RequestOutcome]:
+        driver = self._driver
+        plan = driver.plan
+        driver.attempts += 1
+        value: Json = {"driver_id": driver.id}
+        if start_s <= driver.now_s and plan.leaves_s is None:
+            value["duration_s"] = round(plan.stay_s)
+        else:
+            value |= {"start_ms": driver.civil_ms(start_s), "end_ms": driver.civil_ms(plan.end_of_stay_s(start_s))}
+        value |= {"point_id": self._point_id} if self._site_id is None else self._at_site()
+        if plan.asks_for == "line":
+            value |= {"wait": True, "wait_until_ms": driver.civil_ms(until_s)}
+        request = Request(self._site_id or self._point_id, ReserveAny(**value), driver.new_key())
+        return (yield from driver.request("reserve", request, value))
+
+    def _at_site(self) -> Json:
+        """Name the site, and the drawn point's connector unless the vehicle can use all."""
+        by_id = self._driver.client.city.by_id
+        usable = self._driver.plan.connectors
+        fits_all = usable is None or all(by_id[point_id].connector in usable for point_id in self._points)
+        return {"site_id": self._site_id} | ({} if fits_all else {"connector": by_id[self._point_id].connector})
+
+    def _wait(self, entry: Json) -> Generator[Event, Any, Json | None]:
+        """Look at an entry until it has ended, or leave the line. Return its reservation, if it gets one."""
+        driver = self._driver
+        client = driver.client
+        until_s = driver.simulated_s(entry["wait_until_ms"])
+        leaves_s = driver.rng.uniform(driver.now_s, until_s) if driver.plan.cancels else until_s
+        while entry["status"] == "WAITING" and driver.now_s < leaves_s and not client.closing.triggered:
+            yield from self._pause(leaves_s)
+            action = ReadEntry(entry["id"], driver.id)
+            value = {"what": "entry", "entry": entry["id"]}
+            read = yield from driver.request("read", Request(entry["id"], action), value)
+            entry = read.body if read.kind == "ok" else entry
+        if entry["status"] == "WAITING":
+            leave = Request(entry["id"], LeaveLine(entry["id"], driver.id))
+            left = yield from driver.request("leave", leave, {"entry": entry["id"]})
+            entry = left.body if isinstance(left.body, dict) else entry  # the refusal names the reservation, too
+            self.has_left = left.kind == "ok" and driver.plan.cancels
+        reservation_id = entry.get("reservation_id")
+        if reservation_id is None:
+            return None
+        request = Request(point_of(reservation_id), ReadReservation(reservation_id, driver.id))
+        read = yield from driver.request("read", request, {"what": "reservation", "id": reservation_id})
+        return dict(read.body) if read.kind == "ok" else None
+
+    def _pause(self, until_s: float) -> Generator[Event, Any, None]:
+        client = self._driver.client
+        no_show_s = client.city.by_id[self._point_id].term_ms("no_show_s") / 1000
+        shortest_s, longest_s = _PAUSE_S
+        pause_s = min(max(shortest_s, no_show_s / _LOOKS_PER_NO_SHOW), longest_s, until_s - self._driver.now_s)
+        freed = [client.queue.watch(client.environment, point_id) for point_id in self._points]
+        yield from client.pause_until(client.environment.any_of(freed), pause_s)

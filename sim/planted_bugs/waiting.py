@@ -1,0 +1,102 @@
+"""Planted bugs in the waiting list, and in asking a site for any point."""
+
+from __future__ import annotations
+
+import asyncio
+from collections.abc import Awaitable, Callable, Iterable, Sequence
+from typing import TYPE_CHECKING, Any
+
+from sim.planted_bugs.planting import planted_bug
+
+if TYPE_CHECKING:
+    from nodes.actors.node_actor import NodeActor
+    from nodes.actors.point_actor import PointActor
+    from nodes.domain.events import Event
+    from nodes.domain.waiting.entry import WaitingEntry
+    from nodes.domain.waiting.line import Line
+    from nodes.requests.request import Request
+    from nodes.responses.answer import Answer
+    from nodes.store.journal import Journal
+
+_LINE = ("line",)
+
+
+def _after_commit(journal: Journal, act: Callable[[], object]) -> None:
+    """Act when all that the journal holds now is on disk."""
+    from nodes.responses.answer import Answer
+
+    def on_done(committed: asyncio.Future[Answer]) -> None:
+        if committed.exception() is None:
+            act()
+
+    committed = asyncio.get_running_loop().create_future()
+    committed.add_done_callback(on_done)
+    journal.reply_when_durable(journal.head, committed, Answer(204, b""))
+
+
+@planted_bug(
+    "nodes.actors.point_actor:PointActor._serve_line",
+    "P15",
+    budget_seeds=30,
+    scenario=_LINE,
+    settings={"virtual": {"fsync_ms": {"uniform": [100, 1_000]}}},
+)
+def line_served_later(original: Callable[..., None], actor: PointActor, now_ms: int) -> None:
+    """A point serves the line in a turn of its own, after the commit that has freed it. A newcomer can come between. Reported as
+    ``passed-over``.
+    """
+    journal = actor._context.journal
+    if journal.is_durable(actor.segment) or not actor.point.line.entries:
+        return original(actor, now_ms)
+    actor._line_ms = None
+    return _after_commit(journal, actor.reprice)
+
+
+@planted_bug("nodes.domain.waiting.line:Line.waiting_for", "P15", budget_seeds=10, scenario=_LINE)
+def newest_served_first(
+    original: Callable[..., list[WaitingEntry]], line: Line, site_id: str | None, point_ids: Iterable[str] = ()
+) -> list[WaitingEntry]:
+    """The line is read from its end. Reported as ``passed-over``."""
+    return original(line, site_id, point_ids)[::-1]
+
+
+@planted_bug(
+    "nodes.store.journal:Journal.register",
+    "P15",
+    budget_seeds=30,
+    scenario=(*_LINE, "crash_at_commit_share"),
+    settings={"virtual": {"crash_at_commit_share": 0.02}},
+)
+def entry_written_later(original: Callable[..., int], journal: Journal, record: Any) -> int:
+    """A booked entry is written after its reservation's commit, so a crash between them lets it wait again. Reported as
+    ``entry-differs``.
+    """
+    if getattr(record, "last_ver", None) is None or record.reservation_id is None:
+        return original(journal, record)
+    _after_commit(journal, lambda: original(journal, record))
+    return journal.head
+
+
+@planted_bug("nodes.actors.node_actor:NodeActor.handle", "P4", budget_seeds=10, scenario=_LINE)
+async def key_per_point(original: Callable[..., Awaitable[Answer]], node_actor: NodeActor, request: Request) -> Answer:
+    """An attempt has a key of its own for each point, so a repetition doesn't find the first answer. Reported as
+    ``not-one-effect`` and ``two-answers``.
+    """
+    from nodes.domain.frozen import replaced
+
+    is_attempt = request.part_of is not None
+    return await original(
+        node_actor, replaced(request, key=f"{request.key}/{request.point_id}") if is_attempt else request
+    )
+
+
+@planted_bug(
+    "nodes.actors.point_actor:PointActor._tell_line",
+    "P15",
+    budget_seeds=20,
+    scenario=(*_LINE, "operator_acts_per_hour"),
+    settings={"virtual": {"operator_acts_per_hour": 60}},
+)
+def cleared_fault_serves_nobody(original: Callable[..., None], actor: PointActor, events: Sequence[Event]) -> None:
+    """Only the end of a booking makes a point serve the line, and not its return into service. Reported as ``left-waiting``."""
+    original(actor, [event for event in events if event.type != "point.changed"])
