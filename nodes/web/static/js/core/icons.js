@@ -17,6 +17,7 @@ const PATHS = {
   close: "m6 6 12 12M18 6 6 18",
   trash: "M4 7h16M9 7V4h6v3M6 7l1 13h10l1-13M10 11v5m4-5v5",
   back: "M19 12H5m6-6-6 6 6 6",
+  forward: "M5 12h14m-6-6 6 6-6 6",
   up: "m6 15 6-6 6 6",
   down: "m6 9 6 6 6-6",
   check: "m5 12.500 4.500 4.500L19 7.500",

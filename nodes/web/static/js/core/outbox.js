@@ -80,7 +80,8 @@ async function run(entry) {
       update(entry, entry.state === "deciding" ? "deciding" : "sending", { tries: entry.tries + 1 });
       const answer = await call(entry.method, entry.path, { body: entry.body, key: entry.key });
       if (entry.state === "abandoned") return;
-      if (answer.status !== 202) return finish(entry, "done", { answer: answer.data });
+      const isUndecided = answer.status === 202 && answer.data?.status !== "WAITING"; // a place in line is final
+      if (!isUndecided) return finish(entry, "done", { answer: answer.data });
       pauseMs = retryAfterMs(answer.headers) ?? 1000;
       update(entry, "deciding", { answer: answer.data });
     } catch (error) {

@@ -1,4 +1,5 @@
-// Form that reserves a point: calendar, start, length, driver. A refusal offers the next free window.
+// Form that reserves a point, or any point of its site: calendar, start, length, driver. A refusal offers the next free
+// window, and the waiting list.
 
 import { get } from "../core/api.js";
 import { onConnection } from "../core/connection.js";
@@ -34,10 +35,13 @@ import { dayCalendar } from "./calendar.js";
 import { allowedLength, lengthSelect } from "./length_select.js";
 import { needsFields } from "./needs_fields.js";
 import { moveButton } from "./request_buttons.js";
+import { repeatDialog } from "./series_dialogs.js";
 import { timeInput } from "./time_input.js";
+import { isAtHome, placeChoice, placeName, positionText, WAITABLE } from "./waiting.js";
 
 const MINUTE_MS = 60_000;
 const LENGTH_MS = 60 * MINUTE_MS; // until the user chooses another
+const OWN_LISTED_MAX = 3; // a weekly series would push the buttons far down
 const drafts = new Map(); // chosen windows by point id, for as long as the page is open
 
 /** Return `{element, end}`. `onTrip(startMs, endMs)` is called to add the window to a trip instead. */
@@ -56,6 +60,7 @@ export function bookingForm(point, { onTrip }) {
     },
     zone,
   });
+  const place = placeChoice(point, showPlace);
   const zoneNote = h("p", { class: "small" });
   const mine = h("div", { class: "stack", hidden: true });
   const asOf = statusText();
@@ -82,6 +87,7 @@ export function bookingForm(point, { onTrip }) {
     () => start.input.reportValidity() && onTrip(draft.startMs, draft.endMs),
     { class: "wide" },
   );
+  const repeat = actionButton([icon("clock"), t("repeat.title")], askToRepeat, { class: "wide" });
   const choice = h(
     "fieldset",
     { class: "stack" },
@@ -96,11 +102,13 @@ export function bookingForm(point, { onTrip }) {
     needs.element,
     outcome,
     reserve,
+    repeat,
     toTrip,
   );
   const form = h(
     "form",
     { class: "stack", onsubmit: insteadOfDefault(send) },
+    place.element,
     zoneNote,
     calendar.element,
     mine,
@@ -113,6 +121,13 @@ export function bookingForm(point, { onTrip }) {
     Object.assign(draft, { startMs, endMs });
     setChildren(outcome);
     show();
+  }
+
+  function showPlace() {
+    place.show();
+    repeat.hidden = !isAtHome(point);
+    setChildren(outcome);
+    drawCalendar();
   }
 
   function showZone() {
@@ -133,6 +148,7 @@ export function bookingForm(point, { onTrip }) {
     length.show(startMs === null ? allowedLength(LENGTH_MS, point.terms) : endMs - startMs, point.terms);
     start.show(startMs, zone);
     reserve.disabled = toTrip.disabled = startMs === null;
+    repeat.disabled = startMs === null;
     showOffer();
   }
 
@@ -181,13 +197,13 @@ export function bookingForm(point, { onTrip }) {
 
   function drawCalendar() {
     if (isOver || calendarData === null) return;
-    const held = bookings("reservations").filter(
-      (item) => item.point_id === point.id && ["RESERVED", "ACTIVE", "PENDING"].includes(item.status),
-    );
+    const held = bookings("reservations")
+      .filter((item) => place.includes(item.point_id) && ["RESERVED", "ACTIVE", "PENDING"].includes(item.status))
+      .reverse();
     const own = held.map((item) => [item.start_ms, item.end_ms]);
     keyed(
       mine,
-      held.filter(({ status }) => status !== "PENDING").reverse(),
+      held.filter(({ status }) => status !== "PENDING").slice(0, OWN_LISTED_MAX),
       ({ id }) => id,
       () => {
         const row = h(
@@ -210,9 +226,17 @@ export function bookingForm(point, { onTrip }) {
       terms: point.terms,
       knownUntilMs: calendarData.known_until_ms >= untilMs ? null : calendarData.known_until_ms,
     });
+    if (place.isAny()) calendar.show({ busy: own }); // another point may be free while this one is taken
   }
 
-  async function send() {
+  async function askToRepeat() {
+    if (!form.reportValidity()) return;
+    if (!identity.authentication) setDriver(name.value);
+    await repeatDialog(place.members(), draft, zone);
+  }
+
+  /** Request the chosen window. `more`: further members of the request. */
+  async function send(more = {}) {
     const stated = needs.read();
     if (draft.startMs === null || stated === null) return;
     if (!identity.authentication) setDriver(name.value);
@@ -220,7 +244,14 @@ export function bookingForm(point, { onTrip }) {
       kind: "reserve",
       method: "POST",
       path: "/v1/reservations",
-      body: { point_id: point.id, driver_id: driver(), start_ms: draft.startMs, end_ms: draft.endMs, ...stated },
+      body: {
+        ...place.members(),
+        driver_id: driver(),
+        start_ms: draft.startMs,
+        end_ms: draft.endMs,
+        ...stated,
+        ...more,
+      },
     });
     await watch(entry);
   }
@@ -231,7 +262,7 @@ export function bookingForm(point, { onTrip }) {
     reserve.disabled = false;
     if (!isOver) markReported(entry);
     if (entry.state === "done") {
-      storeBooking("reservations", entry.answer);
+      storeBooking(entry.answer.status === "WAITING" ? "waiting" : "reservations", entry.answer);
       draft.startMs = draft.endMs = null;
       if (isOver) return;
       needs.show({}, zone);
@@ -242,19 +273,19 @@ export function bookingForm(point, { onTrip }) {
           "div",
           { class: "note good" },
           icon("check"),
-          h(
-            "p",
-            {},
-            t("booking.done", { when: windowText(entry.answer.start_ms, entry.answer.end_ms, zone) }),
-            " ",
-            linkTo("#/mine", t("booking.see")),
-          ),
+          h("p", {}, confirmation(entry), " ", linkTo("#/mine", t("booking.see"))),
         ),
       );
     } else if (entry.state === "refused" && !isOver) refused(entry);
     else if (entry.state === "abandoned" && !isOver)
       setChildren(outcome, warningNote(h("p", {}, t("outbox.abandoned"))));
     readCalendar();
+  }
+
+  function confirmation({ body, answer }) {
+    if (answer.status === "WAITING") return `${positionText(answer)} ${t("waiting.hint")}`;
+    const when = windowText(answer.start_ms, answer.end_ms, zone);
+    return body.site_id ? t("booking.given", { name: placeName(answer), when }) : t("booking.done", { when });
   }
 
   function refused({ problem, body }) {
@@ -265,8 +296,11 @@ export function bookingForm(point, { onTrip }) {
         pick(...free);
         send();
       });
-    setChildren(outcome, warningNote(h("div", {}, h("p", {}, explain(problem, zone)), take), { role: "alert" }));
-    if (free !== null && body.start_ms === draft.startMs) take.focus();
+    const isChosen = body.start_ms === draft.startMs;
+    const mayWait = isChosen && isAtHome(point) && WAITABLE.includes(problem.kind);
+    const wait = mayWait && actionButton(t("waiting.join"), () => send({ wait: true }));
+    setChildren(outcome, warningNote(h("div", {}, h("p", {}, explain(problem, zone)), take, wait), { role: "alert" }));
+    if (isChosen) outcome.querySelector("button")?.focus();
   }
 
   const unsubscribes = [
@@ -278,12 +312,15 @@ export function bookingForm(point, { onTrip }) {
     }),
     onBookings(drawCalendar),
     onIdentity(showOffer),
+    onIdentity(showPlace),
     onConnection(({ state }) => state === "live" && readCalendar()),
   ];
   show();
+  showPlace();
   showZone();
   readCalendar();
-  for (const entry of unreported("reserve")) if (entry.body.point_id === point.id) watch(entry);
+  const isForHere = ({ body }) => (body.site_id ? body.site_id === point.site_id : body.point_id === point.id);
+  unreported("reserve").filter(isForHere).forEach(watch);
   setProp(form, "aria-label", t("booking.title"));
   return {
     element: form,

@@ -1,5 +1,5 @@
-// Store of the driver's reservations, charging sessions and trips. They are read from the nodes, so that all of a
-// driver's devices show the same; the browser stores none of it.
+// Store of the driver's reservations, waiting entries, charging sessions and trips. They are read from the nodes, so
+// that all of a driver's devices show the same; the browser stores none of it.
 
 import { get, missingNodes, Problem } from "../core/api.js";
 import { emitter } from "../core/emitter.js";
@@ -11,18 +11,25 @@ const OPEN_MAX = 500;
 const PAST_MAX = 60;
 const DEBOUNCE_MS = 200; // one change often causes several events
 const INTERVAL_PENDING_MS = 1_000; // while a trip is being decided
+const INTERVAL_WAITING_MS = 15_000; // positions in line change without an event
 const INTERVAL_MS = 60_000; // no event tells of a booking that was made through another node, or with a card
-const PATHS = { reservations: "/v1/reservations", sessions: "/v1/sessions", trips: "/v1/trips" };
+const PATHS = {
+  reservations: "/v1/reservations",
+  sessions: "/v1/sessions",
+  trips: "/v1/trips",
+  waiting: "/v1/waiting",
+};
 const OPEN_LISTS = [
   ["reservations", { active: true, limit: OPEN_MAX }],
   ["sessions", { active: true, limit: OPEN_MAX }],
+  ["waiting", { limit: OPEN_MAX }],
 ];
 const PAST_LISTS = [
   ["reservations", { active: false, limit: PAST_MAX }],
   ["sessions", { active: false, limit: PAST_MAX }],
   ["trips", { limit: PAST_MAX }],
 ];
-const ENDED = ["FULFILLED", "CANCELED", "NO_SHOW", "REJECTED", "COMPLETED", "INVALID", "ABORTED"];
+const ENDED = ["FULFILLED", "CANCELED", "NO_SHOW", "REJECTED", "COMPLETED", "INVALID", "ABORTED", "BOOKED", "EXPIRED"];
 
 const changed = emitter();
 let store = emptyStore("");
@@ -30,7 +37,7 @@ let scheduled = null; // {atMs, timer} of the next read
 let readMs = 0; // time of the last read
 
 function emptyStore(driverId) {
-  return { driverId, reservations: {}, sessions: {}, trips: {}, missing: [] };
+  return { driverId, reservations: {}, sessions: {}, trips: {}, waiting: {}, missing: [] };
 }
 
 /** Return the store, emptied if the driver has changed. Responses to requests of another driver's store are dropped. */
@@ -42,7 +49,7 @@ function currentStore() {
 /** Call `listener` when any booking has changed. */
 export const onBookings = changed.subscribe;
 
-/** Return the driver's bookings of a kind (`reservations`, `sessions` or `trips`), newest first. */
+/** Return the driver's bookings of a kind (`reservations`, `waiting`, `sessions` or `trips`), newest first. */
 export const bookings = (kind) => Object.values(currentStore()[kind]).sort((a, b) => startOf(b) - startOf(a));
 
 const startOf = (item) => item.start_ms ?? item.started_ms ?? item.created_ms;
@@ -52,6 +59,9 @@ export const unavailableNodes = () => currentStore().missing;
 
 /** Whether a booking has ended. */
 export const isOver = (item) => ENDED.includes(item.status);
+
+/** Return the driver's entries that still wait. */
+export const waitingEntries = () => bookings("waiting").filter((entry) => !isOver(entry));
 
 /** Store a booking that a request has returned. */
 export function storeBooking(kind, item) {
@@ -77,12 +87,14 @@ export function followBookings() {
     const isKnown = ids.some((id) => id in reservations || id in sessions || id in trips);
     const isAtKnownPoint = news?.truncated && openPoints().includes(subject); // the event names only some changes
     if (type === "bookings.changed" || isKnown || isAtKnownPoint) schedule(0);
+    if (type === "reservation.reserved" && waitingEntries().length > 0) schedule(INTERVAL_PENDING_MS);
     readCompletedBills(news);
   });
   onBookings(() => {
     watchPoints("bookings", openPoints());
     const isPending = Object.values(store.trips).some(({ status }) => status === "PENDING");
     schedule(isPending ? INTERVAL_PENDING_MS : INTERVAL_MS);
+    if (waitingEntries().length > 0) schedule(INTERVAL_WAITING_MS);
   });
   addEventListener("focus", () => schedule(INTERVAL_PENDING_MS));
   onReconnect(readOpen);

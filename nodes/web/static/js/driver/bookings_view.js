@@ -1,8 +1,9 @@
-// Page with the driver's bookings: running charging sessions, reservations, trips, history.
+// Page with the driver's bookings: running charging sessions, reservations, waiting entries, trips, history.
 
 import { get } from "../core/api.js";
 import { onConnection } from "../core/connection.js";
 import {
+  actionButton,
   buttonRow,
   caption,
   cardBody,
@@ -26,11 +27,21 @@ import { whyOut } from "../core/point_facts.js";
 import { companyOf, nameOfPoint, onPoints, points, zoneAt } from "../core/point_store.js";
 import { now } from "../core/server_time.js";
 import { toast } from "../core/toast.js";
-import { bookings, isOver, onBookings, refreshBookings, storeBooking, unavailableNodes } from "./bookings.js";
+import {
+  bookings,
+  isOver,
+  onBookings,
+  refreshBookings,
+  storeBooking,
+  unavailableNodes,
+  waitingEntries,
+} from "./bookings.js";
 import { needsText } from "./needs_fields.js";
 import { isAffected } from "./notices.js";
 import { moveButton, requestButton } from "./request_buttons.js";
+import { cancelDaysDialog } from "./series_dialogs.js";
 import { sessionCard } from "./session_card.js";
+import { beginning, fillEntry, newEntry } from "./waiting.js";
 
 const HISTORY_MOST = 40;
 const STOP_NOTE_MS = 86_400_000; // later an unconfirmed stop is only marked in the history
@@ -42,6 +53,7 @@ export function bookingsView(place) {
   let mayAskName = driver() === "";
   const charging = h("div", { class: "cards" });
   const upcoming = h("ul", { class: "cards" });
+  const daysOff = buttonRow(actionButton(t("days_off.title"), cancelDaysDialog));
   const trips = h("ul", { class: "cards" });
   const history = h("ul", { class: "points past-list" });
   const empty = emptyState("bolt", t("mine.empty"), h("a", { class: "button primary", href: "#/" }, t("mine.find")));
@@ -61,6 +73,7 @@ export function bookingsView(place) {
       list,
     ),
   );
+  upcoming.before(daysOff);
   history.before(h("p", {}, linkTo("#/charges", t("mine.all"))));
   setChildren(
     place,
@@ -92,9 +105,9 @@ export function bookingsView(place) {
         t("mine.stop_pending", { name: unconfirmed.map(({ point_id: id }) => nameOfPoint(id)).join(", ") }),
     );
     const running = sessions.filter((item) => !isOver(item));
-    const ahead = reservations
+    const ahead = [...reservations, ...waitingEntries()]
       .filter((item) => !isOver(item) && !running.some((each) => each.reservation_id === item.id))
-      .sort((a, b) => a.start_ms - b.start_ms);
+      .sort((a, b) => beginning(a) - beginning(b));
     keyed(
       charging,
       running,
@@ -108,11 +121,12 @@ export function bookingsView(place) {
     );
     keyed(
       upcoming,
-      ahead.filter((item) => item.trip_id === null),
+      ahead.filter((item) => !item.trip_id),
       ({ id }) => id,
-      newReservation,
-      fillReservation,
+      (item) => (item.status === "WAITING" ? newEntry(item) : newReservation(item)),
+      (card, item) => (item.status === "WAITING" ? fillEntry(card, item) : fillReservation(card, item)),
     );
+    daysOff.hidden = upcoming.childElementCount < 2;
     keyed(
       trips,
       bookings("trips").filter((trip) => isAhead(trip, reservations)),
@@ -213,6 +227,7 @@ function newReservation(item) {
       smallText(),
       h("p", { class: "window-text" }),
       smallText(),
+      Boolean(item.entry_id) && h("p", { class: "note good" }, t("waiting.booked")),
       warning,
       buttonRow(start.button, move, cancel.button),
       start.outcome,
@@ -422,15 +437,6 @@ function fillPast({ firstChild: link }, { item, bill }) {
     );
   } else {
     setText(when.firstChild, isCharge ? money(item.cost_minor, item.currency) : status);
-    setText(
-      when.lastChild,
-      isCharge
-        ? t("charge.invalid")
-        : item.reason === "point-unavailable"
-          ? t("mine.unavailable")
-          : item.reason === "point-retired"
-            ? t("mine.retired")
-            : "",
-    );
+    setText(when.lastChild, isCharge ? t("charge.invalid") : (tOrNull(`mine.reason.${item.reason}`) ?? ""));
   }
 }

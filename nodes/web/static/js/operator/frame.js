@@ -14,6 +14,7 @@ await addStyles("operator.css");
 const PAGES = new Map([
   ["", { symbol: "chart", load: () => import("./today_page.js") }],
   ["charges", { symbol: "list", load: () => import("./billing/charges_page.js") }],
+  ["reservations", { symbol: "clock", load: () => import("./sites/site_day_page.js") }],
   ["points", { symbol: "pin", load: () => import("./points/points_page.js") }],
   ["stations", { symbol: "plug", load: () => import("./stations/stations_page.js") }],
   ["drivers", { symbol: "person", load: () => import("./drivers/drivers_page.js") }],

@@ -75,7 +75,10 @@ function fill(element, point, selected, from) {
   setText(what.firstChild, point.name);
   const metres = from === null ? Infinity : metresBetween(from, point.location);
   const facts = [metres < Infinity && distance(metres), power(point.max_power_w), connectorName(point)];
-  setText(what.lastChild, joinFacts([...facts, point.company ?? point.node]));
+  setText(
+    what.lastChild,
+    joinFacts([point.is_restricted && t("list.restricted"), ...facts, point.company ?? point.node]),
+  );
   showPrice(when.firstChild.firstChild, point);
   tariff.hidden = !point.tariff_id;
   if (point.tariff_id) showWhenKnown(tariff, point.tariff_id, "", offerLine(point));

@@ -129,7 +129,7 @@ function drawHead(head, point) {
   setText(where, joinFacts([point.location.address, point.id]));
   const noShowMs = point.taken?.no_show_ms ?? null;
   const unused = noShowMs === null ? "" : t("point.unused", { when: moment(noShowMs, zoneOf(point)) });
-  const look = `${point.status} ${availability(point)} ${unused} ${point.stale} ${document.documentElement.lang}`;
+  const look = `${point.status} ${availability(point)} ${unused} ${point.stale} ${point.is_restricted} ${document.documentElement.lang}`;
   if (!needsRedraw(line, look)) return;
   setChildren(
     line,
@@ -138,6 +138,7 @@ function drawHead(head, point) {
       availability(point) !== t(`status.${shown(point.status)}`) &&
       h("span", { class: "soft" }, availability(point)),
     unused !== "" && h("span", { class: "soft small" }, unused),
+    point.is_restricted && h("span", { class: "tag" }, t("point.restricted")),
     point.stale && h("span", { class: "tag" }, t("point.stale", { ago: ago(now() - point.as_of_ms) })),
   );
 }

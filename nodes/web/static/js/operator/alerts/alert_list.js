@@ -28,6 +28,7 @@ const URGENCY = [
   "site_problem",
   "power_limit_ignored",
   "clock_jumped",
+  "mail_failing",
   "no_standby",
   "archive_unwritable",
   "disk_filling",

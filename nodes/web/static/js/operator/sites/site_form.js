@@ -73,7 +73,7 @@ export async function editSite(chosen, nodes) {
   /** @type {Record<string, ReturnType<typeof formField>>} */
   const fields = {
     name: nameField(site.name),
-    ...limitFields(site),
+    ...limitFields(site, false),
     voltage_v: field("site.voltage", site.voltage_v, {
       check: (text) =>
         /^\d{3,4}$/.test(text.trim()) ? { value: Number(text) } : { flaw: t("amount.empty", { example: 230 }) },
@@ -109,7 +109,7 @@ export async function editSite(chosen, nodes) {
     const own = {
       name: nameField(circuit.name, { oninput: offerCircuits }),
       parent: field("site.fed_by", "", { options: [] }),
-      ...limitFields(circuit),
+      ...limitFields(circuit, true),
     };
     const row = {
       ...own,
@@ -265,14 +265,14 @@ const field = (key, value, props) => formField({ id: `site-field-${++fieldCount}
 const nameField = (name, props) =>
   field("new.name", name, { check: (text) => needed(text, "new.needed"), maxlength: 200, ...props });
 
-/** Return the fields `limit_a` and `limit_w`, of which one is needed. A value that isn't edited keeps all its digits. */
-function limitFields(limits) {
+/** Return the fields `limit_a` and `limit_w`. `needsOne`: not both may be empty. A value that isn't edited keeps all its digits. */
+function limitFields(limits, needsOne) {
   const both = {};
   for (const name of ["limit_a", "limit_w"]) {
     const before = limits[name] === null ? "" : writeLimit(limits[name], name);
     const check = (text) => {
       if (text.trim() !== "") return text === before ? { value: limits[name] } : readLimit(text, name);
-      return name === "limit_a" && both.limit_w.input.value.trim() === ""
+      return needsOne && name === "limit_a" && both.limit_w.input.value.trim() === ""
         ? { flaw: t("site.limit_needed") }
         : { value: null };
     };

@@ -20,6 +20,7 @@ import { formField } from "../../core/form_field.js";
 import { decimal, duration, joinFacts, power, windowText } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
 import { icon } from "../../core/icons.js";
+import { address } from "../../core/page_parts.js";
 import { nameOfPoint } from "../../core/point_store.js";
 import { explain, toastError } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
@@ -55,28 +56,32 @@ export function siteView(site, { onEdit, onGone }) {
   const circuitRows = h("ul", { class: "shares", tabindex: 0, "aria-label": t("site.wiring") });
   const circuits = disclosure(t("site.wiring"), circuitRows);
   const lower = actionButton(t("site.lower"), askForLimit);
+  const check = actionButton(t("check.title"), () => checkSite(site));
+  const live = h(
+    "div",
+    { class: "live" },
+    h("div", {}, figures, why, chart.element, smallText(t("site.lag")), limits),
+    h("div", {}, pointRows, circuits),
+  );
+  const hasLimit = () => site.limit_a !== null || site.limit_w !== null;
   const element = h(
     "article",
     { class: "card site body" },
     h("div", {}, title, facts),
     failure,
     problems,
-    h(
-      "div",
-      { class: "live" },
-      h("div", {}, figures, why, chart.element, smallText(t("site.lag")), limits),
-      h("div", {}, pointRows, circuits),
-    ),
+    live,
     buttonRow(
+      h("a", { class: "button", href: address("reservations", null, { site: site.id }) }, t("page.reservations")),
       lower,
-      actionButton(t("check.title"), () => checkSite(site)),
+      check,
       actionButton(t("site.change"), () => onEdit(site)),
       actionButton(t("station.delete"), remove),
     ),
   );
 
   async function read() {
-    if (isReading || document.hidden) return;
+    if (isReading || document.hidden || !hasLimit()) return;
     isReading = true;
     try {
       const before = state;
@@ -98,7 +103,10 @@ export function siteView(site, { onEdit, onGone }) {
       site.limit_a !== null && `${amperes(site.limit_a)} (${site.voltage_v} V)`,
       site.limit_w !== null && power(site.limit_w),
     ];
-    setText(facts, joinFacts([...rating, tOrNull(`scheduler.${site.scheduler}`) ?? site.scheduler, site.id]));
+    const scheduler = tOrNull(`scheduler.${site.scheduler}`) ?? site.scheduler;
+    const sharing = hasLimit() ? scheduler : t("site.no_limit", { n: site.points.length });
+    setText(facts, joinFacts([...rating, sharing, site.id]));
+    for (const part of [failure, problems, live, lower, check]) part.hidden = !hasLimit();
     keyed(
       limits,
       site.grid_limits.filter(({ end_ms: endMs }) => endMs > now()),
@@ -232,7 +240,8 @@ export function siteView(site, { onEdit, onGone }) {
   }
 
   async function remove() {
-    if (!(await confirm(t("site.delete_ask", { name: site.name }), t("station.delete")))) return;
+    const question = t(hasLimit() ? "site.delete_ask" : "site.delete_line_ask", { name: site.name });
+    if (!(await confirm(question, t("station.delete")))) return;
     try {
       await call("DELETE", path);
       toast(t("site.deleted", { name: site.name }));

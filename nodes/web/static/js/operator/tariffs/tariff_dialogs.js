@@ -1,4 +1,4 @@
-// Dialogs of the page of tariffs: a tariff's versions, where it applies, and a group's drivers.
+// Dialogs of the page of tariffs: a tariff's versions, where it applies, and a group's drivers and points.
 
 import { call, get } from "../../core/api.js";
 import { askForFields, askWithForm, closingButton, showDialog } from "../../core/dialog.js";
@@ -17,7 +17,7 @@ import { tariffLine } from "../../core/estimate.js";
 import { formField } from "../../core/form_field.js";
 import { compareTexts, joinFacts, rate } from "../../core/format.js";
 import { language, t } from "../../core/i18n.js";
-import { points, refreshPoints, storePoint } from "../../core/point_store.js";
+import { nameOfPoint, points, refreshPoints, storePoint } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
 import { explain } from "../../core/problems.js";
 import { OWN_ZONE } from "../../core/zones.js";
@@ -170,7 +170,7 @@ export async function assignTariff(node, tariff) {
   return askWithForm(t("assign.title", { name }), content, t("save"), save, "site-form");
 }
 
-/** Edit the drivers of a node's group; null: a new one. Resolves to the saved group, or to null. */
+/** Edit the drivers and points of a node's group; null: a new one. Resolves to the saved group, or to null. */
 export function editGroup({ node, groups }, group) {
   const check = (text) => ({
     value: [
@@ -188,14 +188,32 @@ export function editGroup({ node, groups }, group) {
       id: "group-drivers",
       label: t("groups.drivers"),
       check,
-      rows: 10,
+      rows: 6,
       spellcheck: "false",
       autocapitalize: "none",
       value: group?.drivers.join("\n") ?? "",
     }),
+    points: pointsField(node, group?.points ?? []),
   };
-  return askForFields(group?.name ?? t("groups.new"), null, fields, t("save"), async ({ name, drivers }) => {
+  return askForFields(group?.name ?? t("groups.new"), null, fields, t("save"), async ({ name, ...body }) => {
     const path = `/v1/groups/${node}.${group?.name ?? name}?if_version=${group?.version ?? 0}`;
-    return (await call("PUT", path, { body: { drivers } })).data;
+    return (await call("PUT", path, { body })).data;
   });
+}
+
+/** Return a form field whose value is the ids of the node's points that are ticked. */
+function pointsField(node, chosen) {
+  const own = points.all().filter((point) => point.node === node);
+  const ids = [...new Set([...chosen, ...own.map(({ id }) => id)])];
+  const boxes = ids.map((id) =>
+    formField({ id: `group-${id}`, label: nameOfPoint(id), type: "checkbox", checked: chosen.includes(id) }),
+  );
+  const field = formField({
+    id: "group-points",
+    label: t("groups.points"),
+    type: "hidden",
+    check: () => ({ value: ids.filter((_, index) => boxes[index].input.checked) }),
+  });
+  field.element.append(h("div", { class: "choices" }, elementsOf(boxes)));
+  return field;
 }

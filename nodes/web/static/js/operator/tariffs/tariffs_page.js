@@ -22,6 +22,7 @@ import { t } from "../../core/i18n.js";
 import { icon, iconButton } from "../../core/icons.js";
 import { mayManage } from "../../core/identity.js";
 import { pageHeader } from "../../core/page_parts.js";
+import { nameOfPoint } from "../../core/point_store.js";
 import { explain } from "../../core/problems.js";
 import { toast } from "../../core/toast.js";
 import { assignTariff, editGroup, groupsText, showVersions } from "./tariff_dialogs.js";
@@ -149,9 +150,10 @@ export function view(root, { id: wanted }) {
     ];
   }
 
-  const groupLines = ({ drivers }) => [
+  const groupLines = ({ drivers, points = [] }) => [
     drivers.length === 0 ? t("groups.nobody") : t("groups.count", { n: drivers.length }),
     drivers.slice(0, DRIVERS_SHOWN).join(", ") + (drivers.length > DRIVERS_SHOWN ? ", …" : ""),
+    points.length > 0 && t("groups.kept", { names: points.map(nameOfPoint).join(", ") }),
   ];
 
   async function read() {

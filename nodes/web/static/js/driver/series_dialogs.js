@@ -1,0 +1,141 @@
+// Dialogs about several days: one repeats a window every week, the other cancels a range of days.
+
+import { Problem } from "../core/api.js";
+import { askForFields, confirm, inform } from "../core/dialog.js";
+import { actionButton, h, setProp, setText } from "../core/dom.js";
+import { formField, needed } from "../core/form_field.js";
+import { capital, day, time, weekday } from "../core/format.js";
+import { t } from "../core/i18n.js";
+import { driver } from "../core/identity.js";
+import { submit } from "../core/outbox.js";
+import { explain, explainFailure } from "../core/problems.js";
+import { showProgress } from "../core/progress.js";
+import { localText, midnight } from "../core/zones.js";
+import { bookings, refreshBookings } from "./bookings.js";
+import { beginning, placeName, positionText, wantedTime, zoneOfBooking } from "./waiting.js";
+
+const WEEKDAYS = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+const WORKDAY_COUNT = 5;
+const DAYS_MAX = 100; // the nodes' limit
+const FURTHER_DAYS = 27; // four weeks in all, until the user chooses another last day
+
+/** Return a local day as the API and inputs of type `date` have it: 2026-02-14. */
+const dateText = (ms, zone) => localText(ms, zone).slice(0, 10);
+
+const dateField = (id, label, check, value) => formField({ id, label, check, value, type: "date" });
+
+const dayLine = (title, text, kind) => h("li", { class: kind }, h("strong", {}, title), text);
+
+const dayList = (lines) => h("ul", { class: "day-list", tabindex: 0 }, lines);
+
+/** Send a request through the outbox, with its progress in `place`. Resolves to the finished entry. */
+async function send(place, kind, method, path, body) {
+  const request = submit({ kind, method, path, body });
+  await showProgress(place, request);
+  return request;
+}
+
+/** Ask for weekdays and a last day, reserve the window on each, and show the results. `place`: members of the request. */
+export async function repeatDialog(place, { startMs, endMs }, zone) {
+  const times = { start: time(startMs, zone), end: time(endMs, zone) };
+  const dayAfter = (days) => dateText(midnight(startMs, days, zone), zone);
+  const checkLastDay = (value) =>
+    dayAfter(0) <= value && value < dayAfter(DAYS_MAX) ? { value } : { flaw: t("repeat.range", { most: DAYS_MAX }) };
+  const fields = {
+    days: weekdayField(),
+    last_day: dateField("last-day", t("series.last"), checkLastDay, dayAfter(FURTHER_DAYS)),
+    wait: formField({
+      id: "if-full",
+      label: t("repeat.if_full"),
+      check: (choice) => ({ value: choice === "wait" }),
+      options: [
+        ["wait", t("waiting.join")],
+        ["skip", t("repeat.skip")],
+      ],
+    }),
+  };
+  const hint = t("repeat.hint", { ...times, day: day(startMs, zone) });
+  const items = await askForFields(t("repeat.title"), hint, fields, t("booking.reserve"), async (values, error) => {
+    const body = { ...place, ...times, ...values, driver_id: driver(), first_day: dayAfter(0) };
+    const request = await send(error, "weekly", "POST", "/v1/reservations/weekly", body);
+    if (request.state === "done") return request.answer.items;
+    const lacksZone = request.problem?.message.includes("time_zone");
+    setText(error, lacksZone ? t("repeat.no_zone") : explainFailure(request));
+    return null;
+  });
+  if (items === null) return;
+  refreshBookings();
+  const count = (status) => items.filter((item) => item.status === status).length;
+  const booked = count(201);
+  const waiting = count(202);
+  const totals = t("repeat.totals", { booked, waiting, refused: items.length - booked - waiting });
+  await inform(totals, dayList(items.map((item) => resultLine(item, zone))));
+}
+
+/** Return a form field whose value is the chosen weekdays; Monday to Friday at first. */
+function weekdayField() {
+  const chosen = new Set(WEEKDAYS.slice(0, WORKDAY_COUNT));
+  const field = formField({
+    id: "weekdays",
+    label: t("repeat.days"),
+    type: "hidden",
+    check: () => (chosen.size === 0 ? { flaw: t("field.needed") } : { value: [...chosen] }),
+  });
+  const chips = WEEKDAYS.map((name, index) => {
+    function toggle() {
+      if (!chosen.delete(name)) chosen.add(name);
+      setProp(chip, "aria-pressed", String(chosen.has(name)));
+    }
+    const label = weekday(Date.UTC(2024, 0, 1 + index), "UTC"); // 2024 began on a Monday
+    const chip = actionButton(capital(label), toggle, { class: "chip", "aria-pressed": String(chosen.has(name)) });
+    return chip;
+  });
+  field.element.firstChild.after(h("div", { class: "chips", role: "group", "aria-label": t("repeat.days") }, chips));
+  return field;
+}
+
+function resultLine({ day: date, status, body }, zone) {
+  if (status === 201) return dayLine(wantedTime(body), t("repeat.booked", { name: placeName(body) }), "booked");
+  if (status === 202) return dayLine(wantedTime(body), positionText(body), "waiting");
+  const title = capital(day(new Date(`${date}T12:00`).getTime()));
+  return dayLine(title, explain(new Problem(status, body), zone), "refused");
+}
+
+/** Ask for a range of days, and cancel the reservations and entries that begin in it. Stops of trips stay. */
+export async function cancelDaysDialog() {
+  const fields = {
+    first: dateField("first-day", t("series.first"), needed),
+    last: dateField("last-day", t("series.last"), needed),
+  };
+  async function cancel({ first, last }, error) {
+    await refreshBookings();
+    const chosen = cancellableBetween(first, last);
+    setText(error, chosen.length === 0 ? t("days_off.none") : "");
+    if (chosen.length === 0) return null;
+    const list = dayList(chosen.map((item) => dayLine(wantedTime(item), placeName(item))));
+    if (!(await confirm(t("days_off.ask"), t("days_off.yes"), t("days_off.no"), list))) return null;
+    const lines = [];
+    for (const item of chosen) {
+      const collection = item.status === "WAITING" ? "waiting" : "reservations";
+      const request = await send(error, "cancel", "DELETE", `/v1/${collection}/${item.id}`);
+      if (request.state === "done") lines.push(dayLine(wantedTime(item), t("reservation.CANCELED")));
+      else lines.push(dayLine(wantedTime(item), explainFailure(request), "refused"));
+      if (request.state === "abandoned") break;
+    }
+    return lines;
+  }
+  const lines = await askForFields(t("days_off.title"), t("days_off.hint"), fields, t("days_off.next"), cancel);
+  if (lines === null) return;
+  refreshBookings();
+  await inform(t("days_off.title"), dayList(lines));
+}
+
+function cancellableBetween(first, last) {
+  function isChosen(item) {
+    const date = dateText(beginning(item), zoneOfBooking(item));
+    return ["WAITING", "RESERVED"].includes(item.status) && !item.trip_id && first <= date && date <= last;
+  }
+  return [...bookings("waiting"), ...bookings("reservations")]
+    .filter(isChosen)
+    .sort((a, b) => beginning(a) - beginning(b));
+}
