@@ -147,7 +147,7 @@ class Network:
 
     async def reservations(self, driver_id: str, *, active: bool | None = None, most: int = _ITEMS_MAX) -> ListResult:
         """Return a driver's reservations on all nodes, newest first. ``active``: only those in force, or only past ones."""
-        return await self._list(Reservation, "/v1/reservations", {"driver_id": driver_id, "active": active}, most)
+        return await self.collect(Reservation, "/v1/reservations", {"driver_id": driver_id, "active": active}, most)
 
     async def reservation(self, reservation_id: str) -> Reservation:
         """Return a reservation; past ones stay readable."""
@@ -253,7 +253,7 @@ class Network:
 
     async def sessions(self, driver_id: str, *, active: bool | None = None, most: int = _ITEMS_MAX) -> ListResult:
         """Return a driver's sessions on all nodes, newest first. ``active``: only running ones, or only past ones."""
-        return await self._list(Session, "/v1/sessions", {"driver_id": driver_id, "active": active}, most)
+        return await self.collect(Session, "/v1/sessions", {"driver_id": driver_id, "active": active}, most)
 
     async def plan_trip(
         self,
@@ -279,7 +279,7 @@ class Network:
 
     async def trips(self, driver_id: str, *, most: int = _ITEMS_MAX) -> ListResult:
         """Return a driver's trips on all nodes, newest first."""
-        return await self._list(Trip, "/v1/trips", {"driver_id": driver_id}, most)
+        return await self.collect(Trip, "/v1/trips", {"driver_id": driver_id}, most)
 
     async def cancel_trip(self, trip_id: str, driver_id: str | None = None, *, key: str | None = None) -> Trip:
         """Cancel the stops of a trip, as far as their terms allow. At the deadline, the trip is returned as it is."""
@@ -323,6 +323,23 @@ class Network:
             query["cursor"] = page.get("next_cursor")
             if query["cursor"] is None:
                 return
+
+    async def collect(
+        self, kind: type[Item], path: str, query: Mapping[str, str | bool | None], most: int = _ITEMS_MAX
+    ) -> ListResult:
+        """Return up to ``most`` items of a list that all nodes contribute to, reading page by page."""
+        found: list[Item] = []
+        errors: dict[str, ClientError] = {}
+        cursor: str | None = None
+        while len(found) < most:
+            page_query = {**query, "limit": min(_PAGE_SIZE, most - len(found)), "cursor": cursor}
+            page = (await self.client.ask("GET", path, query=page_query)).data
+            found += read_items(kind, page)
+            errors |= _missing_in(page)
+            cursor = page.get("next_cursor")
+            if cursor is None:
+                break
+        return ListResult(found, list(errors.values()))
 
     async def list_everywhere(self, kind: type[T], path: str, order: Callable[[T], Any]) -> ListResult:
         """Return the items that each node has at a path, sorted by the key ``order``."""
@@ -376,21 +393,6 @@ class Network:
             if not trip.is_open and trip.status != before.status:
                 break
         return trip
-
-    async def _list(self, kind: type[Item], path: str, query: Mapping[str, str | bool | None], most: int) -> ListResult:
-        """Return up to ``most`` items, newest first, reading page by page."""
-        found: list[Item] = []
-        errors: dict[str, ClientError] = {}
-        cursor: str | None = None
-        while len(found) < most:
-            page_query = {**query, "limit": min(_PAGE_SIZE, most - len(found)), "cursor": cursor}
-            page = (await self.client.ask("GET", path, query=page_query)).data
-            found += read_items(kind, page)
-            errors |= _missing_in(page)
-            cursor = page.get("next_cursor")
-            if cursor is None:
-                break
-        return ListResult(found, list(errors.values()))
 
 
 def _missing_in(page: Any) -> dict[str, ClientError]:

@@ -4,6 +4,7 @@ from typing import TYPE_CHECKING
 
 from rich.text import Text
 
+from nodes.clients.errors import Problem
 from nodes.clients.output import Localizer, plain
 from nodes.clients.texts import find_text
 from nodes.clients.times import next_minute_ms
@@ -11,6 +12,7 @@ from nodes.domain.amounts import cost_minor
 
 if TYPE_CHECKING:
     from nodes.clients.objects import (
+        Entry,
         Point,
         Reservation,
         Session,
@@ -99,6 +101,8 @@ def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:
     notes = Text()
     if point.maintenance and point.status != "INOPERATIVE":  # there is a fault as well
         notes.append(f"\n{localizer('maintenance')}", "red")
+    if point.is_restricted:
+        notes.append(f"\n{localizer('restricted')}", "yellow")
     if point.fault:
         notes.append(f"\n{localizer('fault')}: {plain(point.fault)}", "red")
     if point.stale:
@@ -125,6 +129,29 @@ def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | No
     when = localizer.moment(fee_ms, now_ms)
     fee = localizer("idle_fee_from", when=when) if fee_ms > now_ms else localizer("idle_fee_since", when=when)
     return f"{since}; {fee}"
+
+
+def wanted_time(booking: "Reservation | Entry", localizer: Localizer, now_ms: int) -> str:
+    """Return the window of a reservation or entry; of an entry without a start, its length."""
+    if booking.start_ms is None or booking.end_ms is None:
+        return localizer.duration(1000 * booking.raw["duration_s"])
+    return localizer.span(booking.start_ms, booking.end_ms, now_ms)
+
+
+def outcome_text(outcome: "Reservation | Entry | Problem", localizer: Localizer, now_ms: int) -> str:
+    """Return a refusal, or a reservation or entry with its place, time and status, in one line."""
+    from nodes.clients.objects import Entry
+
+    if isinstance(outcome, Problem):
+        return localizer.explain(outcome, now_ms)
+    place = outcome.point_id
+    status = localizer.reservation_status(outcome.status)
+    if isinstance(outcome, Entry):
+        place = place or outcome.site_id
+        if outcome.position is not None:
+            until = localizer.moment(outcome.wait_until_ms, now_ms)
+            status = localizer("waiting.position", position=outcome.position, when=until)
+    return f"{plain(place)}, {wanted_time(outcome, localizer, now_ms)}: {status}"
 
 
 def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from nodes.clients.errors import BadInput
 from nodes.clients.output import plain
-from nodes.clients.times import parse_duration_ms, parse_time_ms
+from nodes.clients.times import parse_day, parse_duration_ms, parse_time_ms
 from nodes.domain.amounts import CURRENCY_PATTERN, minor_digits
 from nodes.domain.ids import is_point_id
 
@@ -95,6 +95,17 @@ def parse_amount(text: str, decimals: int, example: float) -> Decimal:
     if -int(amount.as_tuple().exponent) > decimals:
         raise BadInput("bad.decimals", typed=text[:40], most=decimals)
     return amount
+
+
+def parse_series(days: str, start: str, end: str, first_day: str, last_day: str) -> "Json":
+    """Return the arguments of ``Waiting.weekly``. The node checks weekdays and times. Raises ``BadInput``."""
+    return {
+        "days": days.lower().replace(",", " ").split(),
+        "start": start.strip().zfill(5),  # 8:00 -> 08:00
+        "end": end.strip().zfill(5),
+        "first_day": parse_day(first_day),
+        "last_day": parse_day(last_day),
+    }
 
 
 # Stops of a trip: PLACE@TIME/DURATION

@@ -9,6 +9,7 @@ from nodes.clients.errors import PROBLEM_PREFIX, InvalidResponse, Refused
 from nodes.domain import point, reservation, session
 from nodes.domain.stations import station
 from nodes.domain.trips import trip
+from nodes.domain.waiting import entry
 from nodes.responses.record_models import ClientModelOf, TypedAs
 from nodes.stations import schemas as stations
 from nodes.trips.schemas import TripAnswer
@@ -118,6 +119,10 @@ class Reservation(
     def is_open(self) -> bool:
         """Whether the reservation is still in force."""
         return self.status in RESERVATION_OPEN
+
+
+class Entry(Identified, ClientModelOf[responses.EntryAnswer, None], TypedAs[entry.WaitingEntry, None]):  # type: ignore[misc] # the record is frozen
+    """A driver's place in the line of a site or a point."""
 
 
 def affected_reservations(point: Point) -> list[Reservation]:

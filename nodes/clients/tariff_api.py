@@ -38,6 +38,8 @@ class Group(Identified):
 
     name: str
     drivers: list[str]
+    points: list[str] = []
+    """The points that only its drivers, and those of other groups that list them, may use."""
 
 
 class Quote(_Described):
@@ -84,9 +86,11 @@ class Tariffs:
         """Return the groups of all nodes."""
         return await self._network.list_everywhere(Group, "/v1/groups", lambda group: group.id)
 
-    async def group(self, method: str, name: str, *more: str, body: Json | None = None) -> Group:
-        """Send a request about a group, and return the group."""
-        return await self._network.read(Group, method, _path("groups", name, *more), body)
+    async def group(
+        self, method: str, name: str, *more: str, body: Json | None = None, if_version: int | None = None
+    ) -> Group:
+        """Send a request about a group, and return the group. ``if_version``: only if it still has that version."""
+        return await self._network.read(Group, method, _path("groups", name, *more), body, {"if_version": if_version})
 
 
 async def learn_tariffs(

@@ -2,7 +2,7 @@
 
 import os
 import re
-from datetime import UTC, datetime, time, timedelta, timezone, tzinfo
+from datetime import UTC, date, datetime, time, timedelta, timezone, tzinfo
 from functools import lru_cache
 from zoneinfo import ZoneInfo
 
@@ -18,6 +18,7 @@ _UNITS_S = (86_400, 3_600, 60, 1)
 """Days, hours, minutes and seconds: the groups of ``_DURATION``."""
 _GRACE_MS = 60_000
 """Nodes accept a start up to this long ago as now, so 18:00 still means today at 18:00:59."""
+_DAYS_AHEAD = {"today": 0, "hoje": 0, "tomorrow": 1, "amanhã": 1}
 _MS = 1000
 _MINUTE_MS = 60_000
 
@@ -132,6 +133,17 @@ def _skipped_time(wall: datetime) -> BadInput:
 
 def _invalid_time(text: str) -> BadInput:
     return BadInput("bad.time", typed=text[:60])
+
+
+def parse_day(text: str) -> date:
+    """Parse a local day: ``2027-04-30``, ``today`` or ``tomorrow``. Raises ``BadInput``."""
+    typed = text.strip().lower()
+    if typed in _DAYS_AHEAD:
+        return local_time(now_ms()).date() + timedelta(days=_DAYS_AHEAD[typed])
+    try:
+        return date.fromisoformat(typed)
+    except ValueError:
+        raise BadInput("bad.date", typed=text[:40]) from None
 
 
 def parse_duration_ms(text: str) -> int:

@@ -31,6 +31,7 @@ _POINT_ID = re.compile(POINT_ID_PATTERN)
 _RESERVATION_ID = re.compile(RESERVATION_ID_PATTERN)
 _SESSION_ID = re.compile(SESSION_ID_PATTERN)
 _TRIP_ID = re.compile(TRIP_ID_PATTERN)
+_ENTRY_ID = re.compile(ENTRY_ID_PATTERN)
 _NOT_SLUG = re.compile(r"[^a-z0-9]+")
 
 
@@ -62,6 +63,11 @@ def is_session_id(text: str) -> bool:
 def is_trip_id(text: str) -> bool:
     """Whether the text is a trip's id."""
     return _TRIP_ID.fullmatch(text) is not None
+
+
+def is_entry_id(text: str) -> bool:
+    """Whether the text is a waiting entry's id."""
+    return _ENTRY_ID.fullmatch(text) is not None
 
 
 def point_id(node: str, slug: str) -> str:

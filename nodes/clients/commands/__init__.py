@@ -39,6 +39,7 @@ from nodes.clients.commands.meter_readings import readings
 from nodes.clients.commands.network import calendar, nodes, points
 from nodes.clients.commands.operator import _company, change, create, fault, maintenance, retire, show
 from nodes.clients.commands.revenue import figures
+from nodes.clients.commands.waiting import cancel_days, repeat, waiting
 from nodes.clients.errors import BadInput
 from nodes.extras import install_command
 
@@ -82,9 +83,12 @@ for _function in (
     points,
     calendar,
     reserve,
+    repeat,
     move,
     cancel,
+    cancel_days,
     reservations,
+    waiting,
     start,
     _needs,
     meter,
@@ -99,7 +103,7 @@ for _function in (
     events,
     _company,
 ):
-    add_command(app, _function, _function.__name__.lstrip("_"))
+    add_command(app, _function, _function.__name__.lstrip("_").replace("_", "-"))
 
 _point = typer.Typer(help="Show a point; create and change points as an operator.", no_args_is_help=True)
 for _point_function in (show, create, change, maintenance, fault, retire):

@@ -10,7 +10,8 @@ import typer
 from nodes.clients.commands.command import CommandContext, KeyOption
 from nodes.clients.commands.network import check_point_id, time_zones_of
 from nodes.clients.commands.tables import reservations_table, sessions_table
-from nodes.clients.descriptions import cost_so_far, idle_note, point_status, price_of
+from nodes.clients.commands.waiting import AnyOption, PointArgument, WaitOption, find_place, waiting_api
+from nodes.clients.descriptions import cost_so_far, idle_note, outcome_text, point_status, price_of
 from nodes.clients.errors import (
     OUTCOME_NONE,
     PROBLEM_PREFIX,
@@ -24,7 +25,7 @@ from nodes.clients.errors import (
 from nodes.clients.input import parse_stops, parse_thousandths
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import now_ms, parse_duration_ms, parse_time_ms
-from nodes.domain.ids import is_point_id, is_reservation_id, is_session_id, is_trip_id, point_of
+from nodes.domain.ids import is_entry_id, is_point_id, is_reservation_id, is_session_id, is_trip_id, point_of
 
 if TYPE_CHECKING:
     from nodes.clients.objects import ApiObject, Reservation, Session, Trip
@@ -54,7 +55,7 @@ def _parse_needs(leave: str | None, want_kwh: str | None, from_ms: int) -> dict[
 
 async def reserve(
     context: CommandContext,
-    point: Annotated[str, typer.Argument(help="Id of a point, such as server1.centro-01.")],
+    point: PointArgument,
     start: Annotated[
         str | None, typer.Option("--from", metavar="TIME", help="Start: 18:00, +20m or RFC 3339. Default: now.")
     ] = None,
@@ -67,12 +68,17 @@ async def reserve(
     key: KeyOption = None,
     leave: _LeaveOption = None,
     want_kwh: _WantOption = None,
+    is_any: AnyOption = False,
+    wait: WaitOption = False,
 ) -> None:
     """Reserve a window on a point. A reservation from now on is shortened if another one follows.
 
-    If the time is taken, the exit code is 4 and the next free window is printed.
+    If the time is taken, the exit code is 4 and the next free window is printed. With --any or --wait, nothing is
+    shortened. A place in line is printed with its position, and the exit code is 0.
     """
-    check_point_id(point)
+    from nodes.clients.objects import Entry
+
+    place = await find_place(context, point, is_any)
     driver_id = await context.driver()
     requested_ms = parse_duration_ms(duration)
     window = {"duration_s": parse_duration_ms(duration) // 1000}
@@ -82,15 +88,20 @@ async def reserve(
         requested_ms = end_ms - start_ms
         window = {"start_ms": start_ms, "end_ms": end_ms}
     needs = _parse_needs(leave, want_kwh, window.get("start_ms", context.now_ms))
+    api = waiting_api(context)
     try:
-        reservation = await context.network.reserve(point, driver_id, **window, key=key, **needs)
+        booking = await api.reserve(place, driver_id, wait=wait, key=key, **window, **needs)
     except Refused as refusal:
         if not or_next or refusal.alternative is None:
             raise
         # Another request, so it needs another key: the node would answer the same key with the same refusal.
         start_ms, end_ms = refusal.alternative
-        reservation = await context.network.reserve(point, driver_id, start_ms=start_ms, end_ms=end_ms, **needs)
-    await _print_reserved(context, reservation, requested_ms)
+        booking = await api.reserve(place, driver_id, start_ms=start_ms, end_ms=end_ms, **needs)
+    if isinstance(booking, Entry):
+        text = outcome_text(booking, context.localizer, context.now_ms)
+        context.print_object(booking, f"{text}\n{plain(booking.id)}")
+    else:
+        await _print_reserved(context, booking, requested_ms)
 
 
 async def move(
@@ -147,11 +158,16 @@ async def _print_reserved(
 
 async def cancel(
     context: CommandContext,
-    what: Annotated[str, typer.Argument(metavar="RESERVATION|TRIP", help="Id of a reservation or trip.")],
+    what: Annotated[
+        str, typer.Argument(metavar="RESERVATION|TRIP|ENTRY", help="Id of a reservation, trip or place in line.")
+    ],
     key: KeyOption = None,
 ) -> None:
-    """Cancel a reservation, or all stops of a trip, as far as their terms allow."""
-    if is_trip_id(what):
+    """Cancel a reservation, or all stops of a trip, as far as their terms allow; or leave a line."""
+    if is_entry_id(what):
+        entry = await waiting_api(context).leave(what)
+        context.print_object(entry, outcome_text(entry, context.localizer, context.now_ms))
+    elif is_trip_id(what):
         trip = await context.network.cancel_trip(what, context.settings.driver, key=key)
         context.print_object(trip, f"{plain(trip.id)}: {context.localizer.status(trip.status)}")
     elif is_reservation_id(what):

@@ -65,7 +65,10 @@ async def _set(
         list[str] | None, typer.Option(metavar="POINT", help="Take a point out; may be repeated.")
     ] = None,
 ) -> None:
-    """Create or change a site. A file replaces its definition; without one, what isn't given stays."""
+    """Create or change a site. A file replaces its definition; without one, what isn't given stays.
+
+    A site without a limit has no power control: drivers ask it for any point, and wait in its line.
+    """
     api = _sites(context, site)
     document = None if file is None else read(file)
     definition: dict[str, Any] = {}
@@ -245,7 +248,8 @@ def _sites_table(sites: "Iterable[Site]", localizer: Localizer, now_ms: int) -> 
             f"{plain(each.name)}: {_limit_text(each, localizer)}, {localizer.span(each.start_ms, each.end_ms, now_ms)}"
             for each in site.grid_limits
         )
-        cells = (plain(site.id), _limit_text(site, localizer), str(len(site.points)), plain(site.scheduler))
+        limit = _limit_text(site, localizer)
+        cells = (plain(site.id), limit or "–", str(len(site.points)), plain(site.scheduler) if limit else "–")
         table.add_row(*map(Text, cells), Text("\n".join(grid_limits) or "–"))
     return table
 

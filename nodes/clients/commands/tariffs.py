@@ -192,6 +192,18 @@ async def _set_group(
     _print_group(context, await _api(context, group).group("PUT", group, body={"drivers": drivers or []}))
 
 
+async def _points_group(
+    context: CommandContext,
+    group: _Group,
+    points: Annotated[list[str] | None, typer.Argument(metavar="[POINT]...", help="Points' ids.")] = None,
+) -> None:
+    """Replace the points that only a group's drivers may use. Without any, it has none."""
+    api = _api(context, group)
+    present = await api.group("GET", group)
+    body = {"drivers": present.drivers, "points": points or []}
+    _print_group(context, await api.group("PUT", group, body=body, if_version=present.raw.get("version")))
+
+
 async def _add_group(context: CommandContext, group: _Group, drivers: _Drivers) -> None:
     """Add drivers to a group."""
     _print_group(context, [await _api(context, group).group("PUT", group, "drivers", each) for each in drivers][-1])
@@ -203,7 +215,7 @@ async def _remove_group(context: CommandContext, group: _Group, drivers: _Driver
 
 
 async def _delete_group(context: CommandContext, group: _Group) -> None:
-    """Delete a group that no tariff names."""
+    """Delete a group that has no points, and that no tariff names."""
     deleted = await _api(context, group).group("DELETE", group)
     context.print_object(deleted, context.localizer("site_deleted", site=group))
 
@@ -215,7 +227,10 @@ def _print_group(context: CommandContext, group: "Group") -> None:
 def _groups_table(groups: "Iterable[Group]", localizer: Localizer, _now_ms: int) -> Table:
     table = _table(localizer, "card_group", "group_drivers")
     for group in groups:
-        table.add_row(Text(plain(group.id.rpartition(".")[0])), Text(", ".join(map(plain, group.drivers)) or "–"))
+        members = ", ".join(map(plain, group.drivers)) or "–"
+        if group.points:
+            members += "\n" + localizer("group_points", names=", ".join(map(plain, group.points)))
+        table.add_row(Text(plain(group.id.rpartition(".")[0])), Text(members))
     return table
 
 
@@ -223,6 +238,6 @@ tariff = _group("Tariffs: what a charge would cost; and for operators, their ver
 for _function in (_list, _show, _quote, _set, _assign, _versions, _delete):
     add_command(tariff, _function, _function.__name__.lstrip("_"))
 
-group = _group("Groups of drivers, to which a tariff can give prices of their own. For operators.")
-for _group_function in (_list_groups, _set_group, _add_group, _remove_group, _delete_group):
+group = _group("Groups of drivers, which can have prices and points of their own. For operators.")
+for _group_function in (_list_groups, _set_group, _add_group, _remove_group, _points_group, _delete_group):
     add_command(group, _group_function, _group_function.__name__.split("_")[1])

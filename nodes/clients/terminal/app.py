@@ -16,6 +16,7 @@ from nodes.clients.terminal.operator_actions import OperatorActions
 from nodes.clients.terminal.panes import MinePane, NodesPane, OperatorPane, TripPane
 from nodes.clients.terminal.points_pane import MEDIUM_COLUMNS, WIDE_COLUMNS, PointsPane
 from nodes.clients.terminal.station_actions import StationActions
+from nodes.clients.terminal.waiting_actions import WaitingActions
 from nodes.clients.times import now_ms
 
 _OF_OPERATORS = ("operator", "stations")
@@ -23,12 +24,14 @@ KEYS: tuple[tuple[str, str, str, tuple[str, ...]], ...] = (
     ("slash", "filter", "key.filter", ("points", "operator")),
     ("f", "free_only", "key.free", ("points",)),
     ("r", "reserve", "key.reserve", ("points",)),
+    ("e", "repeat", "key.repeat", ("points",)),
     ("c", "charge", "key.charge", ("points", "mine")),
     ("t", "add_stop", "key.add", ("points",)),
     ("right_square_bracket", "day(1)", "key.day", ("points",)),
     ("left_square_bracket", "day(-1)", "", ("points",)),
     ("w", "watch", "key.watch", ("mine",)),
     ("x", "cancel", "key.cancel", ("mine",)),
+    ("d", "cancel_days", "key.days", ("mine",)),
     ("o", "past", "key.over", ("mine",)),
     ("p", "plan", "key.plan", ("trip",)),
     ("a", "take", "key.take", ("trip",)),
@@ -63,6 +66,7 @@ class ClientApp(BaseApp):
     def __init__(self, network: Network, driver: str | None, localizer: Localizer) -> None:
         super().__init__(network, localizer)
         self.driver_actions = DriverActions(self)
+        self.waiting_actions = WaitingActions(self)
         self.operator_actions = OperatorActions(self)
         self.station_actions = StationActions(self)
         self._driver_option = driver
@@ -194,6 +198,15 @@ class ClientApp(BaseApp):
         if (point := self.query_one(PointsPane).selected) is not None:
             self.driver_actions.reserve(point)
 
+    def action_repeat(self) -> None:
+        """Reserve the selected point, or any of its site, every week."""
+        if (point := self.query_one(PointsPane).selected) is not None:
+            self.run_worker(self.waiting_actions.repeat(point), group="act")
+
+    def action_cancel_days(self) -> None:
+        """Cancel the reservations and entries of a range of days."""
+        self.run_worker(self.waiting_actions.cancel_days(), group="act")
+
     def action_add_stop(self) -> None:
         """Add the selected point to the trip."""
         if (point := self.query_one(PointsPane).selected) is not None:
@@ -214,9 +227,12 @@ class ClientApp(BaseApp):
             self.driver_actions.watch(session)
 
     def action_cancel(self) -> None:
-        """Cancel the selected reservation; for a session, open its dialog, which can end it."""
-        selected = self.query_one(MinePane).selected
-        if isinstance(selected, Session):
+        """Cancel the selected reservation or entry; for a session, open its dialog, which can end it."""
+        pane = self.query_one(MinePane)
+        selected = pane.selected
+        if pane.selected_entry is not None:
+            self.run_worker(self.waiting_actions.leave(pane.selected_entry), group="act")
+        elif isinstance(selected, Session):
             self.driver_actions.watch(selected)
         elif selected is not None and selected.is_open:
             self.driver_actions.cancel(selected)

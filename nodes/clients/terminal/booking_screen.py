@@ -2,21 +2,24 @@
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Generic, TypeVar
 
+from rich.text import Text
 from textual import work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
-from textual.widgets import Button, Input, Label, Static
+from textual.widgets import Button, Checkbox, Input, Label, Static
 
 from nodes.clients.api import new_key
 from nodes.clients.errors import OUTCOME_UNKNOWN, BadInput, ClientError, Problem
-from nodes.clients.output import Localizer
+from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.widgets import Dialog, show_text, text_widget
 from nodes.clients.times import local_time, now_ms, parse_duration_ms, parse_time_ms
 
 T = TypeVar("T")
+_WAITABLE = frozenset({"site-full", "window-taken", "others-waiting"})
+"""The refusals after which a driver can wait."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -26,6 +29,9 @@ class WindowRequest:
     start_ms: int | None
     length_ms: int
     key: str
+    is_any: bool = False
+    """For any point of the site."""
+    wait: bool = False
 
 
 class BookingScreen(Dialog[T], Generic[T]):
@@ -33,7 +39,7 @@ class BookingScreen(Dialog[T], Generic[T]):
 
     ``start`` and ``length`` are the initial texts of the fields, ``label`` is the submit button's. ``start`` None: from now
     on, without a field. ``zone_name``: the point's time zone. If ``send`` raises a refusal with an alternative window, a
-    button offers it.
+    button offers it. ``site_name``: offer any point of that site, as the default. ``may_wait``: offer the line.
     """
 
     BINDINGS = [("escape", "leave", "")]
@@ -48,6 +54,8 @@ class BookingScreen(Dialog[T], Generic[T]):
         length: str,
         send: Callable[[WindowRequest], Awaitable[T]],
         zone_name: str | None = None,
+        site_name: str | None = None,
+        may_wait: bool = False,
     ) -> None:
         super().__init__()
         self._heading = title
@@ -57,8 +65,10 @@ class BookingScreen(Dialog[T], Generic[T]):
         self._length = length
         self._send = send
         self._zone_name = zone_name
+        self._site_name = site_name
+        self._may_wait = may_wait
         self._offer: tuple[int, int] | None = None
-        self._last: tuple[tuple[str, str], WindowRequest] | None = None
+        self._last: tuple[tuple[str, str, bool, bool], WindowRequest] | None = None
         """Input and request of an attempt whose outcome is unknown. The same input repeats it with the same key."""
 
     def compose(self) -> ComposeResult:
@@ -71,15 +81,19 @@ class BookingScreen(Dialog[T], Generic[T]):
                 yield Input(self._start, id="from", compact=True)
             yield Label(localizer("ask.for" if self._start is not None else "ask.length"), markup=False)
             yield Input(self._length, id="for", compact=True)
+            if self._site_name is not None:
+                yield Checkbox(Text(localizer("place.any", site=plain(self._site_name))), value=True, compact=True)
             yield text_widget("preview")
             yield text_widget("message")
             with Horizontal(classes="buttons"):
                 yield Button(self._label, id="submit", compact=True, variant="primary")
                 yield Button(localizer("key.take"), id="take", compact=True, variant="success")
+                yield Button(localizer("key.wait"), id="wait", compact=True)
                 yield Button(localizer("key.back"), id="leave", compact=True)
 
     def on_mount(self) -> None:
-        """Hide the button for an offer."""
+        """Hide the buttons that follow a refusal."""
+        self.query_one("#wait").display = False
         self.query_one("#take").display = False
 
     def on_input_changed(self) -> None:
@@ -100,13 +114,13 @@ class BookingScreen(Dialog[T], Generic[T]):
         self._submit()
 
     def on_button_pressed(self, event: Button.Pressed) -> None:
-        """Submit the form, accept the offered window, or leave."""
+        """Submit the form, accept the offered window, wait in line, or leave."""
         if event.button.id == "take" and self._offer is not None:
             start_ms, end_ms = self._offer
             self.query_one("#from", Input).value = f"{local_time(start_ms):%Y-%m-%dT%H:%M:%S.%f%z}"
-            self._send_request(WindowRequest(start_ms, end_ms - start_ms, new_key()))
-        elif event.button.id == "submit":
-            self._submit()
+            self._send_request(WindowRequest(start_ms, end_ms - start_ms, new_key(), self._is_any))
+        elif event.button.id in ("submit", "wait"):
+            self._submit(wait=event.button.id == "wait")
         else:
             self.dismiss(None)
 
@@ -115,11 +129,15 @@ class BookingScreen(Dialog[T], Generic[T]):
         start = "" if self._start is None else self.query_one("#from", Input).value
         return start, self.query_one("#for", Input).value
 
-    def _submit(self) -> None:
-        typed = self._typed
-        if self._last is None or self._last[0] != typed:
+    @property
+    def _is_any(self) -> bool:
+        return self._site_name is not None and self.query_one(Checkbox).value
+
+    def _submit(self, *, wait: bool = False) -> None:
+        chosen = (*self._typed, self._is_any, wait)
+        if self._last is None or self._last[0] != chosen:
             try:
-                self._last = typed, _parse_window(*typed)
+                self._last = chosen, replace(_parse_window(*self._typed), is_any=self._is_any, wait=wait)
             except BadInput as error:
                 self._show_message(self._localizer.explain(error, now_ms()), is_error=True)
                 return
@@ -144,8 +162,13 @@ class BookingScreen(Dialog[T], Generic[T]):
             text += "\n" + self._localizer.offer(self._offer, now, self._zone_name)
         self._show_message(text, is_error=True)
         take.display = self._offer is not None
+        wait = self.query_one("#wait", Button)
+        if error.outcome != OUTCOME_UNKNOWN:  # otherwise the same button must repeat the request
+            wait.display = self._may_wait and isinstance(error, Problem) and error.kind in _WAITABLE
         if self._offer is not None:
             take.focus()
+        elif wait.display:
+            wait.focus()
 
 
 def _parse_window(start: str, length: str) -> WindowRequest:

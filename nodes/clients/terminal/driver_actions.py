@@ -5,10 +5,10 @@ from collections.abc import Awaitable, Callable
 from typing import Any, TypeVar
 
 from nodes.clients.api import Network, StopRequest
-from nodes.clients.descriptions import price_of
+from nodes.clients.descriptions import outcome_text, price_of
 from nodes.clients.errors import OUTCOME_NONE, ClientError, Problem, TemporaryFailure, Unreachable
 from nodes.clients.input import driver_of
-from nodes.clients.objects import Point, Reservation, Session
+from nodes.clients.objects import Entry, Point, Reservation, Session
 from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.base_app import BaseApp
 from nodes.clients.terminal.booking_screen import BookingScreen, WindowRequest
@@ -17,6 +17,7 @@ from nodes.clients.terminal.forms import ConfirmScreen
 from nodes.clients.terminal.panes import TripPane
 from nodes.clients.terminal.state import STOPS_MAX, AppState
 from nodes.clients.times import local_time, next_minute_ms, now_ms
+from nodes.clients.waiting_api import Waiting, any_point_like
 
 T = TypeVar("T")
 
@@ -58,6 +59,12 @@ class Actions:
                 self._app.live.refresh_soon()
             return None
 
+    def _has_driver(self) -> bool:
+        """Whether the driver is known; shows a message if not."""
+        if not self._state.driver_id:
+            self._app.show_message(self._localizer("no_driver"), is_error=True)
+        return bool(self._state.driver_id)
+
 
 class DriverActions(Actions):
     """Reserve, charge, cancel, and plan trips. Public methods return at once and start a dialog or a worker."""
@@ -67,33 +74,46 @@ class DriverActions(Actions):
         self._network = app.network
 
     def reserve(self, point: Point) -> None:
-        """Ask for a window and reserve it."""
+        """Ask for a window, and reserve it or wait for it."""
 
-        async def send(request: WindowRequest) -> Reservation:
-            driver_id = self._state.driver_id
-            if request.start_ms is None:
-                duration_s = request.length_ms // 1000
-                return await self._network.reserve(point.id, driver_id, duration_s=duration_s, key=request.key)
-            start_ms = request.start_ms
-            end_ms = request.start_ms + request.length_ms
-            return await self._network.reserve(point.id, driver_id, start_ms=start_ms, end_ms=end_ms, key=request.key)
+        async def send(request: WindowRequest) -> Reservation | Entry:
+            place = any_point_like(point) if request.is_any else {"point_id": point.id}
+            window = {"duration_s": request.length_ms // 1000}
+            if request.start_ms is not None:
+                window = {"start_ms": request.start_ms, "end_ms": request.start_ms + request.length_ms}
+            api = Waiting(self._network)
+            return await api.reserve(place, self._state.driver_id, wait=request.wait, key=request.key, **window)
 
-        def done(reservation: Reservation | None) -> None:
-            if reservation is not None:
-                self._state.reservations[reservation.id] = reservation
-                window = self._window(reservation)
-                price = price_of(reservation, self._localizer)
-                text = self._localizer("confirmed", point=plain(point.name), window=window, price=price)
-                self._app.show_message(text)
-                self._app.show("mine", "points")
-                self._app.live.refresh_soon(point.id)
+        def done(booking: Reservation | Entry | None) -> None:
+            if booking is None:
+                return
+            if isinstance(booking, Entry):
+                self._state.entries[booking.id] = booking
+                text = outcome_text(booking, self._localizer, now_ms())
+            else:
+                self._state.reservations[booking.id] = booking
+                name = self._point_name(booking.point_id)
+                price = price_of(booking, self._localizer)
+                text = self._localizer("confirmed", point=name, window=self._window(booking), price=price)
+            self._app.show_message(text)
+            self._app.show("mine", "points")
+            self._app.live.refresh_soon(booking.point_id or point.id)
 
         if self._has_driver():
             title = self._localizer("ask.reserve", point=plain(point.name))
             label = self._localizer("key.reserve")
             start = _input_text(point.next_free.start_ms, self._localizer)
+            is_at_home = self._state.is_at_home(point)
             screen = BookingScreen(
-                title, label, self._localizer, start, _DEFAULT_DURATION, send, zone_name=point.time_zone
+                title,
+                label,
+                self._localizer,
+                start,
+                _DEFAULT_DURATION,
+                send,
+                zone_name=point.time_zone,
+                site_name=point.site_name if is_at_home else None,
+                may_wait=is_at_home,
             )
             self._app.push_screen(screen, done)
 
@@ -264,12 +284,6 @@ class DriverActions(Actions):
     def _point_name(self, point_id: str) -> str:
         point = self._state.points.get(point_id)
         return plain(point_id if point is None else point.name)
-
-    def _has_driver(self) -> bool:
-        """Whether the driver is known; shows a message if not."""
-        if not self._state.driver_id:
-            self._app.show_message(self._localizer("no_driver"), is_error=True)
-        return bool(self._state.driver_id)
 
 
 async def resolve_user(option: str | None, network: Network, state: AppState) -> None:

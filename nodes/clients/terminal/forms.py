@@ -7,18 +7,17 @@ from typing import TypeVar
 from rich.text import Text
 from textual import work
 from textual.app import ComposeResult
-from textual.containers import Horizontal, Vertical
+from textual.containers import Horizontal, Vertical, VerticalScroll
 from textual.widget import Widget
 from textual.widgets import Button, Input, Label, Select, Static
 
 from nodes.clients.api import new_key
 from nodes.clients.errors import OUTCOME_UNKNOWN, BadInput, ClientError
-from nodes.clients.objects import ApiObject
 from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.widgets import Dialog, text_widget
 from nodes.clients.times import now_ms
 
-T = TypeVar("T", bound=ApiObject)
+T = TypeVar("T")
 Values = dict[str, str]
 """Text in each field of a form."""
 
@@ -38,7 +37,7 @@ class ConfirmScreen(Dialog[str]):
     def compose(self) -> ComposeResult:
         """Create the widgets."""
         with Vertical(classes="dialog"):
-            yield Static(self._question, markup=False)
+            yield VerticalScroll(Static(self._question, markup=False), classes="text")
             with Horizontal(classes="buttons"):
                 for value, label in self._answers:
                     yield Button(label, id=f"answer-{value}", compact=True)

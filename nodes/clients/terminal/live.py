@@ -6,12 +6,13 @@ from contextlib import aclosing, suppress
 from enum import Enum
 
 from nodes.clients.api import ListResult, Network, look_up
-from nodes.clients.errors import ClientError, NotAllowed
+from nodes.clients.errors import ClientError, NotAllowed, NotFound
 from nodes.clients.event_stream import Connected, Disconnected, EventStream, ReceivedEvent
 from nodes.clients.objects import Json, Point, Reservation, Session, is_unfinished
 from nodes.clients.tariff_api import learn_tariffs
 from nodes.clients.terminal.state import POINTS_MAX, AppState
 from nodes.clients.times import now_ms
+from nodes.clients.waiting_api import Waiting
 from nodes.domain.ids import is_point_id
 
 _DEBOUNCE_S = 0.15
@@ -126,7 +127,8 @@ class LiveUpdates:
                     if point.retired_ms is not None:
                         del self.state.points[point.id]
                 self._changed(StatePart.POINTS)
-            if read_all or now_s >= self._bookings_due_s or any(map(self.state.is_mine, point_ids)):
+            may_concern_driver = bool(self.state.entries) or any(map(self.state.is_mine, point_ids))
+            if read_all or now_s >= self._bookings_due_s or may_concern_driver:
                 await self._read_bookings()
             await self._read_tariffs()
         except ClientError as error:
@@ -180,6 +182,9 @@ class LiveUpdates:
         if not driver_id:
             return
         self._bookings_due_s = now_s + _BOOKINGS_INTERVAL_S
+        with suppress(NotFound):  # older nodes have no waiting lists
+            entries = await Waiting(self.network).entries(driver_id)
+            state.entries = {entry.id: entry for entry in entries.items}
         reservations = await self.network.reservations(driver_id, active=True)
         sessions = await self.network.sessions(driver_id, active=True)
         # What was open and is no longer listed has ended, or its node did not answer: reading it by id tells which.

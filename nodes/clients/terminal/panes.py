@@ -6,9 +6,18 @@ from textual.containers import Horizontal, VerticalScroll
 from textual.widgets import Input
 
 from nodes.clients.api import StopRequest
-from nodes.clients.descriptions import cost_so_far, point_sheet, price_of, session_status, shown_status, style_of
+from nodes.clients.descriptions import (
+    cost_so_far,
+    outcome_text,
+    point_sheet,
+    price_of,
+    session_status,
+    shown_status,
+    style_of,
+    wanted_time,
+)
 from nodes.clients.errors import NotAllowed
-from nodes.clients.objects import KnownNode, Point, Reservation, Session, is_unfinished, order_in_lists
+from nodes.clients.objects import Entry, KnownNode, Point, Reservation, Session, is_unfinished, order_in_lists
 from nodes.clients.output import Localizer, plain
 from nodes.clients.terminal.keyed_table import Cells, KeyedTable
 from nodes.clients.terminal.live import LiveUpdates
@@ -47,7 +56,7 @@ class StatusBar(Horizontal):
 
 
 class MinePane(Pane):
-    """The driver's charging sessions and reservations. ``past``: whether past ones are shown."""
+    """The driver's charging sessions, reservations and waiting entries. ``past``: whether past ones are shown."""
 
     ID = "mine-pane"
     past = False
@@ -64,8 +73,13 @@ class MinePane(Pane):
         key = self.table.selected or ""
         return self._state.sessions.get(key) or self._state.reservations.get(key)
 
+    @property
+    def selected_entry(self) -> Entry | None:
+        """The waiting entry under the cursor."""
+        return self._state.entries.get(self.table.selected or "")
+
     def show(self, now_ms: int) -> None:
-        """Show the present state: what is running, then what is ahead, then what is over."""
+        """Show the present state: what waits, what is running, then what is ahead, then what is over."""
         localizer = self._localizer
         state = self._state
         headers = (
@@ -84,7 +98,8 @@ class MinePane(Pane):
         }
         wanted = (each for each in bookings if is_unfinished(each) or self.past or each.id in withdrawn)
         shown = sorted(wanted, key=order_in_lists)
-        rows = {each.id: self._row(each, now_ms) for each in shown}
+        rows = {entry.id: self._entry_row(entry, now_ms) for entry in state.entries.values()}
+        rows |= {each.id: self._row(each, now_ms) for each in shown}
         self.table.fill(headers, rows, needed=4)
         driver = localizer("driver") + ": " + plain(state.driver_id or "?")
         show_text(self, "mine-head", driver if rows else f"{driver} · {localizer('no_mine')}")
@@ -95,6 +110,8 @@ class MinePane(Pane):
         selected = self.selected
         localizer = self._localizer
         lines = []
+        if self.selected_entry is not None:
+            lines.append(outcome_text(self.selected_entry, localizer, at_ms))
         if selected is not None:
             point = self._state.points.get(selected.point_id)
             if point is not None:
@@ -110,6 +127,8 @@ class MinePane(Pane):
                 limits = (("cancel_until", selected.cancel_until_ms), ("no_show_at", selected.no_show_ms))
                 shown = [localizer(key, when=localizer.moment(ms, at_ms)) for key, ms in limits if ms is not None]
                 lines += ["; ".join(shown)] * bool(shown)
+                if selected.entry_id is not None:
+                    lines.append(localizer("waiting.booked"))
             trip = "" if reservation is None or reservation.trip_id is None else plain(reservation.trip_id)
             lines.append(plain(selected.id) + (f" · {localizer('trip').lower()} {trip}" if trip else ""))
         show_text(self, "mine-sheet", "\n".join(lines))
@@ -145,6 +164,15 @@ class MinePane(Pane):
                 )
             ),
             self._trip_cell(reservation),
+        )
+
+    def _entry_row(self, entry: Entry, now_ms: int) -> Cells:
+        return (
+            self._point_cell(entry.point_id or entry.site_id or ""),
+            Text(wanted_time(entry, self._localizer, now_ms)),
+            Text(self._localizer("waiting.short", position=entry.position), "yellow"),
+            Text(""),
+            Text(""),
         )
 
     def _energy(self, session: Session) -> str:

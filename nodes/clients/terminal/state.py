@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 
 from nodes.clients.api import StopRequest, new_key
 from nodes.clients.errors import Problem
-from nodes.clients.objects import Calendar, Identity, KnownNode, Point, Reservation, Session, Station
+from nodes.clients.objects import Calendar, Entry, Identity, KnownNode, Point, Reservation, Session, Station
 
 POINTS_MAX = 5_000
 """Points that are read; filters search only these."""
@@ -130,6 +130,8 @@ class AppState:
     """When ``nodes`` was read, by this machine's clock."""
     reservations: dict[str, Reservation] = field(default_factory=dict)
     sessions: dict[str, Session] = field(default_factory=dict)
+    entries: dict[str, Entry] = field(default_factory=dict)
+    """Those that are waiting."""
     calendar: Calendar | None = None
     """Calendar of the selected point."""
     draft: TripDraft = field(default_factory=TripDraft)
@@ -154,6 +156,10 @@ class AppState:
         """Return the name for the status bar: the driver, else the token's subject, else nothing."""
         subject = "" if self.identity is None or self.identity.sub is None else self.identity.sub
         return self.driver_id or subject
+
+    def is_at_home(self, point: Point) -> bool:
+        """Whether the driver may ask for any point, and wait. A partner's driver can only reserve a named point."""
+        return self.identity is None or self.identity.nodes is None or point.node in self.identity.nodes
 
     def matching(self, wanted: PointFilter) -> list[Point]:
         """Return the points that match a filter, in order of id."""

@@ -1,0 +1,107 @@
+"""Typed client for any point of a site, waiting lists, and weekly reservations."""
+
+from collections.abc import Sequence
+from datetime import date
+from typing import Any
+
+from nodes.clients.api import ListResult, Network, new_key, read_items
+from nodes.clients.errors import Problem, Refused, problem_from
+from nodes.clients.objects import ApiObject, Entry, Json, Point, Reservation
+from nodes.clients.times import local_time
+
+
+class DayResult(ApiObject):
+    """The response for one day of a weekly request."""
+
+    day: str
+    status: int
+    body: Json
+
+    @property
+    def outcome(self) -> Reservation | Entry | Problem:
+        """What the day's own request would have returned or raised."""
+        if self.status >= 400:
+            return problem_from(self.status, self.body, None)
+        return _read_booking(self.status, self.body)
+
+
+def any_point_like(point: Point) -> Json:
+    """Return the place for any point of this one's site that has the same connector; without a site, for itself."""
+    if point.site_id is None:
+        return {"point_id": point.id}
+    return {"site_id": point.site_id, "connector": point.connector}
+
+
+class Waiting:
+    """Drivers' requests that may end in a waiting list.
+
+    A ``place`` is ``{"point_id": …}``, or ``{"site_id": …}`` with an optional ``connector``. Keys are as in ``Network``.
+    """
+
+    def __init__(self, network: Network) -> None:
+        self._network = network
+        self._client = network.client
+
+    async def reserve(
+        self, place: Json, driver_id: str, *, wait: bool = False, key: str | None = None, **members: Any
+    ) -> Reservation | Entry:
+        """Reserve a point. If none is free, return an entry with ``wait``, and raise ``Refused`` without.
+
+        ``members``: the window and needs as in ``Network.reserve``, and ``wait_until_ms``.
+        """
+        body = {**place, "driver_id": driver_id, "wait": wait or None, **members}  # older nodes refuse ``wait``
+        reply = await self._client.ask("POST", "/v1/reservations", body=body, key=key or new_key())
+        return _read_booking(reply.status, reply.data)
+
+    async def weekly(
+        self,
+        place: Json,
+        driver_id: str,
+        *,
+        days: Sequence[str],
+        start: str,
+        end: str,
+        first_day: date,
+        last_day: date,
+        wait: bool = False,
+        key: str | None = None,
+    ) -> list[DayResult]:
+        """Reserve from ``start`` to ``end`` (``08:00``, in the place's time zone) on weekdays such as ``mon``."""
+        body = {**place, "driver_id": driver_id, "days": days, "start": start, "end": end}
+        body |= {"first_day": first_day, "last_day": last_day, "wait": wait}
+        reply = await self._client.ask("POST", "/v1/reservations/weekly", body=body, key=key or new_key())
+        return read_items(DayResult, reply.data)
+
+    async def entries(self, driver_id: str) -> ListResult:
+        """Return a driver's waiting entries on all nodes, oldest first."""
+        return await self._network.collect(Entry, "/v1/waiting", {"driver_id": driver_id})
+
+    async def leave(self, entry_id: str) -> Entry:
+        """Leave the line. Raises ``Refused`` if the entry has been booked."""
+        return await self._network.read(Entry, "DELETE", f"/v1/waiting/{entry_id}")
+
+    async def between(self, driver_id: str, first_day: date, last_day: date) -> ListResult:
+        """Return the entries and unused reservations that begin on these local days, without the stops of trips."""
+        entries = await self.entries(driver_id)
+        held = await self._network.reservations(driver_id, active=True)
+        unused = [item for item in held.items if item.status == "RESERVED" and item.trip_id is None]
+        bookings = sorted(entries.items + unused, key=_start_ms)
+        chosen = [item for item in bookings if first_day <= local_time(_start_ms(item)).date() <= last_day]
+        return ListResult(chosen, held.errors or entries.errors)
+
+    async def cancel(self, booking: Reservation | Entry) -> Reservation | Entry | Problem:
+        """Cancel a reservation or leave a line. A refusal is returned, so that a caller can go on with other days."""
+        try:
+            if isinstance(booking, Entry):
+                return await self.leave(booking.id)
+            return await self._network.cancel(booking.id, booking.driver_id)
+        except Refused as refusal:
+            return refusal
+
+
+def _read_booking(status: int, body: object) -> Reservation | Entry:
+    return Entry.read(body) if status == 202 else Reservation.read(body)
+
+
+def _start_ms(booking: Reservation | Entry) -> int:
+    return booking.start_ms or booking.created_ms
