@@ -10,6 +10,8 @@ from typing import Any
 
 from sim.worlds.process import free_port
 from tests.nodes.forked import Forked
+from tests.nodes.web.network import done
+from tests.support.waiting import wait_until
 
 START_S = 120
 """Time limit for starting: processes start slowly on a machine with busy cores."""
@@ -89,3 +91,10 @@ def wait_for_points(node: NodeProcess, count: int) -> None:
 def get(node: NodeProcess, path: str) -> Any:
     with urllib.request.urlopen(node.url + path, timeout=30) as answer:
         return json.load(answer)
+
+
+def open_yard(nodes: tuple[NodeProcess, NodeProcess]) -> None:
+    """Make ``server2.a`` and ``server2.b`` a site without a limit, and wait until the first node knows that."""
+    site = {"name": "[b]Yard", "time_zone": "UTC", "points": ["a", "b"]}
+    done(f"{nodes[1].url}/v1/sites/server2.yard", "PUT", site)
+    wait_until(lambda: get(nodes[0], "/v1/points/server2.a").get("site_id"))

@@ -60,6 +60,7 @@ REQUIRED = {
     objects.Point: "as_of_ms currency id location maintenance max_power_w name next_free node price_per_kwh_minor stale status terms",
     objects.Reservation: "currency driver_id end_ms id point_id price_per_kwh_minor start_ms status",
     objects.Session: "cost_minor currency driver_id energy_wh id max_power_w point_id price_per_kwh_minor reservation_id started_ms status",
+    objects.Entry: "created_ms driver_id id status wait_until_ms",
     objects.Trip: "coordinator created_ms driver_id id status stops",
     objects.StationConnector: "",
     objects.Station: "connected connectors id node registration",

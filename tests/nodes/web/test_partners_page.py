@@ -10,6 +10,7 @@ import pytest
 
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible
 from tests.nodes.web.companies import LUA, NODES, Companies, running_companies
+from tests.nodes.web.driver_page import slot, to_tomorrow
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -150,6 +151,20 @@ def test_a_charge_at_a_partner_is_in_all_statements_and_can_be_disputed(
     assert bill_id in downloaded(statement.get_by_role("button", name="CSV"))
     driver.locator(".past.row", has_text=LUA).wait_for()
     assert_accessible(driver)
+
+
+def test_a_partners_driver_reserves_the_named_point_of_a_site(companies: Companies, user: BrowserUser) -> None:
+    set_terms(companies, BOTH_WAYS)
+    companies.send("lua", "PUT", "sites/server2.yard", {"points": ["server2.porto"]})
+    companies.open(user, "lua", "driver", "point/server2.porto").get_by_label("Where").wait_for()
+    page = companies.open(user, "sol", "driver", "point/server2.porto", width=390)
+    to_tomorrow(page)
+    slot(page, "09:00").click()
+    assert page.get_by_label("Where").is_hidden()
+    assert page.get_by_role("button", name="Repeat every week").is_hidden()
+    page.get_by_role("button", name="Reserve", exact=True).click()
+    page.get_by_text("Reserved: tomorrow 09:00").wait_for()
+    companies.send("lua", "DELETE", "sites/server2.yard")
 
 
 def test_an_older_partner_and_a_doubled_card_are_explained(companies: Companies, user: BrowserUser) -> None:

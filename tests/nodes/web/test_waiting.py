@@ -1,0 +1,155 @@
+"""Drivers get any point of a site, wait in line and repeat; operators see the day, and keep points for groups."""
+
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from typing import Any
+from uuid import uuid4
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_conflict, press_and_confirm
+from tests.nodes.web.driver_page import slot
+from tests.nodes.web.network import HOUR_MS, ask, done, node
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+SITE = "server1.yard"
+SITE_NAME = "Yard <b>&</b>"
+BAYS = {"bay-1": "Bay 1", "bay-2": "Bay 2"}
+TODAY = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
+
+
+@pytest.fixture(scope="module")
+def url(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    """A node whose site has two bays and no limit. Each test has days of its own."""
+    server = node(tmp_path_factory.mktemp("waiting"), "server1", BAYS | {"gate": "Gate"})
+    try:
+        done(f"{server.url}/v1/sites/{SITE}", "PUT", {"name": SITE_NAME, "time_zone": "UTC", "points": list(BAYS)})
+        yield server.url
+    finally:
+        server.stop()
+
+
+def date_in(days: int) -> str:
+    return f"{TODAY + timedelta(days):%Y-%m-%d}"
+
+
+def book(url: str, driver: str, days: int, **more: Any) -> Any:
+    """Ask the site for 08:00 to 17:00, and return the reservation or the entry."""
+    start_ms = int((TODAY + timedelta(days)).timestamp() * 1000) + 8 * HOUR_MS
+    body = {"site_id": SITE, "driver_id": driver, "start_ms": start_ms, "end_ms": start_ms + 9 * HOUR_MS, "wait": True}
+    reply = ask(f"{url}/v1/reservations", "POST", body | more, Idempotency_Key=uuid4().hex)
+    assert reply.status < 300, reply.body
+    return reply.json
+
+
+def open_bay(user: BrowserUser, url: str, driver: str) -> Any:
+    return user.open(url, "/ui/#/point/server1.bay-1", width=390, zone="UTC", driver=driver, expects=is_conflict)
+
+
+def choose_morning(page: Any, days: int) -> None:
+    page.locator(f".days button[data-ms='{int((TODAY + timedelta(days)).timestamp() * 1000)}']").click()
+    slot(page, "09:00").click()
+
+
+def press(page: Any, name: str) -> None:
+    page.get_by_role("button", name=name, exact=True).last.click()
+
+
+def test_a_driver_gets_another_bay_waits_when_all_are_taken_and_is_booked(url: str, user: BrowserUser) -> None:
+    book(url, "Rui", 2)
+    holder = book(url, "Rui", 3)
+    book(url, "Rita", 3)
+    ahead = book(url, "Raul", 3)
+    page = open_bay(user, url, "Ana")
+    choose_morning(page, 2)
+    press(page, "Reserve")
+    page.get_by_text("Reserved: Bay 2, ").wait_for()
+
+    choose_morning(page, 3)
+    press(page, "Reserve")
+    press(page, "Wait in line")
+    page.get_by_text("You are number 2 in line").wait_for()
+    assert_accessible(page)
+    page.get_by_role("link", name="See my charging").click()
+    page.locator(".entry").get_by_text(f"Any point of {SITE_NAME}").wait_for()
+    assert_accessible(page)
+
+    done(f"{url}/v1/waiting/{ahead['id']}", "DELETE")
+    done(f"{url}/v1/reservations/{holder['id']}", "DELETE")
+    page.get_by_text("Cancelling it or not using it is free.").wait_for()
+    page.locator(".entry").wait_for(state="detached")
+
+
+def test_a_driver_waits_for_a_named_point_and_leaves_the_line(url: str, user: BrowserUser) -> None:
+    book(url, "Rui", 4)
+    page = open_bay(user, url, "Bia")
+    choose_morning(page, 4)
+    page.get_by_label("Where").select_option(label="Only Bay 1")
+    press(page, "Reserve")
+    press(page, "Wait in line")
+    page.get_by_role("link", name="See my charging").click()
+    page.locator(".entry").get_by_text("Bay 1").wait_for()
+    press_and_confirm(page.get_by_role("button", name="Leave the line"))
+    page.locator(".entry").wait_for(state="detached")
+    assert done(f"{url}/v1/waiting?driver_id=Bia")["items"] == []
+
+
+def test_a_week_is_repeated_with_a_result_for_each_day_and_some_days_are_cancelled(url: str, user: BrowserUser) -> None:
+    book(url, "Rui", 7)
+    book(url, "Rita", 7)
+    book(url, "Caio", 8)
+    page = open_bay(user, url, "Caio")
+    choose_morning(page, 6)
+    press(page, "Repeat every week")
+    for weekday in ("Sat", "Sun"):
+        page.get_by_role("dialog").get_by_role("button", name=weekday).click()
+    page.get_by_label("Last day").fill(date_in(9))
+    assert_accessible(page)
+    press(page, "Reserve")
+    page.get_by_text("Reserved: 2. Waiting: 1. Refused: 1.").wait_for()
+    results = [line.get_attribute("class") for line in page.locator(".day-list li").all()]
+    assert results == ["booked", "waiting", "refused", "booked"]
+    assert_accessible(page)
+
+    page.goto(f"{url}/ui/#/mine")
+    press(page, "Cancel several days")
+    page.get_by_label("First day").fill(date_in(7))
+    page.get_by_label("Last day").fill(date_in(8))
+    press(page, "Continue")
+    press(page, "Cancel all")
+    page.locator(".day-list").get_by_text("Cancelled").nth(1).wait_for()
+    assert len(done(f"{url}/v1/reservations?driver_id=Caio&active=true")["items"]) == 2
+    assert done(f"{url}/v1/waiting?driver_id=Caio")["items"] == []
+
+
+def test_an_operator_sees_a_day_of_the_site_and_removes_an_entry(url: str, user: BrowserUser) -> None:
+    entry = [book(url, driver, 21) for driver in ("Dora", "Davi", "<i>Edu</i>")][-1]
+    page = user.open(url, f"/ui/#/operator/reservations?day={date_in(20)}", width=390, zone="UTC")
+    page.get_by_text("Nobody is waiting for this day.").wait_for()
+    press(page, "Next day")
+    page.get_by_role("row").filter(has_text="Bay 2").get_by_text("08:00 \N{EN DASH} 17:00 · Davi").wait_for()
+    assert_accessible(page)
+    press_and_confirm(page.get_by_role("row").filter(has_text="<i>Edu</i>").get_by_role("button", name="Remove"))
+    page.get_by_text("Nobody is waiting for this day.").wait_for()
+    assert done(f"{url}/v1/waiting/{entry['id']}")["status"] == "CANCELED"
+
+
+def test_an_operator_makes_a_site_without_a_limit_and_keeps_its_point_for_a_group(url: str, user: BrowserUser) -> None:
+    page = user.open(url, "/ui/#/operator/points")
+    page.get_by_text("2 points, without a power limit").wait_for()
+    press(page, "New site")
+    page.get_by_role("dialog").get_by_label("Name", exact=True).fill("Entrance")
+    page.get_by_role("dialog").get_by_label("Gate").check()
+    press(page, "Save")
+    page.get_by_text("1 point, without a power limit").wait_for()
+
+    page.goto(f"{url}/ui/#/operator/tariffs")
+    press(page, "New group")
+    page.get_by_role("dialog").get_by_label("Name").fill("guards")
+    page.get_by_role("dialog").get_by_label("Gate").check()
+    assert_accessible(page)
+    press(page, "Save")
+    page.get_by_text("Its points: Gate").wait_for()
+    page.goto(f"{url}/ui/#/point/server1.gate")
+    page.get_by_text("Only for certain drivers").wait_for()
