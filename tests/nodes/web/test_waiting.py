@@ -6,10 +6,13 @@ from typing import Any
 from uuid import uuid4
 
 import pytest
+from aiosmtpd.controller import Controller
 
+from sim.worlds.process import free_port
 from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_conflict, press_and_confirm
 from tests.nodes.web.driver_page import slot
 from tests.nodes.web.network import HOUR_MS, ask, done, node
+from tests.support.waiting import wait_until
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
@@ -19,10 +22,26 @@ BAYS = {"bay-1": "Bay 1", "bay-2": "Bay 2"}
 TODAY = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
 
 
+class NoSuchUser:
+    """A mail server's handler that refuses every recipient."""
+
+    async def handle_RCPT(self, *_: object) -> str:  # noqa: N802
+        return "550 no such <b>user</b>"
+
+
 @pytest.fixture(scope="module")
-def url(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+def mail_url() -> Iterator[str]:
+    server = Controller(NoSuchUser(), hostname="127.0.0.1", port=free_port())
+    server.start()
+    yield f"smtp://127.0.0.1:{server.port}"
+    server.stop()
+
+
+@pytest.fixture(scope="module")
+def url(tmp_path_factory: pytest.TempPathFactory, mail_url: str) -> Iterator[str]:
     """A node whose site has two bays and no limit. Each test has days of its own."""
-    server = node(tmp_path_factory.mktemp("waiting"), "server1", BAYS | {"gate": "Gate"})
+    mail = ("--mail-url", mail_url, "--mail-from", "bays@works.example")
+    server = node(tmp_path_factory.mktemp("waiting"), "server1", BAYS | {"gate": "Gate"}, *mail)
     try:
         done(f"{server.url}/v1/sites/{SITE}", "PUT", {"name": SITE_NAME, "time_zone": "UTC", "points": list(BAYS)})
         yield server.url
@@ -153,3 +172,24 @@ def test_an_operator_makes_a_site_without_a_limit_and_keeps_its_point_for_a_grou
     page.get_by_text("Its points: Gate").wait_for()
     page.goto(f"{url}/ui/#/point/server1.gate")
     page.get_by_text("Only for certain drivers").wait_for()
+
+
+def test_an_operator_sets_an_address_and_sees_its_error_and_the_driver_mutes_a_kind(
+    url: str, user: BrowserUser
+) -> None:
+    page = user.open(url, "/ui/#/operator/drivers/Mia", width=390, driver="Mia")
+    press(page, "Change address")
+    page.get_by_label("Mail address").fill("mia@works.example")
+    press(page, "Save")
+    page.get_by_text("mia@works.example").wait_for()
+    holder, _, _ = (book(url, driver, 25) for driver in ("Rui", "Rita", "Mia"))
+    done(f"{url}/v1/reservations/{holder['id']}", "DELETE")
+    wait_until(lambda: done(f"{url}/v1/contacts/Mia")["last_error"])
+    page.reload()
+    page.get_by_text("no such <b>user</b>").wait_for()
+
+    page.goto(f"{url}/ui/#/mine")
+    page.get_by_text("We write to mia@works.example").wait_for()
+    page.get_by_label("your car has stopped charging").uncheck()
+    assert wait_until(lambda: done(f"{url}/v1/contacts/Mia")["muted"]) == ["full"]
+    assert_accessible(page)

@@ -36,6 +36,7 @@ import {
   unavailableNodes,
   waitingEntries,
 } from "./bookings.js";
+import { showMailChoices } from "./mail_choices.js";
 import { needsText } from "./needs_fields.js";
 import { isAffected } from "./notices.js";
 import { moveButton, requestButton } from "./request_buttons.js";
@@ -57,6 +58,7 @@ export function bookingsView(place) {
   const trips = h("ul", { class: "cards" });
   const history = h("ul", { class: "points past-list" });
   const empty = emptyState("bolt", t("mine.empty"), h("a", { class: "button primary", href: "#/" }, t("mine.find")));
+  const mail = h("section", { class: "mail" });
   const user = softText();
   const incomplete = h("p", { class: "note bad", role: "status" });
   const stopping = h("p", { class: "note bad", role: "status" });
@@ -86,6 +88,7 @@ export function bookingsView(place) {
       stopping,
       empty,
       ...parts,
+      mail,
     ),
   );
 
@@ -189,12 +192,14 @@ export function bookingsView(place) {
       billsOf = null;
       draw();
       refreshBookings();
+      showMailChoices(mail);
     }),
     onConnection(({ state }) => state === "live" && refreshBookings()),
   ];
   const timer = setInterval(tick, 1000);
   draw();
   refreshBookings();
+  showMailChoices(mail);
   return () => {
     clearInterval(timer);
     for (const end of unsubscribes) end();

@@ -1,29 +1,10 @@
 // Requests about drivers' cards. Each node has its own copy of a card, so all are asked.
 
 import { call, get, query } from "../../core/api.js";
-import { mayManage } from "../../core/identity.js";
+import { changeEverywhere, everywhere } from "../../core/everywhere.js";
 
 const EVENTS_MOST = 50;
 const path = (tag, values) => `/v1/cards/${encodeURIComponent(tag)}${query(values)}`;
-
-/** Return `{answers, missing, errors}` of `ask(node)` at the user's nodes. Throws if none succeeds. */
-async function everywhere(ask) {
-  const nodes = (await get("/v1/nodes")).items.filter(
-    ({ id, state }) => mayManage(id) && ["ALIVE", "SUSPECT", "DEAD"].includes(state),
-  );
-  const result = { answers: [], missing: [], errors: [] };
-  /** @type {{status: string, value?: any, reason?: any}[]} */
-  const outcomes = await Promise.allSettled(
-    nodes.map(({ id, state }) => (state === "DEAD" ? Promise.reject(null) : ask(id))),
-  );
-  outcomes.forEach(({ status, value, reason }, at) => {
-    if (status === "fulfilled") result.answers.push(value);
-    else result.missing.push(nodes[at].id);
-    if (reason) result.errors.push(reason);
-  });
-  if (result.answers.length === 0) throw result.errors[0] ?? new Error("no server responds");
-  return result;
-}
 
 /** Return `{cards, hasMore, missing}`. `filter`: `q`, `driver_id`, or `tags`. Each card has its `copies`, and shows one that may charge, if any. */
 export async function findCards({ tags = [], limit = 100, ...filter }) {
@@ -104,12 +85,4 @@ export async function refusedCards(most) {
     .map((event) => ({ ...event, isKnown: known.has(event.id_tag) }))
     .filter(({ code, isKnown }) => !(code === "unknown" && isKnown))
     .slice(0, most);
-}
-
-/** As `everywhere`, for a change: also throws if any node refuses it. */
-async function changeEverywhere(ask) {
-  const result = await everywhere(ask);
-  const refusal = result.errors.find(({ isPassing }) => isPassing === false);
-  if (refusal !== undefined) throw refusal;
-  return result;
 }

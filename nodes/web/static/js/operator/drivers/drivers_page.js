@@ -1,4 +1,4 @@
-// The operator's page of drivers: their list, and one driver with devices, cards, block and data.
+// The operator's page of drivers: their list, and one driver with devices, cards, mail, block and data.
 
 import { call, get, missingNodes } from "../../core/api.js";
 import { confirm } from "../../core/dialog.js";
@@ -24,6 +24,7 @@ import {
 import { toast } from "../../core/toast.js";
 import { driverCards } from "./card_list.js";
 import { dataSection, erasureText } from "./driver_erasure.js";
+import { mailSection } from "./driver_mail.js";
 import { explainForDrivers } from "./driver_name.js";
 import { invite } from "./invite_dialog.js";
 
@@ -93,6 +94,8 @@ function driverView(root, name) {
   const note = statusNote();
   const about = h("div", { class: "note", role: "status", hidden: true });
   const cards = h("div", {});
+  const mail = h("div", {});
+  const readMail = mailSection(mail, name);
   const data = h("div", {});
   const charges = h(
     "a",
@@ -159,6 +162,7 @@ function driverView(root, name) {
 
   async function followErasure(nodes) {
     await cardList.read();
+    await readMail();
     erasure = nodes;
     await read();
   }
@@ -202,7 +206,16 @@ function driverView(root, name) {
     actions: [charges, blocking, inviting],
   });
   const open = identity.authentication ? null : smallText(t("drivers.no_keys"));
-  setChildren(root, header, note.element, about, section(t("drivers.devices"), {}, devices.element, open), cards, data);
+  setChildren(
+    root,
+    header,
+    note.element,
+    about,
+    section(t("drivers.devices"), {}, devices.element, open),
+    cards,
+    mail,
+    data,
+  );
   const cardList = driverCards(cards, name);
   return endAll([
     poll(read, POLL_MS),
