@@ -6,11 +6,14 @@ import asyncio
 import json
 import time
 from pathlib import Path
+from typing import Any
 
 from nodes.config import Limits
 from nodes.domain.drivers import DEVICE_S, LINK_S, DriverNotice, Invitation
 from nodes.domain.stations.station import Card, ConnectorPoint, Registration, Station
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
+from nodes.domain.waiting.entry import WaitingEntry
+from nodes.domain.waiting.line import MAX_ENTRIES
 from nodes.drivers.blocks import _NOTICES_MAX, driver_subject
 from nodes.drivers.invitations import _INVITATIONS_MAX
 from nodes.ports import Batch
@@ -19,7 +22,16 @@ from nodes.store.sql_store import SqlStore
 
 ROOM = 50
 """Of each kind, so many are left for the requests to add."""
+YARD = "server1.yard"
+"""The site that all entries wait for. It doesn't exist at first."""
+_HOUR_MS = 3_600_000
+_DAY_MS = 24 * _HOUR_MS
 _TERMS = {"min_window_s": 60, "max_window_s": 30 * 86_400, "horizon_s": 366 * 86_400}
+
+
+def line_start_ms(now_ms: int) -> int:
+    """Return the time from which the entries of ``YARD`` want a point."""
+    return (now_ms // _DAY_MS + 3) * _DAY_MS
 
 
 def write(folder: Path, share: float) -> Path:
@@ -64,6 +76,11 @@ def write(folder: Path, share: float) -> Path:
     for number in most(_NOTICES_MAX):
         subject = driver_subject(f"blocked-{number}")
         batch.register(DriverNotice(id=subject, subject=subject, is_blocked=True, at_ms=now_ms, nodes=(), text=subject))
+    for number in most(MAX_ENTRIES):
+        start_ms = line_start_ms(now_ms) + number * 1_000  # all differ, and overlap nearly all others
+        window: dict[str, Any] = {"start_ms": start_ms, "end_ms": start_ms + 9 * _HOUR_MS, "wait_until_ms": start_ms}
+        place: dict[str, Any] = {"id": f"server1.waiting.w0-{number}", "epoch": 0, "number": number, "first_ver": 0}
+        batch.register(WaitingEntry(driver_id=f"driver-{number}", site_id=YARD, created_ms=now_ms, **window, **place))
     asyncio.run(_store(folder, batch, now_ms))
     return file
 

@@ -11,6 +11,7 @@ from typing import Any, Protocol
 from paho.mqtt.publish import multiple
 from websockets.sync.client import ClientConnection, connect
 
+from bench.stalls.full_node import YARD, line_start_ms
 from nodes.api.examples import BODIES
 from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.topics import Kind, node_topic
@@ -51,6 +52,7 @@ def play(client: Client) -> None:
         _bookings,
         _trips,
         _sites,
+        _line,
         _stations,
         _station_201,
         _bills,
@@ -192,6 +194,29 @@ def _sites(client: Client) -> None:
     client.ask("listSites", "GET", "/v1/sites")
     client.ask("deleteGridLimit", "DELETE", "/v1/sites/depot/limits/peak")
     client.ask("deleteSite", "DELETE", "/v1/sites/depot")
+
+
+def _line(client: Client) -> None:
+    """Each of a site's 12 points has a reservation on 90 days, and all the node's entries wait for the first of these."""
+    points = [f"server1.p{number}" for number in range(10, 22)]
+    start_ms = line_start_ms(int(time.time() * 1000))
+    days = {"first_day": _iso(start_ms)[:10], "last_day": _iso(start_ms + 89 * 24 * _HOUR_MS)[:10]}
+    weekly = {"days": [*_DAYS, "sat", "sun"], "start": "01:00", "end": "16:00", **days}
+    held = [
+        client.ask("reserveWeekly", "POST", "/v1/reservations/weekly", weekly | {"point_id": point, "driver_id": point})
+        for point in points
+    ]
+    client.ask("putSite with a line", "PUT", f"/v1/sites/{YARD}", {"points": points})
+    wish = {"site_id": YARD, "driver_id": "ana", "start_ms": start_ms, "end_ms": start_ms + 9 * _HOUR_MS}
+    entry = client.ask("reserve in line", "POST", "/v1/reservations", wish | {"wait": True})
+    client.ask("getEntry", "GET", f"/v1/waiting/{entry['id']}")
+    client.ask("listWaiting", "GET", f"/v1/waiting?site_id={YARD}&limit=1000")
+    client.ask("leaveLine", "DELETE", f"/v1/waiting/{entry['id']}")
+    for day, label in ((50, "time that no entry wants"), (0, "time for the first entry")):
+        client.ask(f"cancelReservation of {label}", "DELETE", f"/v1/reservations/{held[0]['items'][day]['body']['id']}")
+    week = f"from_ms={start_ms}&until_ms={start_ms + 7 * 24 * _HOUR_MS}"
+    client.ask("listSiteReservations", "GET", f"/v1/sites/{YARD}/reservations?{week}")
+    client.ask("deleteSite with a line", "DELETE", f"/v1/sites/{YARD}")
 
 
 def _iso(ms: int) -> str:

@@ -203,7 +203,8 @@ class SweepDisplay(Display):
         self._slots = slots
         self._failed = 0
         self._started_s = monotonic()
-        self._may_advise = has_nodes
+        asks_nodes = any(state.cell.loaded.scenario.asking_classes for state in schedule.cells)
+        self._may_advise = has_nodes and not asks_nodes
         self._failed_words = "failed" if has_nodes else "missed a limit"
 
     def show(self, task: "Task | None", result: "Result | None") -> None:

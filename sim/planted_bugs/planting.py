@@ -60,7 +60,7 @@ class PlantedBug:
     """What is wrong, and which check of the audit reports it."""
     changes: tuple[Change, ...]
     scenario: tuple[str, ...] = ()
-    """What a run needs to trigger it: kinds of faults, settings of ``virtual``, or node limits."""
+    """What a run needs to trigger it: kinds of faults, settings of ``virtual``, node limits, or a ``line``."""
     needs_trips: bool = False
     """Whether only vehicles that make trips trigger it."""
     settings: dict[str, Json] = field(default_factory=dict, hash=False)

@@ -1,0 +1,82 @@
+"""Runs with a waiting list: P15 passes, and finds what is changed in the databases afterwards, and the planted bugs."""
+
+import shutil
+from pathlib import Path
+
+import pytest
+
+from nodes.documents import DocumentError
+from sim.explore.task import Task
+from sim.explore.workers import Interpreter, Workers
+from sim.planted_bugs import find
+from sim.report.audited import audit_and_report
+from sim.runs.model_run import ModelRun
+from sim.runs.run_folder import RunFolder
+from sim.runs.virtual_run import VirtualRun
+from sim.scenario.load import load_scenario
+from tests.sim.audit.changed_runs import execute, violations
+
+pytestmark = pytest.mark.slow
+
+SCENARIO = Path("waiting_exploration")
+_SHORT = ["time.duration_s=1200", "fleet.vehicles=50", "virtual={cpu: none}"]
+_BOOKED = "id = (select min(id) from waiting_entry where status = 'BOOKED')"
+_UNUSED = "id = (select min(id) from reservation where entry_id is not null and status = 'CANCELED')"
+_OLD_ENTRY = (
+    "insert into waiting_entry (id, driver_id, site_id, duration_s, wait_until_ms, status, created_ms, epoch, number, first_ver)"
+    " select 'server1.waiting.w0-1', 'zoe', 'server1.north', 60, 9e12, 'WAITING', max(at_ms), 0, 1, max(ver)"
+    " from journal where type = 'point.changed'"
+)
+
+
+@pytest.fixture(scope="module")
+def played(tmp_path_factory):
+    folder = RunFolder(tmp_path_factory.mktemp("line") / "run")
+    VirtualRun(load_scenario(SCENARIO, _SHORT), folder, "test", lambda _: None).play()
+    return folder.path
+
+
+@pytest.fixture
+def run(played, tmp_path):
+    return Path(shutil.copytree(played, tmp_path / "run"))
+
+
+def test_nobody_is_passed_over_and_the_report_says_who_waited(run):
+    report = audit_and_report(run)
+    assert report.verdict == "PASS"
+    assert report.promises["P15"].challenge.count == sum(line.booked for line in report.lines) > 0
+    assert {line.vehicle_class for line in report.lines} == {"waiter"}
+    assert "Who waited in line" in (run / "report.html").read_text()
+
+
+@pytest.mark.parametrize(
+    ("script", "checks"),
+    [
+        (f"delete from waiting_entry where {_BOOKED}", {"entry-lost", "entry-differs"}),
+        (f"update waiting_entry set status = 'EXPIRED' where {_BOOKED}", {"entry-differs"}),
+        (f"update waiting_entry set last_ver = last_ver + 1 where {_BOOKED}", {"entry-differs"}),
+        (f"update reservation set status = 'NO_SHOW' where {_UNUSED}", {"unused-billed"}),
+        (_OLD_ENTRY, {"passed-over", "left-waiting"}),
+    ],
+)
+def test_a_changed_database_is_found(run, script, checks):
+    execute(run, "server1", script)
+    assert checks <= violations(run)
+
+
+def test_a_run_without_nodes_refuses_a_line(tmp_path):
+    with pytest.raises(DocumentError, match="only point works in this mode"):
+        ModelRun(load_scenario(Path("waiting_list")), RunFolder(tmp_path), "test", lambda _: None)
+
+
+@pytest.mark.long
+@pytest.mark.system
+@pytest.mark.parametrize(
+    ("name", "check"), [("newest-served-first", "passed-over"), ("cleared-fault-serves-nobody", "left-waiting")]
+)
+def test_a_planted_bug_is_found(name, check):
+    data = find(name).provoked_in(load_scenario(SCENARIO, _SHORT).resolved)
+    data["virtual"] |= {"operator_acts_per_hour": 120}
+    with Workers(1, Interpreter(planted=name)) as workers:
+        ((_, outcome),) = workers.play([Task(1, data, swarm=False)])
+    assert ("P15", check) in outcome.signatures
