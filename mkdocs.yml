@@ -72,6 +72,7 @@ nav:
           - guides/write_a_tariff.md
           - guides/manage_bills.md
           - guides/charge_at_partners.md
+          - guides/waiting.md
           - guides/import_drivers.md
           - guides/mail.md
           - guides/receive_alerts.md
@@ -104,6 +105,7 @@ nav:
       - Nodes:
           - reference/points_files.md
           - reference/pricing_rules.md
+          - reference/waiting.md
           - reference/meter_readings.md
           - reference/stations_and_cards.md
           - reference/partners.md

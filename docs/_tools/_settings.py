@@ -54,6 +54,8 @@ _FIXED = {
     },
     "What a node stores": {
         "points_max": "A node owns at most {} charging points.",
+        "nodes.domain.waiting.line:MAX_ENTRIES": "At most {} entries wait at a node.",
+        "nodes.domain.waiting.line:MAX_DRIVER_ENTRIES": "A driver has at most {} waiting entries at a node.",
         "nodes.stations.registry:STATIONS_MAX": "A node stores at most {} stations.",
         "nodes.stations.registry:CARDS_MAX": "A node stores at most {} cards.",
         "nodes.domain.tariffs.catalog:MAX_TARIFFS": "A node has at most {} tariffs, and as many groups of drivers.",
