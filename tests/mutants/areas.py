@@ -46,6 +46,7 @@ AREAS = [
             "tests/nodes/tariffs/test_routes.py",
             "tests/nodes/domain/billing/test_usage*.py",
             "tests/nodes/domain/tariffs/test_rules.py",
+            "tests/nodes/mail/test_kinds.py",
             "tests/nodes/stations/test_bays.py",
             "tests/nodes/stations/test_idle_fees.py",
             "tests/nodes/stations/test_station_clock.py",
