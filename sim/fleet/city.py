@@ -80,12 +80,12 @@ class City:
     """The sites by which power is shared and counted: those of the scenario, and one for all other points."""
     power_site_of: dict[str, PowerSite] = field(default_factory=dict)
     """By point, also of stations."""
-    site_ids: dict[str, str] = field(default_factory=dict)
-    """By point: the site that its node has it in, if any."""
     prices: dict[str, PointPrices] = field(default_factory=dict)
     """Of the points that have a tariff."""
     companies: Companies | None = None
     """None: all nodes serve all drivers."""
+    site_ids: dict[str, str] = field(default_factory=dict)
+    """By point: the site that its node has it in, if any."""
     by_id: dict[str, CityPoint] = field(init=False)
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""

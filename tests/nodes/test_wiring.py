@@ -25,6 +25,8 @@ BLOCK = "Blocks.check_request"
 FOR_BLOCKED_DRIVERS = {
     "Reserve",
     "ReserveNow",
+    "ReserveAny",
+    "ReserveWeekly",
     "PlugIn",
     "StartReservation",
     "MoveReservation",

@@ -206,17 +206,23 @@ class NeedsBody(_WithNeeds):
 class PlaceBody(Body):
     """Where a driver wants to charge, and whether they would wait."""
 
-    point_id: PointId | None = None
     site_id: Annotated[str, Field(pattern=POINT_ID_PATTERN)] | None = Field(
         default=None, description="in place of `point_id`: any point of this site"
     )
+    point_id: PointId | None = Field(default=None, validate_default=True)
     connector: Connector | None = Field(default=None, description="with `site_id`: only a point with this connector")
     wait: StrictBool = Field(default=False, description="if nothing is free, wait in line")
 
-    @model_validator(mode="after")
-    def _has_one_place(self) -> "PlaceBody":
-        if (self.point_id is None) == (self.site_id is None):
+    @field_validator("point_id")
+    @classmethod
+    def _has_one_place(cls, point_id: str | None, info: ValidationInfo) -> str | None:
+        is_site_valid = "site_id" in info.data
+        if is_site_valid and (point_id is None) == (info.data["site_id"] is None):
             raise ValueError("expected point_id, or site_id for any point of a site")
+        return point_id
+
+    @model_validator(mode="after")
+    def _has_connector_only_with_site(self) -> "PlaceBody":
         if self.connector is not None and self.site_id is None:
             raise ValueError("expected connector only with site_id")
         return self

@@ -27,14 +27,17 @@ from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.config import Limits
 from nodes.domain.cells import NOWHERE, WORLD, Area, Sample
 from nodes.domain.cluster import NodeState
+from nodes.domain.fields import members
 from nodes.domain.ids import owner_of
-from nodes.domain.point import PointStatus
+from nodes.domain.point import PointSpec, PointStatus
 from nodes.ports import Message
 from nodes.responses.answer import Witness
 from nodes.responses.record_json import Json
 from nodes.util.hooks import Observers
 
 _NEVER_MET = Reason(ReasonCode.NEVER_MET)
+_SPARSE = [member.name for member in members(PointSpec) if member.layout.is_sparse]
+"""Members that are left out while they have no value, as the point's owner does."""
 _RIVAL_SHARE = 0.25
 """Of the view, for the points of one node of another company."""
 _POINT_WEIGHT = 20
@@ -129,7 +132,8 @@ class PointView:
     def description(self) -> Json:
         """``data`` without its windows, as JSON data. Cached, because every search reads it: do not change it."""
         if self._description is None:
-            self._description = self.data.model_dump(exclude={"busy", "known_until_ms"})
+            unset = [name for name in _SPARSE if getattr(self.data, name) is None]
+            self._description = self.data.model_dump(exclude={"busy", "known_until_ms", *unset})
         return self._description
 
 

@@ -26,6 +26,7 @@ async def net(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[NodesWi
 ANA = {"driver_id": "ana"}
 WINDOW = {"start_ms": 4_000_000_000_000, "end_ms": 4_000_000_000_000 + 30 * MINUTE}
 STOP = {"point_id": "server2.a", **WINDOW}
+WEEK = {"days": ["mon"], "start": "08:00", "end": "17:00", "first_day": "2096-10-01", "last_day": "2096-10-08"}
 PONTO = {"nome": "X", "localizacao": "Recife", "potencia_maxima": 22, "tipo_conector": "CCS2", "preco_kwh": 1}
 RESERVATION = "server2.a.r1-1"
 SESSION = "server2.a.s1-1"
@@ -36,6 +37,11 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "changePoint": ("PATCH", "/v1/points/server2.a", {"fault": "cable"}),
     "removeNode": ("DELETE", "/v1/nodes/server2", None),
     "reserve": ("POST", "/v1/reservations", STOP | ANA),
+    "reserveWeekly": ("POST", "/v1/reservations/weekly", {"site_id": "server2.depot"} | WEEK | ANA),
+    "listWaiting": ("GET", "/v1/waiting?site_id=server2.depot", None),
+    "getEntry": ("GET", "/v1/waiting/server2.waiting.w1-1", None),
+    "leaveLine": ("DELETE", "/v1/waiting/server2.waiting.w1-1", None),
+    "listSiteReservations": ("GET", f"{SITE}/reservations?from_ms=0&until_ms=1", None),
     "listReservations": ("GET", "/v1/reservations?driver_id=ana&node=server2", None),
     "getReservation": ("GET", f"/v1/reservations/{RESERVATION}", None),
     "cancelReservation": ("DELETE", f"/v1/reservations/{RESERVATION}", None),

@@ -104,7 +104,7 @@ def test_an_event_of_an_unlisted_class_shows_no_member() -> None:
 
 
 def test_refusals_have_only_members_that_were_checked_for_other_drivers_data() -> None:
-    """Every field of a refusal becomes a member of its problem. ``trip_id`` is only in one about the caller's own stop."""
+    """Every field of a refusal becomes a member of its problem. The ids named here are of the caller's own bookings."""
     kinds = [each for each in vars(refusals).values() if isinstance(each, type) and issubclass(each, refusals.Refusal)]
     texts = {
         (kind.__name__, each.name)
@@ -114,6 +114,7 @@ def test_refusals_have_only_members_that_were_checked_for_other_drivers_data() -
     }
     harmless = {"point_id", "point_status", "reservation_id", "reservation_status", "session_id", "session_status"}
     assert {(kind, name) for kind, name in texts if name not in harmless} == {
+        ("AlreadyBooked", "booking_id"),
         ("PointInvalid", "error"),
         ("ReservationPending", "trip_id"),
     }

@@ -24,7 +24,7 @@ def fed(name: str, parent: str | None) -> dict[str, Any]:
 @pytest.mark.parametrize(
     ("keys", "place", "words"),
     [
-        ({"limit_w": None}, "(document)", "expected limit_w or limit_a"),
+        ({"limit_w": None, "circuits": [{"name": "a", "limit_a": 16}]}, "(document)", "expected limit_w or limit_a"),
         ({"limit_w": 100}, "limit_w", "100 kW is 100000"),
         ({"limit_w": "100 kW"}, "limit_w", "write the number alone"),
         ({"limit_kw": 100}, "limit_kw", "did you mean 'limit_w'"),

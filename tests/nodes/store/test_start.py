@@ -37,6 +37,7 @@ LOOKUPS = {
     "SCAN session USING INDEX session_open",
     "SCAN partner_bill USING INDEX partner_bill_disputed",
     "SEARCH partner_authorization USING INDEX partner_authorization_open (until_ms>?)",
+    "SCAN waiting_entry USING INDEX waiting_entry_open",
     "SCAN trip USING INDEX trip_under_way",
     "SEARCH invitation USING INDEX invitation_expires (expires_ms>?)",
     "SEARCH session USING INDEX sqlite_autoindex_session_1 (id=?)",

@@ -12,12 +12,14 @@ from nodes.requests.request import (
     BookingKind,
     CancelTrip,
     FollowPower,
+    LeaveLine,
     Nearby,
     PlanTrip,
     ReadBookings,
     ReadCalendar,
     ReadConfirmedPosition,
     ReadDecision,
+    ReadEntry,
     ReadJournal,
     ReadPoint,
     ReadReservation,
@@ -26,6 +28,7 @@ from nodes.requests.request import (
     ReadStop,
     ReadTrip,
     Request,
+    ReserveWeekly,
     StopWish,
 )
 from nodes.responses.answer import Answer
@@ -144,6 +147,29 @@ ABOUT_A_TRIP: dict[type, st.SearchStrategy[object]] = {
     ),
     ReadStop: st.builds(ReadStop, POINTS, TRIPS),
 }
+ENTRIES = SERIALS.map(lambda serial: f"server1.waiting.w{serial[0]}-{serial[1]}")
+CONNECTORS = st.none() | st.sampled_from([each.value for each in Connector])
+ABOUT_THE_LINE: dict[type, st.SearchStrategy[object]] = {
+    c.ReserveAny: st.builds(c.ReserveAny, DRIVERS, POINTS, start_ms=MS, end_ms=MS, connector=CONNECTORS)
+    | st.builds(
+        c.ReserveAny, DRIVERS, point_id=POINTS, duration_s=st.integers(1, 86_400), wait=st.just(True), wait_until_ms=MS
+    ),
+    ReserveWeekly: st.builds(
+        ReserveWeekly,
+        driver_id=DRIVERS,
+        site_id=POINTS,
+        point_id=st.none(),
+        days=st.just(("mon", "fri")),
+        start=st.just("08:00"),
+        end=st.just("17:30"),
+        first_day=st.just("2027-03-22"),
+        last_day=st.just("2027-04-30"),
+        connector=CONNECTORS,
+        wait=st.booleans(),
+    ),
+    ReadEntry: st.builds(ReadEntry, ENTRIES, st.none() | DRIVERS),
+    LeaveLine: st.builds(LeaveLine, ENTRIES, st.none() | DRIVERS),
+}
 READS = (FollowPower, ReadPoint, ReadCalendar, ReadReservation, ReadSession, ReadTrip, ReadDecision, ReadStop)
 KEYED = (c.Reserve, c.ReserveNow, c.PrepareStop, PlanTrip)
 
@@ -153,6 +179,11 @@ def requests(draw: st.DrawFn, kind: type) -> Request:
     """Return a request of that kind for a point of ``server1``, or for the node itself, as the API creates it."""
     if kind in ABOUT_A_NODE:
         return Request("server1", draw(ABOUT_A_NODE[kind]))  # type: ignore[arg-type]
+    if kind in ABOUT_THE_LINE:
+        asked = draw(ABOUT_THE_LINE[kind])
+        if isinstance(asked, ReadEntry | LeaveLine):
+            return Request(asked.entry_id, asked)
+        return Request(asked.site_id or asked.point_id, asked, key=draw(KEYS))
     point = draw(POINTS)
     action = draw((ABOUT_A_POINT | ABOUT_SOMETHING_ON_IT | ABOUT_A_TRIP)[kind])
     if kind in ABOUT_A_TRIP:

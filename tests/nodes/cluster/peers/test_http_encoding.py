@@ -16,7 +16,6 @@ from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.domain.commands import (
     BeginTransaction,
     ChangePoint,
-    Command,
     CreatePoint,
     DropSession,
     NoteClock,
@@ -29,16 +28,15 @@ from nodes.domain.commands import (
 from nodes.domain.ids import slug_from
 from nodes.domain.point import Location, PointSpec
 from nodes.requests.request import (
+    Action,
     AskDirectory,
     AskPartner,
     CallApi,
     FindPoints,
     Ping,
-    Query,
     ReadPoint,
     Request,
     SearchHeld,
-    TripAction,
 )
 from nodes.responses.answer import Answer, Timing
 from tests.nodes.cluster.peers.requests import (
@@ -46,12 +44,13 @@ from tests.nodes.cluster.peers.requests import (
     ABOUT_A_POINT,
     ABOUT_A_TRIP,
     ABOUT_SOMETHING_ON_IT,
+    ABOUT_THE_LINE,
     ANSWERS,
     requests,
 )
 from tests.nodes.running import Client, running_node
 
-KINDS = [*ABOUT_A_POINT, *ABOUT_SOMETHING_ON_IT, *ABOUT_A_TRIP, *ABOUT_A_NODE]
+KINDS = [*ABOUT_A_POINT, *ABOUT_SOMETHING_ON_IT, *ABOUT_A_TRIP, *ABOUT_A_NODE, *ABOUT_THE_LINE]
 pytestmark = pytest.mark.asyncio(loop_scope="module")
 
 
@@ -85,7 +84,7 @@ async def owner(tmp_path_factory: pytest.TempPathFactory) -> AsyncIterator[Owner
 
 async def test_every_kind_of_request_is_covered() -> None:
     """A new command must be added here, too, unless it only concerns a node's own stations."""
-    there_are = set(get_args(Command)) | set(get_args(Query)) | set(get_args(TripAction))
+    there_are = set(get_args(Action))
     assert set(KINDS) == there_are - {
         Tick,
         FindPoints,
