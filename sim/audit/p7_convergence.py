@@ -84,7 +84,7 @@ def _objection(audit_input: AuditInput, view: Operation) -> str | None:
     expected = owner.node.epoch, log.final.seq
     if view.witness != expected and not _is_just_behind(audit_input, log, view, owner.node.epoch):
         return f"it has version {version_text(view.witness)}, the owner {version_text(expected)}"
-    if view.told.get("stale"):
+    if view.told.get("stale") and not _has_just_changed(audit_input, view):
         return f"it has the owner's version {version_text(expected)}, but is marked as stale"
     return objection_to_read(log.final, view) if view.witness == expected else None
 
@@ -109,6 +109,14 @@ def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epo
         return False
     missing = [event for event in log.events if event.seq > view.witness[1]]
     return bool(missing) and missing[0].at_ms > now_ms - _MOMENT_MS
+
+
+def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
+    """Whether the owner has changed any of its points a moment ago. Until a node has that change, all its views are stale."""
+    now_ms = _owners_time_ms(audit_input, view.point or "", view.time_ns)
+    prefix = f"{owner_of(view)}."
+    events = (event for log in audit_input.logs.values() if log.point_id.startswith(prefix) for event in log.events)
+    return now_ms is not None and any(abs(event.at_ms - now_ms) < _MOMENT_MS for event in events)
 
 
 def _check_order(audit_input: AuditInput, findings: Findings) -> None:

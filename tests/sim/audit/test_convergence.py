@@ -170,10 +170,13 @@ def test_without_an_end_of_all_faults_final_views_are_not_compared(tmp_path: Pat
     assert promise.note == "the history has no record 'heal', the end of all faults: final views were not compared"
 
 
+@pytest.mark.parametrize("is_other_point", [False, True])
 @pytest.mark.parametrize("later_s", [0, 20])
 @pytest.mark.parametrize(("seconds", "passes"), [(4, True), (6, False)])
-def test_a_final_view_may_lack_a_change_of_the_last_seconds(tmp_path: Path, seconds: int, passes: bool, later_s: int):
-    """Gossip about a no-show takes a moment. The owner may show its clock only ``later_s`` after the view."""
+def test_a_final_view_may_lack_a_change_of_the_last_seconds(tmp_path, seconds, passes, later_s, is_other_point):
+    """Gossip about a no-show takes a moment, in which the owner's other points are stale. The owner may show its clock
+    only ``later_s`` after the view.
+    """
     run = healed()
     script = scripted_run()
     row = run.row("reservation", script.ids["elsewhere"])
@@ -182,9 +185,14 @@ def test_a_final_view_may_lack_a_change_of_the_last_seconds(tmp_path: Path, seco
     epoch, seq = run.add_event(C, "reservation.released", at(120), reservation_id=row["id"], **released)
     row |= released | {"epoch": epoch, "seq": seq}
     read = {"status": "AVAILABLE", "session_id": None, "as_of_ms": at(120) + (seconds + later_s) * 1000}
-    run.add_view("server1", C, last, last=True)
+    point = D if is_other_point else C
+    if is_other_point:
+        run.add_view("server1", D, final(run, D), last=True, stale=True, **status_of(run, D))
+    else:
+        run.add_view("server1", C, last, last=True)
     run.lines[-1]["time_ns"] += later_s * 10**9
-    run.add_operation("read", C, {"what": "point"}, "ok", status=200, witness=[epoch, seq], value=read)
+    read |= status_of(run, point)
+    run.add_operation("read", point, {"what": "point"}, "ok", status=200, witness=final(run, point), value=read)
     if passes:
         assert run.audit_in(tmp_path).promises["P7"].verdict is Verdict.PASS
     else:
