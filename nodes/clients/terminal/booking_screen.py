@@ -9,7 +9,7 @@ from rich.text import Text
 from textual import work
 from textual.app import ComposeResult
 from textual.containers import Horizontal, Vertical
-from textual.widgets import Button, Checkbox, Input, Label, Static
+from textual.widgets import Button, Input, Label, Select, Static
 
 from nodes.clients.api import new_key
 from nodes.clients.errors import OUTCOME_UNKNOWN, BadInput, ClientError, Problem
@@ -82,7 +82,8 @@ class BookingScreen(Dialog[T], Generic[T]):
             yield Label(localizer("ask.for" if self._start is not None else "ask.length"), markup=False)
             yield Input(self._length, id="for", compact=True)
             if self._site_name is not None:
-                yield Checkbox(Text(localizer("place.any", site=plain(self._site_name))), value=True, compact=True)
+                any_point = Text(localizer("place.any", site=plain(self._site_name)))  # a str would be parsed as markup
+                yield Select([(any_point, True), (localizer("place.this"), False)], allow_blank=False, compact=True)
             yield text_widget("preview")
             yield text_widget("message")
             with Horizontal(classes="buttons"):
@@ -131,7 +132,7 @@ class BookingScreen(Dialog[T], Generic[T]):
 
     @property
     def _is_any(self) -> bool:
-        return self._site_name is not None and self.query_one(Checkbox).value
+        return self._site_name is not None and self.query_one(Select).value is True
 
     def _submit(self, *, wait: bool = False) -> None:
         chosen = (*self._typed, self._is_any, wait)
