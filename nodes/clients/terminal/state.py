@@ -130,8 +130,6 @@ class AppState:
     """When ``nodes`` was read, by this machine's clock."""
     reservations: dict[str, Reservation] = field(default_factory=dict)
     sessions: dict[str, Session] = field(default_factory=dict)
-    entries: dict[str, Entry] = field(default_factory=dict)
-    """Those that are waiting."""
     calendar: Calendar | None = None
     """Calendar of the selected point."""
     draft: TripDraft = field(default_factory=TripDraft)
@@ -145,6 +143,8 @@ class AppState:
     """Whether the network has more than ``POINTS_MAX``."""
     missing_nodes: list[str] = field(default_factory=list)
     """The nodes whose points could not be read."""
+    entries: dict[str, Entry] = field(default_factory=dict)
+    """The driver's entries that are waiting."""
 
     @property
     def is_operator(self) -> bool:
