@@ -58,6 +58,7 @@ def company_day(url: str) -> list[str]:
     pages = [
         *details,
         "points/new",
+        "reservations",
         "cards",
         "tariffs",
         "partners",
