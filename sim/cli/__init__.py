@@ -137,7 +137,7 @@ _COMMANDS = {
     ),
     "group": (
         "nodes.clients.commands.tariffs:group",
-        "Groups of drivers, to which a tariff can give prices of their own. For operators.",
+        "Groups of drivers, which can have prices and points of their own. For operators.",
     ),
     "web": (
         "nodes.web.commands:web",

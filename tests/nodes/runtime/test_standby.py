@@ -4,7 +4,6 @@ import asyncio
 import json
 import signal
 import sys
-import time
 from collections.abc import AsyncIterator, Callable
 from contextlib import AsyncExitStack
 from pathlib import Path
@@ -26,39 +25,10 @@ from sim.worlds.postgres import replicated
 from sim.worlds.process import free_port
 from tests.nodes.node_process import started
 from tests.nodes.running import POINT, running_node
-from tests.nodes.runtime.standbys import NOWHERE, PATIENT
+from tests.nodes.runtime.standbys import NOWHERE, PATIENT, Process
 from tests.support.waiting import until
 
 PLACED = POINT | {"location": {"lat": -8.0, "lon": -34.9}}
-START_MS = (int(time.time()) + 7_200) * 1000
-
-
-class Process:
-    def __init__(self, process: asyncio.subprocess.Process, url: str, http: aiohttp.ClientSession) -> None:
-        self.process = process
-        self.url = url
-        self.http = http
-
-    async def ready(self) -> int:
-        """Wait until it serves, and return its epoch."""
-        assert self.process.stdout is not None
-        said = json.loads(await asyncio.wait_for(self.process.stdout.readline(), 90))
-        assert said["event"] == "ready", said
-        return int(said["epoch"])
-
-    async def ask(self, method: str, path: str, body: Any = None, key: str = "k") -> tuple[int, Any]:
-        async with self.http.request(method, self.url + path, json=body, headers={"Idempotency-Key": key}) as response:
-            return response.status, await response.json(content_type=None)
-
-    async def reserve(self, hour: int) -> tuple[int, Any]:
-        start_ms = START_MS + hour * 3_600_000
-        body = {"point_id": "server1.a", "driver_id": "ana", "start_ms": start_ms, "end_ms": start_ms + 1_800_000}
-        return await self.ask("POST", "/v1/reservations", body, f"hour-{hour}")
-
-    async def ended(self) -> tuple[int | None, str]:
-        _, errors = await asyncio.wait_for(self.process.communicate(), 90)
-        assert b"Traceback" not in errors, errors.decode()
-        return self.process.returncode, errors.decode()
 
 
 @pytest.fixture

@@ -8,8 +8,8 @@ import pytest
 
 from tests.nodes.node_process import started
 from tests.nodes.running import POINT
-from tests.nodes.runtime.test_smtp_mailer import serving
-from tests.nodes.runtime.test_standby import START_MS, Process
+from tests.nodes.runtime.standbys import START_MS, Process
+from tests.support.smtp import serving
 from tests.support.waiting import PROCESS_PATIENCE_S, until
 
 pytestmark = pytest.mark.long

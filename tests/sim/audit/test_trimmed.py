@@ -59,7 +59,7 @@ def test_without_it_the_audit_says_what_it_could_not_check(run: Path) -> None:
     assert "not checked against the journal of server1, server2" in found.promises["P2"].note
     console = Console(file=io.StringIO(), width=400)
     print_promises(found.to_json(), console)
-    assert "P8 and P9 were not checked against the journal" in console.file.getvalue()
+    assert "P9 and P15 were not checked against the journal" in console.file.getvalue()
 
 
 def test_a_torn_file_is_found(run: Path) -> None:

@@ -84,7 +84,7 @@ def test_the_answer_names_the_kind_of_charger_that_was_varied() -> None:
 
 @pytest.mark.parametrize(("wanted", "has_nodes", "advices"), [(100, True, 1), (4, True, 0), (100, False, 0)])
 def test_a_long_sweep_advises_the_mode_before_its_first_result(monkeypatch, capsys, wanted, has_nodes, advices) -> None:
-    schedule = SimpleNamespace(wanted=wanted, done=0, left_s=lambda *_: None)
+    schedule = SimpleNamespace(wanted=wanted, done=0, cells=[], left_s=lambda *_: None)
     monkeypatch.setattr(progress, "monotonic", lambda: 0.0)
     display = progress.SweepDisplay(schedule, 2, json=False, has_nodes=has_nodes)
     for now_s in (1.0, 10.0, 11.0):

@@ -29,12 +29,12 @@ def test_the_members_that_are_documented_are_there(reported: Reported) -> None:
         "schema_version", "run", "verdict", "explanation", "promises", "generator", "slo", "operations", "latency_ms",
         "heatmap", "ways", "slowest", "timeline", "concentration", "fairness", "refused_by_view", "staleness", "gauges",
         "agreed", "queues", "resources", "fates", "points", "nodes", "faults", "occupancy", "scenario", "service",
-        "service_by_hour", "drivers", "outages", "stations", "power", "economics", "companies", "notes", "diagrams",
-        "balance_problems", "races", "control",
+        "service_by_hour", "drivers", "outages", "stations", "power", "economics", "companies", "lines", "notes",
+        "diagrams", "balance_problems", "races", "control",
     ]  # fmt: skip
     assert {"name", "seed", "mode", "scenario_hash", "trace_hash", "started", "command"} <= report["run"].keys()
     assert report["run"]["trace_hash"] is None
-    assert list(report["promises"]) == [f"P{number}" for number in range(1, 15)]
+    assert list(report["promises"]) == [f"P{number}" for number in range(1, 16)]
     assert {"verdict", "checked", "violations"} <= report["promises"]["P1"].keys()
     assert report["operations"]["reserve"]["total"].keys() == {
         "offered", "accepted", "refused", "unavailable", "unknown",
