@@ -16,7 +16,7 @@ from sim.charger.energy import Visit
 from sim.fleet.driver import Driver
 from sim.fleet.intake import Intake, ended_at
 from sim.fleet.request_outcome import RequestOutcome
-from sim.fleet.station_stay import StationStay
+from sim.fleet.station_stay import StationStay, wait_for_bay
 from sim.fleet.supply import Supply, connect, stated_needs
 from sim.history import Json
 from sim.power_log import Segment
@@ -119,6 +119,7 @@ class Stay:
         action = StartReservation(reservation["id"], driver.id, charge.room_wh, **needs)
         value = {"reservation_id": reservation["id"], "max_energy_wh": charge.room_wh}
         while not driver.client.closing.triggered:
+            yield from wait_for_bay(driver, reservation["point_id"])
             request = Request(reservation["point_id"], action, driver.new_key())
             outcome = yield from driver.request("start", request, value)
             if outcome.kind == "ok":

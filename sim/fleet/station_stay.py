@@ -17,6 +17,20 @@ _DELIVERY_S = (1.0, 2.0, 4.0, 8.0)
 """Pauses of a driver who has unplugged, until the station has reported that."""
 
 
+def wait_for_bay(driver: Driver, point_id: str) -> Generator[Event, Any, None]:
+    """Wait while another car is plugged in and waits for a start. A start by app would charge that one at this driver's cost."""
+    if point_id not in driver.client.stations:
+        return
+    station, _ = driver.client.stations[point_id]
+    connector = station.connectors[_CONNECTOR]
+
+    def has_waiting_car() -> bool:
+        return connector.vehicle is not None and connector.transaction is None and not connector.is_finishing
+
+    while has_waiting_car() and not driver.client.closing.triggered:
+        yield from driver.wait(_LOOK_S)
+
+
 class StationStay:
     """One stay, after the driver has started by app."""
 

@@ -11,6 +11,7 @@ from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
 from sim.fleet.point_queue import QueuePosition
 from sim.fleet.request_outcome import RequestOutcome
+from sim.fleet.station_stay import wait_for_bay
 from sim.fleet.supply import stated_needs
 from sim.history import Json
 
@@ -94,6 +95,7 @@ class WalkIn:
 
     def _plug_in_at(self, point_id: str) -> Generator[Event, Any, RequestOutcome]:
         driver = self._driver
+        yield from wait_for_bay(driver, point_id)
         driver.attempts += 1
         charge = self._stay.charge_of(point_id)
         room_wh = charge.room_wh

@@ -2,13 +2,16 @@
 
 import json
 from pathlib import Path
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
 
 from nodes.documents import DocumentError
 from sim.battery import Battery, typical_curve
-from sim.fleet.station_stay import _cut
+from sim.charger.connector import Connector
+from sim.charger.energy import Vehicle
+from sim.fleet.station_stay import _cut, wait_for_bay
 from sim.history import read_history
 from sim.runs.model_run import ModelRun
 from sim.runs.run_folder import RunFolder
@@ -83,3 +86,18 @@ def test_other_modes_say_that_they_have_no_such_stations() -> None:
         check_local(loaded)
     with pytest.raises(DocumentError, match=r"2\.0\.1"):
         yard(2.0, {})
+
+
+@pytest.mark.parametrize(("is_finishing", "waits_s"), [(False, [10.0]), (True, [])])
+def test_a_driver_does_not_start_for_another_car_that_waits_at_the_connector(is_finishing, waits_s):
+    connector = Connector(1, 11_000, 0, 0)
+    connector.vehicle = Vehicle(1_000, 0, 11_000)
+    connector.is_finishing = is_finishing
+
+    def wait(seconds):
+        yield seconds
+        connector.vehicle = None
+
+    stations = {"a": (SimpleNamespace(connectors={1: connector}), {})}
+    client = SimpleNamespace(stations=stations, closing=SimpleNamespace(triggered=False))
+    assert list(wait_for_bay(SimpleNamespace(client=client, wait=wait), "a")) == waits_s
