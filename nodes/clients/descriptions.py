@@ -81,10 +81,10 @@ def point_status(point: "Point", localizer: Localizer, now_ms: int, *, is_short:
 
 def point_clock(point: "Point", localizer: Localizer, now_ms: int) -> str:
     """Return the time at a point if clocks there differ from the local ones, else ``""``."""
-    there = localizer.at(point.time_zone).clock(now_ms)
+    there = localizer.at(point.local_zone).clock(now_ms)
     if there == localizer.clock(now_ms):
         return ""
-    return localizer("point_time", clock=there, zone=plain(point.time_zone))
+    return localizer("point_time", clock=there, zone=plain(point.local_zone))
 
 
 def price_of(item: "Point | Reservation | Session", localizer: Localizer) -> str:

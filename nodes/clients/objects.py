@@ -30,6 +30,11 @@ class ApiObject(BaseModel):
         """The JSON object as the node sent it, with members that this class does not have."""
         return self._raw
 
+    @property
+    def local_zone(self) -> str | None:
+        """Its time zone, or else that of its site."""
+        return self.time_zone or self.site_time_zone
+
     def differs(self, other: Self) -> bool:
         """Whether more has changed than the time at which a node described it."""
         return self.raw != other.raw

@@ -39,7 +39,7 @@ _LIMIT = Layout(is_sparse=True, since=10)
 _OF_SITES = Layout(is_sparse=True, since=16)
 CANCEL_ANYWAY_MS = 300_000
 """For how long after it was made a reservation can be cancelled if its start is nearer than ``cancel_until_s``."""
-SET_BY_NODE = ("tariff_id", "retired_ms", "company", "site_id", "site_name", "is_restricted")
+SET_BY_NODE = ("tariff_id", "retired_ms", "company", "site_id", "site_name", "site_time_zone", "is_restricted")
 """Public fields of ``PointSpec`` that neither a new point nor a points file can give."""
 
 
@@ -179,6 +179,8 @@ class PointSpec:
     site_id: Annotated[SiteId | None, _OF_SITES] = None
     """The site that it is in. The node sets this and the following."""
     site_name: Annotated[Name | None, _OF_SITES] = None
+    site_time_zone: Annotated[TimeZone | None, _OF_SITES] = None
+    """For clients, if the point has no ``time_zone`` of its own."""
     is_restricted: Annotated[bool | None, _OF_SITES] = None
     """True if it is kept for the drivers of some groups. These aren't shown, because a group's name may be a person's."""
 

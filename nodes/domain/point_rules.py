@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import replace
+from typing import Any
 
 from nodes.domain.amounts import minor_digits
 from nodes.domain.charging_rules import stopped
@@ -25,12 +26,14 @@ def with_affiliation(point: Point, spec: PointSpec) -> PointSpec:
     """Return settings with the company's name, the site, and whether the point is restricted; the same if they have these."""
     catalog = point.tariffs
     site = catalog.site_of(point.id)
-    site_id, site_name = (None, None) if site is None else (site.id, site.name)
-    is_restricted = True if point.id in catalog.kept_for else None
-    shown = spec.company, spec.site_id, spec.site_name, spec.is_restricted
-    if shown == (catalog.company, site_id, site_name, is_restricted):
-        return spec
-    return replace(spec, company=catalog.company, site_id=site_id, site_name=site_name, is_restricted=is_restricted)
+    wanted: dict[str, Any] = {
+        "company": catalog.company,
+        "site_id": site and site.id,
+        "site_name": site and site.name,
+        "site_time_zone": site and site.time_zone,
+        "is_restricted": True if point.id in catalog.kept_for else None,
+    }
+    return spec if all(getattr(spec, name) == value for name, value in wanted.items()) else replace(spec, **wanted)
 
 
 def change(point: Point, command: ChangePoint, now_ms: int) -> Sequence[Event] | Refusal:

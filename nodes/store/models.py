@@ -113,6 +113,7 @@ class PointRow(Row, table=True):
     company: str | None = None
     site_id: str | None = None
     site_name: str | None = None
+    site_time_zone: str | None = None
     is_restricted: bool | None = None
 
 

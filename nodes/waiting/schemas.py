@@ -1,6 +1,6 @@
 """Bodies and responses of weekly reservations and of the waiting list."""
 
-from datetime import date
+from datetime import date, timedelta
 from typing import Annotated, Any
 
 from pydantic import Field, model_validator
@@ -33,6 +33,9 @@ class WeeklyBody(PlaceBody):
     def _has_few_days(self) -> "WeeklyBody":
         if not 0 <= (self.last_day - self.first_day).days < MAX_DAYS:
             raise ValueError(f"expected 1 to {MAX_DAYS} days from first_day to last_day")
+        days = (self.first_day + timedelta(number) for number in range((self.last_day - self.first_day).days + 1))
+        if not any(tuple(Weekday)[day.weekday()] in self.days for day in days):
+            raise ValueError("expected one of these weekdays between first_day and last_day")
         return self
 
     def action(self, driver_id: str) -> ReserveWeekly:

@@ -122,7 +122,7 @@ async def time_zones_of(context: CommandContext, point_ids: Iterable[str]) -> di
         points: list[Point] = (await look_up(context.network.point, point_ids)).items
     except ClientError:  # it must not hide that the command itself has succeeded
         return {}
-    return {point.id: point.time_zone for point in points}
+    return {point.id: point.local_zone for point in points}
 
 
 async def nodes(context: CommandContext) -> None:

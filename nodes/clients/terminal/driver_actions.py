@@ -111,7 +111,7 @@ class DriverActions(Actions):
                 start,
                 _DEFAULT_DURATION,
                 send,
-                zone_name=point.time_zone,
+                zone_name=point.local_zone,
                 site_name=point.site_name if is_at_home else None,
                 may_wait=is_at_home,
             )
@@ -137,7 +137,7 @@ class DriverActions(Actions):
 
         title = self._localizer("ask.charge", point=plain(point.name))
         label = self._localizer("key.charge")
-        screen = BookingScreen(title, label, self._localizer, None, _DEFAULT_CHARGE, send, zone_name=point.time_zone)
+        screen = BookingScreen(title, label, self._localizer, None, _DEFAULT_CHARGE, send, zone_name=point.local_zone)
         self._app.push_screen(screen, done)
 
     async def _charge(self, what: Point | Reservation) -> None:
@@ -202,7 +202,7 @@ class DriverActions(Actions):
             if stop is not None:
                 self.change_draft(lambda: draft.add(stop))
                 number = draft.stops.index(stop) + 1
-                window = self._localizer.window(stop.start_ms, stop.end_ms, now_ms(), point.time_zone)
+                window = self._localizer.window(stop.start_ms, stop.end_ms, now_ms(), point.local_zone)
                 text = self._localizer("added", n=number, point=plain(point.name), window=window)
                 self._app.show_message(text)
 
@@ -211,7 +211,7 @@ class DriverActions(Actions):
         start = _input_text(start_ms, self._localizer)
         label = self._localizer("key.add")
         screen = BookingScreen(
-            title, label, self._localizer, start, _DEFAULT_DURATION, make_stop, zone_name=point.time_zone
+            title, label, self._localizer, start, _DEFAULT_DURATION, make_stop, zone_name=point.local_zone
         )
         self._app.push_screen(screen, done)
 
@@ -278,7 +278,7 @@ class DriverActions(Actions):
 
     def _window(self, reservation: Reservation) -> str:
         point = self._state.points.get(reservation.point_id)
-        zone_name = None if point is None else point.time_zone
+        zone_name = None if point is None else point.local_zone
         return self._localizer.window(reservation.start_ms, reservation.end_ms, now_ms(), zone_name)
 
     def _point_name(self, point_id: str) -> str:

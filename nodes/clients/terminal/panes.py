@@ -121,7 +121,7 @@ class MinePane(Pane):
                 lines.append(f"{self._energy(selected)} · {price_of(selected, localizer)}")
             else:
                 reservation = selected
-                zone_name = None if point is None else point.time_zone
+                zone_name = None if point is None else point.local_zone
                 window = localizer.window(selected.start_ms, selected.end_ms, at_ms, zone_name)
                 lines.append(f"{window} · {price_of(selected, localizer)}")
                 limits = (("cancel_until", selected.cancel_until_ms), ("no_show_at", selected.no_show_ms))
@@ -230,7 +230,7 @@ class TripPane(Pane):
             if draft.offer is not None:
                 note.append(" · ").append(localizer.offer(draft.offer, now_ms), "green")
         name = plain(point_id if point is None else point.name)
-        window = localizer.window(stop.start_ms, stop.end_ms, now_ms, None if point is None else point.time_zone)
+        window = localizer.window(stop.start_ms, stop.end_ms, now_ms, None if point is None else point.local_zone)
         return Text(str(index + 1)), Text(name), Text(window), note
 
 

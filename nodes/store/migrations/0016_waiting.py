@@ -10,6 +10,7 @@ def upgrade(op: Operations) -> None:
     """Add the table, and columns that are null in existing rows. Points get their sites when the node starts."""
     op.add_column("charging_point", Column("site_id", STRING))
     op.add_column("charging_point", Column("site_name", STRING))
+    op.add_column("charging_point", Column("site_time_zone", STRING))
     op.add_column("charging_point", Column("is_restricted", Boolean))
     op.add_column("reservation", Column("entry_id", STRING))
     op.add_column("driver_group", Column("points", JSON_TEXT))

@@ -139,6 +139,7 @@ CREATE TABLE charging_point (
   company VARCHAR,
   site_id VARCHAR,
   site_name VARCHAR,
+  site_time_zone VARCHAR,
   is_restricted BOOLEAN,
   PRIMARY KEY (id)
 ) WITHOUT ROWID;

@@ -47,7 +47,7 @@ bill: id kind cause session_id reservation_id point_id site_id tariff_id time_zo
 bill: periods lines taxes place company_address tax_number
 bill_due: id
 charging_point: id name address connector connector_label currency terms file_digest time_zone station_state tariff
-charging_point: tariff_id company site_id site_name
+charging_point: tariff_id company site_id site_name site_time_zone
 company: id name file_name address tax_number
 driver_group: name created_by points
 driver_notice: id subject nodes text

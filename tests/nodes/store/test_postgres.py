@@ -242,7 +242,7 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 AS_SCHEMA_15 = """
     drop table contact, sent_mail, waiting_entry;
-    alter table charging_point drop site_id, drop site_name, drop is_restricted;
+    alter table charging_point drop site_id, drop site_name, drop site_time_zone, drop is_restricted;
     alter table reservation drop entry_id;
     alter table driver_group drop points;
     update node set schema_version = 15;"""

@@ -95,6 +95,7 @@ async def test_bad_requests_name_what_is_wrong(net):
         ("/v1/reservations", {"point_id": BAY, "duration_s": 600, "connector": "CHADEMO"}, "only with site_id"),
         (weekly, WEEK | {"last_day": str(NEXT_WEEK + timedelta(100))}, "100 days"),
         (weekly, WEEK | {"last_day": str(NEXT_WEEK - timedelta(1))}, "100 days"),
+        (weekly, WEEK | {"first_day": "2096-10-03", "last_day": "2096-10-04"}, "one of these weekdays"),
         (weekly, WEEK | {"start": "8 am"}, "start"),
     ):
         assert word in str(await ok(post(operator, body | {"driver_id": "ana"}, path), 422))

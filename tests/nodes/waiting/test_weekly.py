@@ -74,3 +74,12 @@ async def test_a_place_needs_one_time_zone(yard):
     assert (await yard.send(YARD, WEEK))["code"] == 200
     await yard.change(SECOND, time_zone="Europe/Madrid")
     assert (await yard.send(YARD, WEEK))["code"] == 422
+
+
+@in_yard
+async def test_points_show_the_time_zone_of_their_site_and_follow_it(yard):
+    for zone in ("Europe/Lisbon", "Europe/Madrid"):
+        yard.define(POINT, time_zone=zone)
+        await yard.node.tariffs.settled()
+        spec = yard.node.actor.point(POINT).spec
+        assert (spec.time_zone, spec.site_time_zone) == (None, zone)

@@ -30,7 +30,7 @@ function made(timeZone) {
 
 /** Return a point's time zone; undefined if there is no point, or if it has no zone that this browser knows. */
 export function zoneOf(point) {
-  const zone = point?.time_zone ?? undefined;
+  const zone = point?.time_zone ?? point?.site_time_zone ?? undefined;
   return zone === undefined || formatterOf(zone) === null ? undefined : zone;
 }
 
