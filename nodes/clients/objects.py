@@ -30,11 +30,6 @@ class ApiObject(BaseModel):
         """The JSON object as the node sent it, with members that this class does not have."""
         return self._raw
 
-    @property
-    def local_zone(self) -> str | None:
-        """Its time zone, or else that of its site."""
-        return self.time_zone or self.site_time_zone
-
     def differs(self, other: Self) -> bool:
         """Whether more has changed than the time at which a node described it."""
         return self.raw != other.raw
@@ -88,6 +83,11 @@ class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witn
     terms: dict[str, int]  # type: ignore[assignment] # not the API's terms: a newer node may send other terms
     next_free: NextFree
     taken: Taken | None = None
+
+    @property
+    def local_zone(self) -> str | None:
+        """Its time zone, or else that of its site."""
+        return self.time_zone or self.site_time_zone
 
     def differs(self, other: Self) -> bool:
         """Whether more has changed than ``as_of_ms``, which is also when the next free window starts if it is free now."""
