@@ -7,7 +7,7 @@ from typing import Annotated, Literal, NamedTuple
 
 from nodes.domain.billing.usage import SHORTEST_IDLE_MS, full_since_ms
 from nodes.domain.fields import IN_MEMORY, Millis
-from nodes.domain.point import Point
+from nodes.domain.point import Point, StationState
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 
@@ -78,7 +78,8 @@ def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
             yield Mail(MailKind.BOOKED, reservation, now_ms)
     first = point.first()  # windows are disjoint, so no later one starts before this one has ended
     release_ms = None if first is None else point.unused_until_ms(first)
-    if first is not None and release_ms is not None and now_ms < release_ms and not point.has_charged_nearby(first):
+    is_usable = point.out_of_service is None and point.station_state in (None, StationState.OCCUPIED)
+    if first and release_ms is not None and now_ms < release_ms and is_usable and not point.has_charged_nearby(first):
         yield Mail(MailKind.NO_SHOW, first, (first.start_ms + release_ms) // 2)
     if (session := point.session or point.ended_session) is not None:
         yield from _mails_of_session(session, now_ms)

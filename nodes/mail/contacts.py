@@ -7,12 +7,15 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.history.erasure import Person
 from nodes.domain.ids import point_of
 from nodes.domain.mail import Contact, Mail, SentMail
+from nodes.domain.reservation import Reservation
 from nodes.mail import queries
 from nodes.ports import Clock
 
 _HOUR_MS = 3_600_000
 _MAILS_PER_HOUR_MAX = 10
 """Of one driver, so that a flapping station or a script can't fill a mailbox."""
+_EARLY_MAILS_PER_HOUR_MAX = 5
+"""For reservations that begin in more than an hour. So the days of a holiday leave room for today's mail."""
 _KEPT_MS = 7 * 24 * _HOUR_MS
 """How long a mail's row is kept at least, for operators who are asked about it."""
 
@@ -56,7 +59,9 @@ class Contacts:
         if mail.key in sent_mails:
             return None
         times_ms = sorted(sent.sent_ms for sent in sent_mails.values())
-        return 0 if len(times_ms) < _MAILS_PER_HOUR_MAX else times_ms[-_MAILS_PER_HOUR_MAX] + _HOUR_MS
+        urgent_ms = mail.booking.start_ms - _HOUR_MS if isinstance(mail.booking, Reservation) else 0
+        if_urgent_ms = max(urgent_ms, _room_from_ms(times_ms, _MAILS_PER_HOUR_MAX))
+        return min(if_urgent_ms, _room_from_ms(times_ms, _EARLY_MAILS_PER_HOUR_MAX))
 
     def record(self, mail: Mail, driver_id: str, *, is_refused: bool) -> None:
         """Note that a mail needs no further attempt. Deletes the driver's old rows, so the table doesn't grow."""
@@ -88,3 +93,8 @@ class Contacts:
             return False
         session = point.session or point.ended_session
         return booking_id in point.reservations or (session is not None and session.id == booking_id)
+
+
+def _room_from_ms(sent_ms: list[int], per_hour_max: int) -> int:
+    """Return from when fewer than so many of these sorted times are within the last hour."""
+    return 0 if len(sent_ms) < per_hour_max else sent_ms[-per_hour_max] + _HOUR_MS

@@ -72,6 +72,8 @@ def compose(mail: Mail, point: Point, contact: Contact) -> Letter:
         lines.insert(0, wording.say("booked"))
     paragraphs = wording.say("greeting", contact.id), "\n".join(lines), wording.say("zone", wording.zone)
     subject = _SUBJECTS[mail.kind][wording.is_portuguese].format(point.spec.name)
+    if mail.kind is MailKind.BOOKED and isinstance(mail.booking, Reservation):
+        subject += f": {wording.time(mail.booking.start_ms)}"
     return Letter(mail.key, mail.kind, contact.email, subject, "\n\n".join(paragraphs))
 
 

@@ -65,4 +65,4 @@ async def booked_from_line(place: VirtualSite, driver_id: str = "ana", in_h: int
     wish = ReserveAny(driver_id, point_id=POINT, start_ms=start_ms, end_ms=start_ms + HOUR_MS, wait=True)
     await place.ask(wish, status=202)
     await place.ask(Cancel(held["id"]))
-    return place.node.actor.reservations_of(driver_id)[-1].id
+    return next(each.id for each in place.node.actor.reservations_of(driver_id) if each.start_ms == start_ms)

@@ -5,7 +5,7 @@ from functools import partial
 
 import pytest
 
-from nodes.domain.commands import Cancel, Meter, PlugIn, Reserve, ReserveNow, Stop
+from nodes.domain.commands import Cancel, Meter, PlugIn, ReportFault, Reserve, ReserveNow, Stop
 from nodes.requests.request import FollowPower
 from sim.scenario.quirks import Quirk
 from tests.nodes.mail.mailing import HOUR_MS, booked_from_line, give_address, give_tariff, play
@@ -29,7 +29,11 @@ def test_only_a_reservation_from_the_line_is_announced_and_only_once(tmp_path, m
         await place.restart()
         await asyncio.sleep(600)
         (letter,) = mailer.letters
-        assert (letter.kind, letter.to, letter.subject) == ("booked", address, "Centro is reserved for you")
+        assert (letter.kind, letter.to, letter.subject) == (
+            "booked",
+            address,
+            "Centro is reserved for you: 2026-05-05 07:00",
+        )
         assert "from 2026-05-05 07:00 to 2026-05-05 08:00" in letter.text
         assert "costs nothing" in letter.text and "Time zone: UTC" in letter.text
 
@@ -50,7 +54,7 @@ def test_a_no_show_is_announced_halfway_with_local_times_and_its_fee(tmp_path, m
     play(tmp_path, story)
 
 
-@pytest.mark.parametrize("reason", ["cancelled", "started", "charged nearby", "muted", "no address"])
+@pytest.mark.parametrize("reason", ["cancelled", "started", "charged nearby", "muted", "no address", "faulty"])
 def test_a_no_show_is_not_announced(tmp_path, mailer, reason):
     async def story(garage):
         garage.define(limit_w=100_000)
@@ -59,6 +63,8 @@ def test_a_no_show_is_not_announced(tmp_path, mailer, reason):
         reservation = await garage.ask(first, ReserveNow("ana", 3_600))
         if reason == "cancelled":
             await garage.ask(first, Cancel(reservation["id"]))
+        elif reason == "faulty":
+            await garage.ask(first, ReportFault("cable"))
         elif reason == "no address":
             garage.node.mail.change_contact("ana", email="")
         elif reason != "muted":

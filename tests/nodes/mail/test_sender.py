@@ -93,14 +93,17 @@ def test_a_mail_outlasts_a_restart_unless_it_is_no_longer_true(tmp_path, mailer,
     play(tmp_path, story)
 
 
-def test_the_eleventh_mail_of_an_hour_waits(tmp_path, mailer):
+def test_mails_about_later_days_leave_half_of_the_hourly_limit_to_urgent_ones(tmp_path, mailer):
     async def story(place):
-        for number in range(11):
+        for number in range(6):
             await booked_from_line(place, in_h=24 + number)
         give_address(place)
-        await asyncio.sleep(3_590)
+        await asyncio.sleep(10)
+        assert len(mailer.letters) == 5
+        for _ in range(6):
+            await place.ask(Cancel(await booked_from_line(place, in_h=1)))
         assert len(mailer.letters) == 10
-        await asyncio.sleep(20)
+        await asyncio.sleep(3_620)
         assert len(mailer.letters) == 11
 
     play(tmp_path, story)
