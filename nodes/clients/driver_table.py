@@ -73,7 +73,7 @@ def read_drivers(file: Path) -> DriverTable:
         table = parse_table(content, str(file), _find_header).without_broken_rows()
     columns = {key: index for key, headings in _HEADINGS.items() if (index := table.find(*headings)) is not None}
     if "name" not in columns or len(columns) == 1:
-        raise table.error(table.header_line, None, "expected the column name, and one of email, card and group")
+        raise table.error(table.header_line, None, "expected a column 'name', and one of email, card and group")
     drivers = DriverTable(table, columns)
     for row in table.rows():
         cells = {column: _read_cell(drivers, row, column) for column in _HEADINGS}

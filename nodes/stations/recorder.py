@@ -34,6 +34,7 @@ _CARD_TEXTS = {
     "reserved": "the point is reserved for somebody else",
     "occupied": "another charge is running at the point",
     "out-of-service": "the point is out of service",
+    "restricted": "the point is kept for a group that its driver isn't in",
     "no-point": "the connector has no charging point",
     "station-not-accepted": "the station is not accepted",
     "app-tag": "the start by app is over, or was for another point",
@@ -212,6 +213,10 @@ class Recorder:
             return "app-tag" if is_app_tag(id_tag) else "not-vouched" if has_partners else "unknown"
         if status == "ConcurrentTx":
             return "charging-elsewhere"
+        points = self._connectors.points() if point is None else [point]
+        admitted = [each.tariffs.admits(each.id, card.driver_id) for each in points] if card else []
+        if admitted and not any(admitted):
+            return "restricted"
         if point is None:
             return "no-point" if is_start else "refused"
         if point.out_of_service is not None:

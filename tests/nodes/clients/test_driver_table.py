@@ -43,5 +43,5 @@ def test_all_wrong_cells_are_found(tmp_path):
 @pytest.mark.parametrize("header", ["who,card", "name,room"])
 def test_a_table_without_the_columns_is_refused(tmp_path, header):
     (tmp_path / "staff.csv").write_text(f"{header}\nana,A1\n")
-    with pytest.raises(DocumentError, match="expected the column name"):
+    with pytest.raises(DocumentError, match="expected a column 'name'"):
         read_drivers(tmp_path / "staff.csv")

@@ -113,6 +113,8 @@ async def test_a_strangers_card_is_blocked_at_kept_points(yard):
     assert (await box.call("StartTransaction", **start))["idTagInfo"]["status"] == "Blocked"
     yard.node.tariffs.put_group("board", ["gilda"], points=[POINT, SECOND])
     assert (await box.call("Authorize", idTag="ANA1"))["idTagInfo"]["status"] == "Blocked"
+    recorder = yard.node.stations.actor("CP1").recorder
+    assert recorder._why_refused("ANA1", "Blocked", None, is_start=False) == "restricted"
 
 
 @with_station
