@@ -17,6 +17,7 @@ from nodes.api.middleware.auth import AuthMiddleware, guard, permitted_roles
 from nodes.api.middleware.body_limit import BodyLimit
 from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
+from nodes.api.middleware.mount import Mount
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.docs_page import docs_routes
@@ -116,6 +117,9 @@ def create_app(
     if authenticator is not None:
         node.events.keys_given(authenticator)
         app.add_middleware(AuthMiddleware, authenticator=authenticator, node=node)
+    for feature in node.features:
+        for prefix, create in feature.applications().items():
+            app.add_middleware(Mount, prefix=prefix, create=create)
     app.add_middleware(ReadRequests)
     errors.install(app)
     handler = RequestHandler(node, authenticator)

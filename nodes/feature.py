@@ -1,6 +1,6 @@
 """What a node needs of each of its features. ``CONTRIBUTING.md`` shows how one is added."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, ClassVar
 
 from nodes.ports import Loader
@@ -8,6 +8,7 @@ from nodes.ports import Loader
 if TYPE_CHECKING:
     from fastapi import APIRouter
     from prometheus_client import Metric
+    from starlette.types import ASGIApp
 
     from nodes.api.request_handler import RequestHandler
 
@@ -33,6 +34,10 @@ class Feature:
     def routers(self, _handler: "RequestHandler", /) -> "Iterable[APIRouter]":
         """Return the feature's routes."""
         return ()
+
+    def applications(self) -> "Mapping[str, Callable[[], ASGIApp]]":
+        """Return paths whose requests bypass the API and its authentication, each with what creates their application."""
+        return {}
 
     def metrics(self) -> "Iterable[Metric]":
         """Return the feature's metrics as they are now. ``gauge`` and ``counter`` of ``nodes.metrics`` make simple ones."""

@@ -19,11 +19,12 @@ from nodes.drivers.feature import DriversFeature
 from nodes.feature import Feature
 from nodes.history.feature import HistoryFeature
 from nodes.mail.feature import MailFeature
+from nodes.ocpi.feature import OcpiFeature
 from nodes.partners.feature import PartnersFeature
 from nodes.points.importer import PointsImporter
 from nodes.points.site_entries import SiteEntry, import_sites
 from nodes.points.tariff_entries import CatalogEntries
-from nodes.ports import Buggify, Bus, Clock, Mailer, Peers, Store, never
+from nodes.ports import Buggify, Bus, Clock, Mailer, Peers, Store, Web, never
 from nodes.sites.feature import PowerFeature, SitesFeature
 from nodes.stations.feature import StationsFeature
 from nodes.tariffs.feature import TariffsFeature
@@ -42,6 +43,7 @@ LOADERS = (
     *HistoryFeature.loaders,
     *WaitingFeature.loaders,
     *PartnersFeature.loaders,
+    *OcpiFeature.loaders,
     *MailFeature.loaders,
     *AlertsFeature.loaders,
 )
@@ -98,6 +100,8 @@ class Node(Core):
         lease: Lease | None = None,
         key_limits: KeyLimits | None = None,
         mailer: Mailer | None = None,
+        web: Web | None = None,
+        public_url: str | None = None,
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
@@ -108,6 +112,7 @@ class Node(Core):
         ``lease``: that of a process with standbys, started. The node answers and sends only while it is valid, and releases it.
         ``key_limits``: of a node with keys; they tell which peers are other companies'.
         ``mailer`` sends mail to drivers; None: they get none.
+        ``web`` reaches outside parties; None: it can't. They reach this node at ``public_url``; None: at ``url``.
         """
         super().__init__(
             config,
@@ -138,6 +143,7 @@ class Node(Core):
         self.history = history = add(HistoryFeature(self, tariffs, directory, trips, drivers, stations, billing))
         self.waiting = add(WaitingFeature(self, sites, drivers))  # after the history, whose erasures block drivers
         self.partners = add(PartnersFeature(self, tariffs, directory, trips, drivers, stations, billing, history))
+        self.ocpi = add(OcpiFeature(self, tariffs, stations, self.partners, web, public_url or url))
         self.mail = add(MailFeature(self, drivers, power, history, mailer))
         self.alerts = add(AlertsFeature(self, stations, power, billing, history))
 

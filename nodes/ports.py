@@ -5,7 +5,7 @@ Each port has a live adapter (``nodes.util.clocks``, ``nodes.store``, ``nodes.cl
 ``nodes.cluster.peers``) and a simulated one. One contract suite (``tests/nodes/contracts``) runs over every adapter.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any, NamedTuple, Protocol, TypeVar, TypeVarTuple, runtime_checkable
 
@@ -18,6 +18,7 @@ from nodes.domain.frozen import statically_frozen
 from nodes.domain.history.erasure import Erasure, Rewrite
 from nodes.domain.history.retention import ArchivedReadings, Removal, RetentionState
 from nodes.domain.mail import Contact, SentMail
+from nodes.domain.ocpi import Party, PartySession, Pass, PublishedLocation, PushedToken
 from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Authorization, Contract, GuestCard
@@ -137,6 +138,11 @@ Registered = (
     | GuestCard
     | PartnerBill
     | WaitingEntry
+    | Party
+    | PushedToken
+    | Pass
+    | PartySession
+    | PublishedLocation
 )
 """A record that is written without an event."""
 Snapshot = tuple[type, tuple[Any, ...]]
@@ -375,3 +381,35 @@ class Mailer(Protocol):
 
     async def send(self, letter: Letter) -> MailFailure | None:
         """Hand a mail over, once and within a limited time."""
+
+
+class WebRequest(NamedTuple):
+    """A request to another company's server."""
+
+    method: str
+    url: str
+    """Encoded already."""
+    headers: Mapping[str, str]
+    body: bytes | None
+    timeout_s: float
+    bytes_max: int = 0
+    """No more of the response's body is read."""
+
+
+class WebResponse(NamedTuple):
+    """A response. Without a ``status`` there was none, and ``error`` says why. That text quotes no address."""
+
+    status: int | None = None
+    body: bytes = b""
+    retry_after_s: int = 0
+    error: str = ""
+
+
+class Web(Protocol):
+    """Other companies' servers."""
+
+    async def request(self, asked: WebRequest) -> WebResponse:
+        """Send a request. No redirect is followed."""
+
+    async def close(self) -> None:
+        """Close the connections."""

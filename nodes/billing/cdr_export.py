@@ -54,7 +54,7 @@ class CdrFormat:
         priced = Priced(bill.currency, bill.excl_minor, bill.incl_minor, bill.lines, bill.taxes, periods)
         priced = priced.negated() if is_credit else priced
         owner = party_members(self.party)
-        tariff_id = bill.tariff_id or f"{bill.price_per_kwh_minor}-{bill.currency}-per-kwh"
+        tariff_id = bill.tariff_id or flat_tariff_id(bill.price_per_kwh_minor, bill.currency)
         tariff = tariff or simple_tariff(bill.price_per_kwh_minor, bill.currency)
         if of_gross := {tax.name for each in tariff.components for tax in each.taxes if tax.is_of_gross}:
             rates = {tax: decimal_text(_net_rate(tax, tariff), 0, 4) for tax in priced.taxes if tax.name in of_gross}
@@ -69,17 +69,17 @@ class CdrFormat:
             total = Limit(Fraction(priced.excl_minor, scale), Fraction(priced.incl_minor, scale))
             tariff = replace(tariff, min_price=total, max_price=total)
             tariff_id = f"{bill.credits or bill.id}.total"
-        tariff_id = _id(tariff_id)
+        tariff_id = ocpi_id(tariff_id)
         ended = instant_text(bill.ended_ms // 1000)
         cdr: Json = {
             **owner,
-            "id": _id(bill.id),
-            "session_id": _id(bill.session_id or bill.reservation_id or f"{bill.point_id}.{bill.started_ms}"),
+            "id": ocpi_id(bill.id),
+            "session_id": ocpi_id(bill.session_id or bill.reservation_id or f"{bill.point_id}.{bill.started_ms}"),
             "cdr_token": {
                 **party_members(self._token_party(bill)),
-                "uid": _id(bill.id_tag or bill.driver_id),
+                "uid": ocpi_id(bill.id_tag or bill.driver_id),
                 "type": "APP_USER" if bill.id_tag is None else "RFID",
-                "contract_id": _id(bill.driver_id),
+                "contract_id": ocpi_id(bill.driver_id),
             },
             "auth_method": "COMMAND" if bill.id_tag is None else "WHITELIST",
             "cdr_location": self._location(bill),
@@ -87,11 +87,11 @@ class CdrFormat:
             **cdr_members(priced, self.version, is_credit, tariff_id),
             "last_updated": instant_text(bill.issued_ms // 1000),
         }
-        if tariff.needs_time_zone:  # OCPI has it only in the Location, which a node doesn't publish
+        if tariff.needs_time_zone:  # OCPI has it only in the Location, which the reader may not have
             cdr["cdr_location"]["time_zone"] = bill.time_zone or "UTC"
         if signed_data is not None:
             cdr["signed_data"] = signed_data
-        return cdr if bill.credits is None else cdr | {"credit": True, "credit_reference_id": _id(bill.credits)}
+        return cdr if bill.credits is None else cdr | {"credit": True, "credit_reference_id": ocpi_id(bill.credits)}
 
     def _token_party(self, bill: Bill) -> str:
         """Return the driver's company. If a partner's party isn't given, an unassigned code stands for its node."""
@@ -102,27 +102,52 @@ class CdrFormat:
 
     def _location(self, bill: Bill) -> Json:
         place = bill.place
-        is_ac = place.max_power_w <= _AC_MAX_W if place.connector is None else place.connector in _AC_CONNECTORS
-        standard = place.connector or ("IEC_62196_T2" if is_ac else "IEC_62196_T2_COMBO")
-        phases = "AC_1_PHASE" if place.max_power_w <= _ONE_PHASE_MAX_W else "AC_3_PHASE"
+        connector = connector_json(place.connector, place.max_power_w)
         found = next(filter(None, (each.fullmatch(place.address or "") for each in _PLACES)), None)
         parts = {"street": place.address or "unknown", "city": "unknown"} if found is None else found.groupdict()
-        evse = sha256(bill.point_id.encode()).hexdigest()[:12].upper()
         return {
-            "id": _id(bill.site_id or bill.point_id),
+            "id": ocpi_id(bill.site_id or bill.point_id),
             "name": place.name,
             "address": parts["street"][:45],
             "city": parts["city"][:45],
             **({"postal_code": parts["code"]} if "code" in parts else {}),
             "country": self.country,
             "coordinates": {"latitude": f"{place.lat or 0:.6f}", "longitude": f"{place.lon or 0:.6f}"},
-            "evse_uid": _id(bill.point_id),
-            "evse_id": f"{self.party.replace('-', '*')}*E{evse}",
-            "connector_id": "1",
-            "connector_standard": _NOT_IN_2_2_1.get(standard, standard) if self.version == "2.2.1" else standard,
-            "connector_format": "SOCKET" if standard == "IEC_62196_T2" else "CABLE",
-            "connector_power_type": phases if is_ac else "DC",
+            "evse_uid": ocpi_id(bill.point_id),
+            "evse_id": evse_id_of(self.party, bill.point_id),
+            "connector_id": connector["id"],
+            "connector_standard": standard_in(self.version, connector["standard"]),
+            "connector_format": connector["format"],
+            "connector_power_type": connector["power_type"],
         }
+
+
+def connector_json(connector: str | None, max_power_w: int) -> Json:
+    """Return a point's connector. What a point doesn't say is taken from its standard and its power."""
+    is_ac = max_power_w <= _AC_MAX_W if connector is None else connector in _AC_CONNECTORS
+    standard = connector or ("IEC_62196_T2" if is_ac else "IEC_62196_T2_COMBO")
+    phases = "AC_1_PHASE" if max_power_w <= _ONE_PHASE_MAX_W else "AC_3_PHASE"
+    return {
+        "id": "1",
+        "standard": standard,
+        "format": "SOCKET" if standard == "IEC_62196_T2" else "CABLE",
+        "power_type": phases if is_ac else "DC",
+    }
+
+
+def standard_in(version: str, standard: str) -> str:
+    """Return the name of a connector's standard in a version of OCPI."""
+    return _NOT_IN_2_2_1.get(standard, standard) if version == "2.2.1" else standard
+
+
+def evse_id_of(party: str, point_id: str) -> str:
+    """Return the EVSE id of a point that wasn't given one."""
+    return f"{party.replace('-', '*')}*E{sha256(point_id.encode()).hexdigest()[:12].upper()}"
+
+
+def flat_tariff_id(price_per_kwh_minor: int, currency: str) -> str:
+    """Return the id of the tariff that stands for a point's own price."""
+    return f"{price_per_kwh_minor}-{currency}-per-kwh"
 
 
 def _whole_charge(bill: Bill) -> Period:
@@ -143,7 +168,7 @@ def bill_from(json: Json) -> Bill:
     return bill
 
 
-def _id(text: str) -> str:
+def ocpi_id(text: str) -> str:
     """Return an identifier that OCPI allows: up to 36 characters of printable ASCII. Any other gets a digest."""
     if len(text) <= _ID_CHARS and text.isascii() and text.isprintable():
         return text

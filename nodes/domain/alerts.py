@@ -39,6 +39,8 @@ class AlertKind(StrEnum):
     CARD_CLAIMED_TWICE = "card_claimed_twice"
     MONTH_AHEAD = "month_ahead"
     TOTALS_DIFFER = "totals_differ"
+    PARTY_FAILING = "party_failing"
+    """Its subject is an outside party that has taken nothing of some kind for an hour. `fault` says why."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING)

@@ -254,6 +254,11 @@ class Point:
             return PointStatus.RESERVED
         return PointStatus.AVAILABLE if self.station_state is None else PointStatus.BLOCKED
 
+    def known_session(self, session_id: str) -> Session | None:
+        """Return one of its sessions, if that is in memory."""
+        latest = (session for session in (self.session, self.ended_session) if session and session.id == session_id)
+        return next(latest, None) or self.open_sessions.get(session_id)
+
     def first(self) -> Reservation | None:
         """Return the reservation in force with the earliest window. Skips those in doubt, which time doesn't change."""
         if not self.in_doubt:

@@ -34,6 +34,8 @@ class Agreements:
         """By partner: what its operator is told about the last card that another company has claimed, too."""
         self.on_terms: Observers[[str]] = Observers()
         """Called with a partner for which this node has new terms."""
+        self.on_ended: Observers[[str]] = Observers()
+        """Called with a partner whose agreement an operator has ended."""
         self._node_actor = node_actor
         self._node_id = node_actor.config.node_id
         self._clock = clock
@@ -49,6 +51,21 @@ class Agreements:
             self._on_end(node_id)
         self.on_terms(node_id)
         return partner
+
+    def end(self, node_id: str) -> None:
+        """End an agreement in both directions."""
+        self.put(node_id, accept_drivers=False, send_drivers=False)
+        self.on_ended(node_id)
+
+    def has_terms(self, node_id: str) -> bool:
+        """Whether this node has ever stated terms for another node. An outside party is none."""
+        partner = self.get(node_id)
+        return partner.own is not None and not partner.is_outside
+
+    def check_is_node(self, name: str) -> None:
+        """Raise ``NoAgreement`` if a name is an outside party's. A node with that id must not get its drivers or bills."""
+        if self.get(name).is_outside:
+            raise NoAgreement(f"at {self._node_id}, {name} is the name of an outside party")
 
     def get(self, node_id: str) -> Partner:
         """Return a partner; for any other node, one without terms."""
@@ -117,6 +134,11 @@ class Agreements:
         partner = self.get(home)
         if reason := missing_consent(home, partner.theirs, self._node_id, partner.own):
             raise NoAgreement(reason)
+
+    def note_doubled_card(self, id_tag: str, claimants: list[str]) -> None:
+        """Tell the operators that several partners claim a card."""
+        note = Note(NoteCode.CARD_CLAIMED_TWICE, {"partners": claimants, "card_ending": id_tag[-4:]})
+        self.doubled_cards |= dict.fromkeys(claimants, note)
 
     def is_too_old(self, node_id: str) -> bool:
         """Whether a partner doesn't know the route of partners' messages."""

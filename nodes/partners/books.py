@@ -23,7 +23,7 @@ from nodes.ports import Clock, Query, Store, T, Ts
 from nodes.responses.record_json import Json
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal
-from nodes.util.hooks import Observers
+from nodes.util.hooks import Hook, Observers
 
 FindTariff = Callable[[str], Awaitable[Tariff]]
 
@@ -48,6 +48,8 @@ class Books:
         self.disputes = disputes
         self.on_change: Observers[[str]] = Observers()
         """Called with a partner that has something to hear."""
+        self.completed: Hook[[PartnerBill], PartnerBill] = Hook(lambda entry: entry)
+        """Returns a new entry as it is to be stored."""
         self._journal = journal
         self._store = store
         self._clock = clock
@@ -76,7 +78,7 @@ class Books:
         if partner.own is None:
             return
         month = self._agreements.running_month(home)
-        entry = bills.entry_of(bill, home, partner.sent + 1, month, is_payable=False)
+        entry = self.completed(bills.entry_of(bill, home, partner.sent + 1, month, is_payable=False))
         self._save(entry)
         self._agreements.change(home, sent=entry.sequence, sent_key=entry.id)
         self.on_change(home)

@@ -19,7 +19,6 @@ from nodes.partners.authorizations import Authorizations
 from nodes.partners.card_search import Blinding, bucket_of
 from nodes.partners.contracts import Contracts
 from nodes.partners.messages import BUCKET_CARDS_MAX, CardsFound, CardVouched, FindCard, VouchCard, send
-from nodes.partners.notes import Note, NoteCode
 from nodes.ports import Clock
 from nodes.requests.request import Ask
 from nodes.responses.answer import Answer
@@ -64,7 +63,7 @@ class GuestCards:
         """Whether a card may be a partner's, or have been one."""
         return bool(self._agreements.partners)
 
-    def card(self, id_tag: str) -> Card | None:
+    def card(self, id_tag: str, _station_id: str | None = None) -> Card | None:
         """Return a card as its last ``check`` has left it. No partner pays for one that is refused."""
         guest = self._cards.get(id_tag)
         if guest is None or guest.status is CardStatus.INVALID:
@@ -75,7 +74,7 @@ class GuestCards:
         driver_id = guest.contract_id
         return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, parent=parent_of(driver_id), created_ms=0)
 
-    async def check(self, id_tag: str, has_begun: bool, point_id: str | None) -> None:
+    async def check(self, id_tag: str, has_begun: bool, point_id: str | None, _station_id: str | None = None) -> None:
         """Ask the partners about a card. ``has_begun``: its station has let it charge already, at that point if it is known."""
         known = self._cards.get(id_tag)
         unused_charge = None if known is None else known.charge
@@ -108,7 +107,8 @@ class GuestCards:
         id_tag = question.id_tag
 
         # 1. Search without showing the card.
-        partners = [partner for _, partner in sorted(self._agreements.partners.items()) if partner.accepts_drivers]
+        nodes = (partner for _, partner in sorted(self._agreements.partners.items()) if not partner.is_outside)
+        partners = [partner for partner in nodes if partner.accepts_drivers]
         replies = await asyncio.gather(*(self._has(partner, id_tag) for partner in partners))
         has_card = dict(zip(partners, replies, strict=True))
         is_last_home_down = any(has_card[partner] is None and partner.id == last_home for partner in partners)
@@ -118,9 +118,7 @@ class GuestCards:
         # 2. Exactly one company must claim it. Otherwise it isn't clear who pays.
         homes = [partner for partner in partners if has_card[partner]]
         if not all(home.is_of_company(homes[0]) for home in homes):
-            claimants = [home.id for home in homes]
-            note = Note(NoteCode.CARD_CLAIMED_TWICE, {"partners": claimants, "card_ending": id_tag[-4:]})
-            self._agreements.doubled_cards |= dict.fromkeys(claimants, note)
+            self._agreements.note_doubled_card(id_tag, [home.id for home in homes])
             return _UNKNOWN
         if not homes:
             return _UNKNOWN

@@ -52,6 +52,10 @@ class Disputes:
         if self._unasked_bytes[partner] >= UNASKED_BYTES_MAX:
             raise PeerTimeout(partner, "it has sent too many corrections or free bills, so no more are taken today")
 
+    def of(self, partner: str) -> list[str]:
+        """Return the ``PartnerBill.id`` of each bill that is in dispute with a partner."""
+        return list(self._by_partner[partner])
+
     def last_bills(self) -> Iterator[tuple[str, str]]:
         """Yield each partner with which there are disputes, and the id of the last such bill."""
         for partner, disputes in self._by_partner.items():

@@ -108,14 +108,14 @@ class Exchange:
 
     def wake(self, node_id: str) -> None:
         """Begin an exchange in the background, if this node has stated terms for the other."""
-        if self._is_running and self._agreements.get(node_id).own is not None:
+        if self._is_running and self._agreements.has_terms(node_id):
             self._due.add(node_id)
             if node_id not in self._tasks or self._tasks[node_id].done():
                 self._tasks[node_id] = asyncio.create_task(self._run(node_id))
 
     async def catch_up(self, node_id: str, month: str | None = None) -> None:
         """Exchange now, for a limited time, and also compare that month's totals. ``Agreements.problems`` has the result."""
-        if self._agreements.get(node_id).own is None:
+        if not self._agreements.has_terms(node_id):
             return
         try:
             async with asyncio.timeout(self._node_actor.config.limits.list_ms / 1000):

@@ -15,6 +15,7 @@ from nodes.partners.conditions import partner_conditions
 from nodes.partners.contracts import guest_of
 from nodes.partners.driver_items import PartnerItems
 from nodes.partners.service import Partners
+from nodes.requests.principal import Caller
 from nodes.requests.request import AskPartner, PlanTrip, Request
 from nodes.responses.answer import Answer
 from nodes.stations.gateway import StationGateway
@@ -62,7 +63,7 @@ class PartnersFeature(Partners, Feature):
 
         # The agreements
         dispatcher.route_node_query(AskPartner, self.answer)
-        core.roaming.has_terms.register(self._has_terms)
+        core.roaming.has_terms.register(self.agreements.has_terms)
         core.events.member_changed.add(self.exchange.on_member_changed)
         core.condition_sources.append(partial(partner_conditions, self, core.rivals))
         directory.registrar.has_partners.register(self._has_any_terms)
@@ -83,7 +84,7 @@ class PartnersFeature(Partners, Feature):
 
         # Partners' drivers here
         core.roaming.check_agreement.register(self.check_agreement)
-        core.roaming.guest_of.register(partial(guest_of, core.id))
+        core.roaming.guest_of.register(self._guest_of)
         stations.registry.other_cards.append(self.guest_cards)
         billing.issuer.on_numbered.add(self.books.enter)
 
@@ -106,11 +107,14 @@ class PartnersFeature(Partners, Feature):
         """See ``Feature.on_stop``."""
         await self.exchange.stop()
 
-    def _has_terms(self, node_id: str) -> bool:
-        return self.agreements.get(node_id).own is not None
-
     def _has_any_terms(self) -> bool:
-        return any(partner.own is not None for partner in self.agreements.partners.values())
+        return any(map(self.agreements.has_terms, self.agreements.partners))
+
+    def _guest_of(self, credential: str, sender: str) -> Caller | None:
+        guest = guest_of(self._core.id, credential, sender)
+        if guest is not None:
+            self.agreements.check_is_node(sender)
+        return guest
 
     def _with_coordinator(self, request: Request) -> Request:
         assert isinstance(request.action, PlanTrip)

@@ -8,6 +8,7 @@ from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StrictBool
 from nodes.api.schemas.fields import Body, Currency, NodeId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
 from nodes.billing.schemas import BillAnswer, ExportParameters
+from nodes.domain.ocpi import PartyState
 from nodes.domain.partners.agreement import MONTH_PATTERN, OFFLINE_CARDS_S_MAX, Terms
 from nodes.domain.tariffs.pricing.tariff_output import PARTY_PATTERN
 from nodes.partners.notes import NoteCode
@@ -52,6 +53,20 @@ class NoteAnswer(AnswerModel):
 _CODED_NOTES = "one for each of `notes`, in the same order; nodes before version 0.5.0 send none"
 
 
+class PartyAnswer(AnswerModel):
+    """The connection with an outside party."""
+
+    state: PartyState
+    version: str | None = Field(description="of OCPI; null until it has registered")
+    origins: list[str]
+    roles: list[str] = Field(examples=[["EMSP DE-NOR"]])
+    modules: list[str] = Field(description="those at which the node calls it")
+    tokens: int = Field(description="how many it has pushed")
+    unconfirmed_cdrs: int | None = Field(description="neither confirmed nor refused; null: it only pulls CDRs")
+    refused_cdrs: int = Field(description="the statements have the reason of each, as its dispute")
+    problems: dict[str, str] = Field(description="by module: why something hasn't arrived")
+
+
 class PartnerAnswer(AnswerModel):
     """An agreement, as this node knows it."""
 
@@ -64,6 +79,7 @@ class PartnerAnswer(AnswerModel):
     sends_drivers: bool = Field(description="whether this node's drivers may use the partner's points now")
     is_reachable: bool | None = Field(description="at the last exchange; null: there was none")
     is_too_old: bool
+    ocpi: PartyAnswer | None = Field(default=None, description="null: the partner is a node")
     notes: list[str] = Field(description="what the operator should know, in English")
     coded_notes: list[NoteAnswer] = Field(default=[], description=_CODED_NOTES)
 
@@ -151,6 +167,7 @@ class StatementBillPage(AnswerModel):
 
     items: list[StatementBill]
     tariffs: dict[str, dict[str, Any]] = Field(description="those that the bills name, in the form of OCPI 2.3.0")
+    cdrs: list[dict[str, Any]] | None = Field(default=None, description="for an outside party: those that it gets")
     next_cursor: str | None
 
 

@@ -1,6 +1,6 @@
 """The parts of a node that deal with partners, and where their messages go."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
@@ -25,7 +25,9 @@ from nodes.ports import Clock, Store
 from nodes.requests.request import Ask, AskPartner
 from nodes.responses.answer import Answer
 from nodes.responses.problems import BAD_REQUEST, NOT_FOUND, problem
+from nodes.responses.record_json import Json
 from nodes.store.queries import find_answer
+from nodes.util.hooks import Hook
 
 
 class Partners:
@@ -63,10 +65,15 @@ class Partners:
         self.comparisons = Comparisons(ask, agreements, books)
         self.exchange = Exchange(node_actor, view, clock, ask, agreements, books, self.comparisons)
         self.statements = Statements(store, agreements, contracts, books, self.exchange, self.comparisons)
+        self.party_json: Hook[[str], Json | None] = Hook(lambda _partner: None)
+        """Returns the connection with an outside party, as operators see it."""
+        self.party_cdrs: Hook[[str, Sequence[str]], Awaitable[list[Json]] | None] = Hook(lambda *_: None)
+        """Gets a partner and ids of its bills. For an outside party, it returns the CDRs that it gets of them."""
         self._node_actor = node_actor
 
     async def check_agreement(self, home: str, key: str | None) -> None:
         """Raise ``NoAgreement`` unless a partner's drivers are accepted, or a request with that key has its response already."""
+        self.agreements.check_is_node(home)
         try:
             self.agreements.check_accepts(home)
         except NoAgreement:
@@ -82,6 +89,7 @@ class Partners:
         """Answer another node's message. Raises ``RequestError`` or ``StoreError``."""
         if sender is None:
             raise Forbidden("only another node sends this")
+        self.agreements.check_is_node(sender)
         reply: Message
         with self._node_actor.count_request():
             try:

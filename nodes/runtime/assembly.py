@@ -23,6 +23,7 @@ from nodes.http_server.uvicorn_server import url_of
 from nodes.node import Node
 from nodes.ports import Mailer
 from nodes.requests.principal import Role
+from nodes.runtime.http_web import HttpWeb
 from nodes.store.sql_store import SqlStore
 from nodes.util.clocks import LaboratoryTime, LiveClock
 from nodes.web.tiles import OPENSTREETMAP, Tiles
@@ -81,6 +82,8 @@ class Settings:
     """Whether this is one of several processes of the node, of which one serves."""
     mailer: Mailer | None = None
     """None: drivers get no mail."""
+    public_url: str | None = None
+    """At which outside parties reach the node; None: ``url``."""
 
     @property
     def has_keys(self) -> bool:
@@ -128,6 +131,8 @@ def assemble(
         lease=lease,
         key_limits=None if authenticator is None else authenticator.key_limits,
         mailer=settings.mailer,
+        web=HttpWeb(),
+        public_url=settings.public_url,
     )
     store.watch(node.actor.journal.fail)
     return node, authenticator

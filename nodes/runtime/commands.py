@@ -11,6 +11,7 @@ import typer
 from nodes.auth.permissions import LegacyApi
 from nodes.command_line import Json, checked_node_id, errors, say
 from nodes.config import Limits, Metering, NodeConfig, Strategy
+from nodes.domain.ocpi import origin_of
 from nodes.errors import ConfigError
 from nodes.redaction import is_http_url, redacted_url
 from nodes.server_options import (
@@ -239,6 +240,14 @@ def node(
     mail_from: Annotated[
         str | None, typer.Option(envvar="RECARGA_MAIL_FROM", metavar="ADDRESS", help="Sender of that mail.")
     ] = None,
+    public_url: Annotated[
+        str | None,
+        typer.Option(
+            envvar="RECARGA_PUBLIC_URL",
+            metavar="URL",
+            help="Address at which outside parties reach this node over OCPI, if it isn't --url (docs/guides/ocpi.md).",
+        ),
+    ] = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     survive_hangups()
@@ -303,6 +312,7 @@ def node(
             webhook_secret_file=webhook_secret_file,
             webhook_secret=os.environ.get("RECARGA_WEBHOOK_SECRET") or None,
             mailer=_mailer(mail_url, mail_from),
+            public_url=_public_url(public_url),
         )
         code = run_server(serve(settings, ready, waiting), stop_with_parent=stop_with_parent)
         say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)
@@ -315,6 +325,12 @@ def _mailer(url: str | None, sender: str | None) -> "Mailer | None":
     from nodes.runtime.smtp_mailer import read_mailer
 
     return read_mailer(url or None, sender or None, os.environ.get("RECARGA_MAIL_PASSWORD") or None)
+
+
+def _public_url(text: str | None) -> str | None:
+    if text and (origin_of(text) is None or "?" in text):
+        raise ConfigError(f"--public-url: expected https://host[:port][/path], got {redacted_url(text)[:100]!r}")
+    return text or None
 
 
 def _peer(text: str) -> tuple[str, str]:

@@ -3,20 +3,16 @@
 import re
 from base64 import b64decode
 from collections.abc import Sequence
-from contextlib import suppress
 from datetime import UTC, datetime
 from hashlib import sha256
 from pathlib import Path
-from urllib import request
 
-import aiohttp
 from standardwebhooks import Webhook
 from yarl import URL
 
 from nodes.errors import ConfigError
-from nodes.ports import Outcome
-from nodes.util.http_headers import retry_after_s
-from nodes.version import VERSION
+from nodes.ports import Outcome, WebRequest
+from nodes.runtime.http_web import HttpWeb, proxy_for
 
 _SECRET = re.compile(r"(?:whsec_)?((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2,3})?)={0,2}")
 """At least 24 bytes in Base64."""
@@ -30,7 +26,7 @@ class HttpReceiver:
         self.key = sha256(str(url).encode()).hexdigest()[:16]
         self.name = f"{url.origin()} (no. {number})"  # many services have a token in the path
         self._url = url
-        self._proxy = _proxy_for(url)
+        proxy_for(url)  # an invalid one stops the start
         self._signers = signers
         self._timeout_s = timeout_s
 
@@ -39,36 +35,22 @@ class HttpReceiver:
         now = datetime.now(UTC)  # the receiver compares it with its own clock, so never a laboratory's time
         headers = {
             "Content-Type": "application/json",
-            "User-Agent": f"recarga/{VERSION}",
             "webhook-id": message_id,
             "webhook-timestamp": str(int(now.timestamp())),
             "webhook-signature": " ".join(each.sign(message_id, now, body) for each in self._signers),
         }
+        web = HttpWeb()
         try:
-            async with (
-                aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=self._timeout_s)) as session,
-                session.post(
-                    self._url, data=body.encode(), headers=headers, allow_redirects=False, proxy=self._proxy
-                ) as response,
-            ):
-                status = response.status
-                retry_after = retry_after_s(response.headers)
-        except TimeoutError:
-            return Outcome(None, f"no response within {self._timeout_s:g} s")
-        except aiohttp.ClientConnectorCertificateError as error:
-            return Outcome(None, f"its certificate is refused: {error.certificate_error}")
-        except aiohttp.ClientHttpProxyError as error:
-            return Outcome(None, f"the proxy refuses the connection: HTTP {error.status}")
-        except aiohttp.ClientProxyConnectionError as error:
-            return Outcome(None, f"no connection to the proxy: {error.strerror}")
-        except aiohttp.ClientConnectorError as error:
-            return Outcome(None, f"no connection: {error.strerror}")
-        except (aiohttp.ClientError, OSError, ValueError) as error:
-            return Outcome(None, f"no valid response ({type(error).__name__})")  # its text may quote the address
+            response = await web.request(WebRequest("POST", str(self._url), headers, body.encode(), self._timeout_s))
+        finally:
+            await web.close()
+        status = response.status
+        if status is None:
+            return Outcome(None, response.error)
         if 200 <= status < 300:
             return Outcome(status)
         advice = "; redirects aren't followed, so configure the final address" if 300 <= status < 400 else ""
-        return Outcome(status, f"HTTP {status}{advice}", retry_after or 0)
+        return Outcome(status, f"HTTP {status}{advice}", response.retry_after_s)
 
 
 def read_receivers(urls: Sequence[str], file: Path | None, secret: str | None, timeout_s: float) -> list[HttpReceiver]:
@@ -86,21 +68,6 @@ def _address(text: str, number: int) -> URL:
     except ValueError:
         pass
     raise ConfigError(f"--webhook no. {number}: expected one address, such as https://host/path")
-
-
-def _proxy_for(url: URL) -> URL | None:
-    """Return the proxy of ``HTTP_PROXY`` or ``HTTPS_PROXY``, unless ``NO_PROXY`` names the host.
-
-    aiohttp's ``trust_env`` would also send the passwords of ``.netrc``.
-    """
-    text = request.getproxies_environment().get(url.scheme)
-    if text is None or request.proxy_bypass(f"{url.host}:{url.port}"):
-        return None
-    with suppress(ValueError):
-        proxy = URL(text if "://" in text else f"http://{text}")
-        if proxy.scheme in ("http", "https") and proxy.host and proxy.port:
-            return proxy
-    raise ConfigError(f"{url.scheme.upper()}_PROXY: expected http://[user:password@]host:port, for --webhook")
 
 
 def _signers(file: Path | None, secret: str | None) -> list[Webhook]:

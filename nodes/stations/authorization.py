@@ -50,6 +50,7 @@ class Authorization:
         self._registry = registry
         self._clock = clock
         self._connectors = connectors
+        self._station_id = None if connectors is None else connectors.id
         self._is_charging = is_charging
         self._shown_ms: dict[str, int] = {}
         """When each card was last shown."""
@@ -84,7 +85,9 @@ class Authorization:
         if is_known or not re.fullmatch(ID_TAG_PATTERN, tag):
             return
         for others in registry.other_cards:
-            await others.check(tag, has_begun, None if point is None else point.id)
+            await others.check(tag, has_begun, None if point is None else point.id, self._station_id)
+            if others.card(tag, self._station_id) is not None:
+                return
 
     def check(self, id_tag: str, point: Point | None) -> CardAnswer:
         """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
@@ -93,7 +96,7 @@ class Authorization:
         if (tag := next((each for each in self._app_tags(id_tag) if self._is_valid(each, point)), None)) is not None:
             status = CardStatus.BLOCKED if self._registry.is_blocked(tag.driver_id) else CardStatus.ACCEPTED
             return CardAnswer(status, None, parent_of(tag.driver_id))
-        card = self._registry.shown_card(id_tag)
+        card = self._registry.shown_card(id_tag, self._station_id)
         if card is not None and self._registry.is_blocked(card.driver_id):
             return replace(card_answer(card), status=CardStatus.BLOCKED)
         answer = card_answer(card)
@@ -108,7 +111,7 @@ class Authorization:
 
     def unless_restricted(self, answer: CardAnswer, id_tag: str) -> CardAnswer:
         """Return the answer about a card that names no connector; ``Blocked`` if all points are kept for other drivers."""
-        card = self._registry.shown_card(id_tag)
+        card = self._registry.shown_card(id_tag, self._station_id)
         if card is None or answer.status is not CardStatus.ACCEPTED or self._connectors is None:
             return answer
         points = list(self._connectors.points())
@@ -159,7 +162,7 @@ class Authorization:
                 return paying
         if (former_driver := self._former_driver(first)) is not None:
             return former_driver, False
-        card = None if first.id_tag is None else self._registry.shown_card(first.id_tag)
+        card = None if first.id_tag is None else self._registry.shown_card(first.id_tag, self._station_id)
         since_ms = None if is_shown else self._since_called_off_ms(point, first)
         if card is None or (since_ms is not None and since_ms >= _SAME_CAR_MS):
             return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
@@ -224,7 +227,7 @@ class Authorization:
             return None
         began_ms = min([first.began_ms, *(at_ms for at_ms, _ in first.readings)])
         driver_id = self._registry.former_driver(first.id_tag, began_ms)
-        card = self._registry.shown_card(first.id_tag)
+        card = self._registry.shown_card(first.id_tag, self._station_id)
         # Without a backlog, an early time comes from a clock that is behind: the card's new driver is charging.
         is_live = self._clock.now_ms() - self.connected_ms >= BACKLOG_MS
         return None if card is not None and (is_live or card.driver_id == driver_id) else driver_id
@@ -243,6 +246,6 @@ class Authorization:
 
     def _has_called_off(self, ended: Session, id_tag: str) -> bool:
         """Whether a card's driver has stopped a session before its station began it."""
-        card = self._registry.shown_card(id_tag)
+        card = self._registry.shown_card(id_tag, self._station_id)
         was_called_off = ended.station_id is None and ended.reason == "driver"
         return was_called_off and card is not None and card.driver_id == ended.driver_id

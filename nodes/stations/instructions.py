@@ -18,6 +18,7 @@ from nodes.stations.app_tags import AppTags
 from nodes.stations.calls import StationCalls
 from nodes.stations.registry import StationRegistry
 from nodes.stations.remote_stops import RemoteStops
+from nodes.util.hooks import Observers
 
 RESERVE_AHEAD_MS = 900_000
 """A station learns of a reservation this long before its start. Until then everybody may charge there."""
@@ -63,6 +64,8 @@ class Instructions:
         app_tags: AppTags,
     ) -> None:
         self.stops = RemoteStops(calls, clock, self.update)
+        self.on_start_answered: Observers[[str, str]] = Observers()
+        """Called with a session's id, and the status with which its station has answered the start."""
         self._calls = calls
         self._registry = registry
         self._actor_of = actor_of
@@ -193,6 +196,8 @@ class Instructions:
         if connection is not None:
             self._maybe_started[point.id] = session.id
             status = await self._calls.status_of(actor.id, actor.dialect.start(connector, card, number_for(session.id)))
+        if status is not None and (status in ACCEPTING or not is_repeated):
+            self.on_start_answered(session.id, status)
         if status not in ACCEPTING and not is_repeated:
             await self._excuse(point, session)
         is_lost = connection is None or connection.ended.done()

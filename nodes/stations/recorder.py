@@ -202,7 +202,7 @@ class Recorder:
         """Return a key of ``_CARD_TEXTS``. OCPP's own statuses don't tell: a taken point makes a card ``Blocked``."""
         if status is None or self._connectors.record.registration is not Registration.ACCEPTED:
             return "station-not-accepted"
-        card = self._registry.shown_card(id_tag)
+        card = self._registry.shown_card(id_tag, self._connectors.id)
         if card is not None and card.status is not CardStatus.ACCEPTED:
             return card.status.lower()
         anywhere = self._cards.check(id_tag, None).status

@@ -34,10 +34,10 @@ class OtherCards(Protocol):
     def has_partners(self) -> bool:
         """Whether a card may be another company's, or have been one."""
 
-    def card(self, id_tag: str) -> Card | None:
-        """Return a card as its last ``check`` has left it."""
+    def card(self, id_tag: str, station_id: str | None, /) -> Card | None:
+        """Return a card as its last ``check`` has left it; None: no company claims it."""
 
-    async def check(self, id_tag: str, has_begun: bool, point_id: str | None) -> None:
+    async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None, /) -> None:
         """Ask the companies about a card. ``has_begun``: its station has let it charge already, at that point if it is known."""
 
 
@@ -75,7 +75,7 @@ class StationRegistry:
         self.on_changed: Observers[[Card | None, Card | None]] = Observers()
         """Called with a card before and after it is saved or deleted."""
         self.other_cards: list[OtherCards] = []
-        """A feature that knows other companies' cards adds itself."""
+        """A feature that knows other companies' cards adds itself. The first that knows a card decides."""
         self._journal = journal
         self._clock = clock
         self._random_bytes = random_bytes
@@ -244,12 +244,12 @@ class StationRegistry:
         card = self.cards.get(canonical_tag(id_tag))
         return None if card is None else card.at(self._clock.now_ms())
 
-    def shown_card(self, id_tag: str) -> Card | None:
+    def shown_card(self, id_tag: str, station_id: str | None = None) -> Card | None:
         """Return a card that a station shows: this node's, or else a partner's as it was last checked."""
         if (own := self.card(id_tag)) is not None:
             return own
         for others in self.other_cards:
-            if (card := others.card(canonical_tag(id_tag))) is not None:
+            if (card := others.card(canonical_tag(id_tag), station_id)) is not None:
                 return card
         return None
 

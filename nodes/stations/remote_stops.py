@@ -17,6 +17,7 @@ from nodes.ports import Clock
 from nodes.stations.actor import StationActor
 from nodes.stations.calls import StationCalls
 from nodes.stations.connectors import IDLE
+from nodes.util.hooks import Observers
 
 _SWITCH_OFF_S = 5
 """How long a station takes to switch off. Energy that it reports later shows that it hasn't."""
@@ -44,6 +45,8 @@ class RemoteStops:
 
     def __init__(self, calls: StationCalls, clock: Clock, on_due: Callable[[str], None]) -> None:
         """``on_due`` is called with the id of a point whose stop has to be repeated."""
+        self.on_answered: Observers[[str, str]] = Observers()
+        """Called with a session's id, and the status with which its station has answered a stop."""
         self._calls = calls
         self._on_due = on_due
         self._clock = clock
@@ -77,6 +80,8 @@ class RemoteStops:
             stop.attempts += 1
             name = _id_to_stop(actor, session, stop.attempts)
             status = await self._calls.status_of(actor.id, actor.dialect.stop(name))
+            if status is not None:
+                self.on_answered(session.id, status)
             if status not in ACCEPTING or stop.was_accepted:
                 actor.warnings.warn(f"{_may_flow(session)}: {_failure(status)}. The stop is repeated")
             stop.was_accepted |= status in ACCEPTING

@@ -39,7 +39,9 @@ from nodes.store.models import (
     NodeRunRow,
     OldChargeRow,
     OnlineSpanRow,
+    PassRow,
     PointRow,
+    PushedTokenRow,
     ReadingRow,
     Row,
     SentMailRow,
@@ -176,6 +178,8 @@ _DELETE: dict[type, Statement] = {
         AuthorizationRow,
         ContactRow,
         SentMailRow,
+        PushedTokenRow,
+        PassRow,
     )
 }
 """For the records whose row goes when they are deleted. A deleted card keeps its row."""

@@ -18,6 +18,7 @@ from nodes.domain.drivers import DriverNotice, Invitation
 from nodes.domain.history.erasure import Erasure
 from nodes.domain.history.retention import ArchivedReadings, RetentionState
 from nodes.domain.mail import Contact, SentMail
+from nodes.domain.ocpi import Party, PartySession, Pass, PublishedLocation, PushedToken
 from nodes.domain.partners.agreement import Partner
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import Authorization, Contract, GuestCard
@@ -128,6 +129,7 @@ class CompanyRow(Row, table=True):
     file_name: str | None = None
     address: str | None = None
     tax_number: str | None = None
+    party: str | None = None
 
 
 HOLDS_WINDOW = text("status in ('ACTIVE', 'PENDING', 'RESERVED')")
@@ -408,6 +410,7 @@ class PartnerRow(Row, table=True):
     received_key: str
     received_month: str
     has_keyed_groups: bool | None = None
+    is_outside: bool | None = None
 
 
 class ContractRow(Row, table=True):
@@ -506,6 +509,99 @@ class PartnerBillRow(Row, table=True):
     is_told: bool
     cancels: str | None = None
     ended_dispute: str | None = None
+    cdr_location: str | None = Field(default=None, sa_type=_JSON)
+    updated_ms: int | None = None
+
+
+class PartyRow(Row, table=True):
+    """An outside platform of OCPI."""
+
+    record = Party
+    __tablename__ = "ocpi_party"
+
+    id: str = Field(primary_key=True)
+    state: str
+    origins: str = Field(sa_type=_JSON)
+    digests: str = Field(sa_type=_JSON)
+    secret: str
+    version: str
+    endpoints: str = Field(sa_type=_JSON)
+    roles: str = Field(sa_type=_JSON)
+    registration: int
+    tokens: int
+    confirmed: int
+    updated_ms: int
+
+
+class PushedTokenRow(Row, table=True):
+    """A card or app of an outside party's driver."""
+
+    record = PushedToken
+    __tablename__ = "ocpi_token"
+    __table_args__ = (Index("ocpi_token_uid", "uid"), Index("ocpi_token_registration", "partner", "registration"))
+
+    id: str = Field(primary_key=True)
+    partner: str
+    registration: int
+    uid: str
+    type: str
+    document: str = Field(sa_type=_JSON)
+
+
+class PassRow(Row, table=True):
+    """An outside party's consent to one charge."""
+
+    record = Pass
+    __tablename__ = "ocpi_pass"
+    __table_args__ = (Index("ocpi_pass_card", "id_tag", "is_open"),)
+
+    id: str = Field(primary_key=True)
+    partner: str
+    owner: str
+    uid: str
+    token_type: str
+    contract_id: str
+    auth_method: str
+    reference: str | None = None
+    id_tag: str | None = None
+    station_id: str | None = None
+    is_open: bool
+    created_ms: int
+
+
+IS_UNSETTLED = text("not is_settled")
+"""Sessions whose party has still to get their last state. Written out, as ``OF_SETTINGS`` is."""
+
+
+class PartySessionRow(Row, table=True):
+    """A session of an outside party's driver."""
+
+    record = PartySession
+    __tablename__ = "ocpi_session"
+    __table_args__ = (
+        Index("ocpi_session_updated", "partner", "updated_ms"),
+        Index("ocpi_session_pass", "pass_id"),
+        Index("ocpi_session_unsettled", "partner", sqlite_where=IS_UNSETTLED),
+    )
+
+    id: str = Field(primary_key=True)
+    partner: str
+    session_id: str
+    pass_id: str
+    updated_ms: int
+    is_settled: bool
+
+
+class LocationRow(Row, table=True):
+    """Points that are published over OCPI."""
+
+    record = PublishedLocation
+    __tablename__ = "ocpi_location"
+
+    id: str = Field(primary_key=True)
+    number: int
+    members: str = Field(sa_type=_JSON)
+    evses: str = Field(sa_type=_JSON)
 
 
 class TripRow(Row, table=True):

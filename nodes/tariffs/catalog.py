@@ -18,6 +18,7 @@ from nodes.sites.registry import SiteRegistry
 from nodes.store.queries import price_at, settings_at
 from nodes.tariffs import queries
 from nodes.tariffs.entries import TariffEntry, group_findings, has_groups_itself
+from nodes.util.hooks import Hook, Observers
 
 _log = logging.getLogger(__name__)
 _POLL_S = 0.005
@@ -29,6 +30,10 @@ class TariffCatalog:
     def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, sites: SiteRegistry) -> None:
         self.catalog = node_actor.tariffs
         self.catalog.site_of = sites.site_of
+        self.on_group: Observers[[]] = Observers()
+        """Called when a group has changed."""
+        self.is_party_known: Hook[[], bool] = Hook(lambda: False)
+        """Whether others have been told the company's ``party``, so that it must stay."""
         self._node_actor = node_actor
         self._company = node_actor.recovered(queries.load) or Company(node_actor.config.node_id)
         self._store = store
@@ -36,6 +41,11 @@ class TariffCatalog:
         self._sites = sites
         self._of_sites = {site.id: _shown_by_points(site) for site in sites.all()}
         sites.watch(self._on_site)
+
+    @property
+    def party(self) -> str | None:
+        """The company's id in OCPI."""
+        return self._company.party
 
     async def start(self) -> None:
         """Give the points the versions and prices of now: time has passed, or a crash came after a new version."""
@@ -63,7 +73,7 @@ class TariffCatalog:
             self._node_actor.actors[point.id].reprice()
 
     def describe_company(self, **details: str | None) -> None:
-        """Change the company's ``address`` or ``tax_number``, for the bills of later charges."""
+        """Change the company's ``party``; or its ``address`` or ``tax_number``, for the bills of later charges."""
         self._save_company(replace(self._company, **details))  # type: ignore[arg-type] # ``id`` is never given
 
     def import_company(self, name: str | None) -> None:
@@ -193,6 +203,7 @@ class TariffCatalog:
         self._node_actor.journal.register(group)
         for point_id in (*former_points, *kept_points):
             self._node_actor.actors[point_id].reprice()
+        self.on_group()
         return group
 
     def _add(self, entry: TariffEntry, by: str | None) -> bool:

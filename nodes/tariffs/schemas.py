@@ -9,6 +9,7 @@ from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_NAME_CHARS
 from nodes.domain.ids import POINT_ID_PATTERN, SLUG_PATTERN
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS, MAX_TAX_NUMBER_CHARS
+from nodes.domain.tariffs.pricing.tariff_output import PARTY_PATTERN
 from nodes.sites.definition import MAX_SITE_POINTS
 
 _Json = dict[str, Any]
@@ -128,6 +129,9 @@ class CompanyBody(Body):
     name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, examples=["Recarga Sul"])] | None = None
     address: Annotated[Text, Field(max_length=MAX_ADDRESS_CHARS)] | None = None
     tax_number: Annotated[Text, Field(max_length=MAX_TAX_NUMBER_CHARS)] | None = None
+    party: Annotated[str, Field(pattern=rf"{PARTY_PATTERN}|^$", examples=["NL-REC"])] | None = Field(
+        default=None, description="its country and id in OCPI; fixed once an outside party is connected"
+    )
 
 
 class CompanyAnswer(AnswerModel):
@@ -137,3 +141,4 @@ class CompanyAnswer(AnswerModel):
     name: str | None = Field(description="null: clients show the node's id")
     address: str | None = Field(None, description="older nodes send neither this nor `tax_number`")
     tax_number: str | None = None
+    party: str | None = None

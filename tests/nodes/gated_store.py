@@ -21,6 +21,7 @@ from nodes.drivers import queries as driver_queries
 from nodes.errors import StoreError, StoreFailed
 from nodes.history import queries as history_queries
 from nodes.mail import queries as mail_queries
+from nodes.ocpi import queries as ocpi_queries
 from nodes.partners import queries as partner_queries
 from nodes.ports import Batch, DriverBooking, JournalEvent, Loader, Recovered
 from nodes.requests.request import ReadBookings
@@ -87,6 +88,7 @@ class GatedStore:
             driver_queries.load: driver_queries.Loaded({}, []),
             history_queries.load: [],
             mail_queries.load: mail_queries.Loaded([], []),
+            ocpi_queries.load: ocpi_queries.Loaded([], [], []),
             partner_queries.load: partner_queries.Loaded([], [], []),
             site_queries.load: site_queries.Loaded(sites, allotments),
             station_queries.load: station_queries.Loaded(stations, cards, []),

@@ -112,6 +112,8 @@ def add_released_fields(ports: Any) -> None:
             given["loaded"][waiting.load] = waiting.Loaded([], [])
             mail = resolve_name("nodes.mail.queries")
             given["loaded"][mail.load] = mail.Loaded([], [])
+            ocpi = resolve_name("nodes.ocpi.queries")
+            given["loaded"][ocpi.load] = ocpi.Loaded([], [], [])
         elif fields:  # from ``dataclasses.replace``, which must leave the original as it is
             given["loaded"] = dict(given["loaded"])
             fields = {"groups": given["catalog"].groups.values()} | fields

@@ -50,6 +50,8 @@ class Partner:
     """The earliest month that is still open for the partner's bills."""
     has_keyed_groups: Annotated[bool | None, Layout(since=15)] = None
     """Whether the partner can search for a card in keyed groups (``nodes.partners.card_search``)."""
+    is_outside: Annotated[bool | None, Layout(since=18)] = None
+    """Whether it is a party of OCPI (``nodes.ocpi``). No node may act under its name."""
 
     @property
     def accepts_drivers(self) -> bool:

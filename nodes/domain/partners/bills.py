@@ -52,6 +52,10 @@ class PartnerBill:
     """In a credit's copy: the ``id`` of the copy that it cancels, because several may have the bill's id."""
     ended_dispute: Annotated[str | None, Layout(since=14)] = None
     """In a credit's copy: the dispute of the cancelled bill, which passes on to its replacement."""
+    cdr_location: Annotated[str | None, Layout(since=18)] = None
+    """For an outside party: the point as it was published, as JSON."""
+    updated_ms: Annotated[int | None, Layout(since=18)] = None
+    """For an outside party: the CDR's ``last_updated``, which grows with ``sequence``."""
 
     @property
     def issued_ms(self) -> int:

@@ -25,6 +25,8 @@ class Company:
     address: Annotated[str | None, Layout(since=13)] = None
     tax_number: Annotated[str | None, Layout(since=13)] = None
     """This and the address are shown on bills only, so points have no copy of them."""
+    party: Annotated[str | None, Layout(since=18)] = None
+    """Its id in OCPI, such as ``NL-REC``."""
 
 
 MAX_TAX_NUMBER_CHARS = 60

@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.sites.site import Site
-from nodes.domain.tariffs.catalog import Catalog, GroupVersion, name_in
+from nodes.domain.tariffs.catalog import Catalog, GroupVersion, TariffVersion, name_in
 from nodes.domain.tariffs.pricing import Tariff, gap
 
 NO_TARIFF = "none"
@@ -39,12 +39,17 @@ def offer(
     if spec.tariff_id is None:
         return Offer(spec.price_per_kwh_minor, spec.currency)
     groups = catalog.groups if groups is None else groups
-    choices = catalog.versions[spec.tariff_id].groups
-    group, tariff_id = next(
-        (each for each in choices if driver_id and driver_id in groups.get(each[0], ())), (None, spec.tariff_id)
-    )
+    group, tariff_id = choice_for(catalog.versions[spec.tariff_id], driver_id, groups)
     price_minor = catalog.price_minor(tariff_id, at_ms, spec.time_zone, spec.max_power_w)
     return Offer(price_minor, spec.currency, tariff_id, spec.time_zone, group)
+
+
+def choice_for(
+    version: TariffVersion, driver_id: str | None, groups: Mapping[str, GroupVersion]
+) -> tuple[str | None, str]:
+    """Return a driver's group under a tariff, if any, and the id of the version that they pay by."""
+    fitting = (each for each in version.groups if driver_id and driver_id in groups.get(each[0], ()))
+    return next(fitting, (None, version.id))
 
 
 def assigned(spec: PointSpec, site: Site | None) -> str | None:

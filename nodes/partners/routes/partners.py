@@ -23,7 +23,7 @@ from nodes.responses.record_json import Json
 from nodes.tariffs.catalog import TariffCatalog
 from nodes.tariffs.routes.tariffs import at_owner, operator
 
-_PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
+PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
 
 
 def partners_router(handler: RequestHandler, partners: Partners, tariffs: TariffCatalog) -> APIRouter:
@@ -49,7 +49,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         return await at_owner(handler, http, f"{asked or node.id}.", answer)
 
     @api.get("/partners/{id}", "getPartner", "Get an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
-    async def get_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
+    async def get_partner(http: HttpRequest, partner: PartnerPath, asked: AskedNode = None) -> Response:
         """The partner is asked for its terms first."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(show, partner))
 
@@ -62,22 +62,21 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         "unknown-partner",
     )
     async def put_partner(
-        http: HttpRequest, partner: _PartnerPath, body: PartnerBody, asked: AskedNode = None
+        http: HttpRequest, partner: PartnerPath, body: PartnerBody, asked: AskedNode = None
     ) -> Response:
         """Drivers can use the other's points once both sides' terms fit. A company with several nodes does this at each."""
 
         async def answer(own: str) -> Answer:
             caller = caller_of(http)
             nodes = sorted((caller and caller.principal.nodes) or ())
-            if partner in (node.id, *nodes):
-                raise invalid("path", "id", "expected a node of another company", partner)
+            _check_is_other_node(partners, partner, [node.id, *nodes])
             if partner not in node.view.nodes and partner not in partners.agreements.partners:
                 detail = (
                     f"{node.id} knows no node {partner}; check its id, or start this node with --peer {partner}=URL"
                 )
                 return problem(PROBLEM_TYPES["unknown-partner"], detail)
             if body.group is not None:
-                _put_in_group(node, tariffs, partner, body.group, operator(http))
+                put_in_group(node, tariffs, partner, body.group, operator(http))
             changes: dict[str, Any] = body.model_dump(exclude_none=True, exclude={"group"})
             partners.agreements.put(partner, nodes=tuple(nodes), **changes)
             return await show(partner, own)
@@ -85,18 +84,25 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
 
     @api.delete("/partners/{id}", "endPartner", "End an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
-    async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
+    async def end_partner(http: HttpRequest, partner: PartnerPath, asked: AskedNode = None) -> Response:
         """In both directions. What is booked can still be started, and is billed. The statements stay."""
 
         async def answer(own: str) -> Answer:
             if partner in partners.agreements.partners:
-                partners.agreements.put(partner, accept_drivers=False, send_drivers=False)
+                partners.agreements.end(partner)
             return await show(partner, own)
 
         return await at_owner(handler, http, f"{asked or node.id}.", answer)
 
     _add_roaming(api, handler, partners)
     return api.router
+
+
+def _check_is_other_node(partners: Partners, partner: str, own_nodes: list[str]) -> None:
+    if partner in own_nodes:
+        raise invalid("path", "id", "expected a node of another company", partner)
+    if partners.agreements.get(partner).is_outside:
+        raise invalid("path", "id", "expected a node; an outside party gets its terms when it is connected", partner)
 
 
 def _add_roaming(api: Operations, handler: RequestHandler, partners: Partners) -> None:
@@ -146,6 +152,7 @@ def _partner_json(node: Core, partners: Partners, node_id: str) -> Json:
         "sends_drivers": partner.sends_drivers,
         "is_reachable": agreements.problems[node_id] is None if node_id in agreements.problems else None,
         "is_too_old": agreements.is_too_old(node_id),
+        "ocpi": partners.party_json(node_id),
         **notes_json(agreements.notes(node_id)),
     }
 
@@ -154,7 +161,7 @@ def _groups_of(node: Core, partner: str) -> list[str]:
     return sorted(name for name, group in node.actor.tariffs.groups.items() if f"@{partner}" in group)
 
 
-def _put_in_group(node: Core, tariffs: TariffCatalog, partner: str, wanted: str, by: str | None) -> None:
+def put_in_group(node: Core, tariffs: TariffCatalog, partner: str, wanted: str, by: str | None) -> None:
     """Make the entry that stands for a partner's drivers one of that group, and of no other."""
     catalog = node.actor.tariffs
     entry = f"@{partner}"

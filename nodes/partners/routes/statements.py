@@ -138,8 +138,11 @@ async def _page(node: Core, partners: Partners, caller: Caller | None, asked: St
             return unknown_partner(node, partners, asked.partner)
         side = Side(asked.partner, asked.side == "payable", asked.month)
         found = await partners.statements.page(side, asked.cursor, asked.limit + 1)
+        items = [bill for bill, _ in found[: asked.limit]]
+        cdrs = partners.party_cdrs(asked.partner, [bill["id"] for bill in items])
         return {
-            "items": [bill for bill, _ in found[: asked.limit]],
+            "items": items,
+            **({} if cdrs is None else {"cdrs": await cdrs}),
             "tariffs": {bill["tariff_id"]: tariff for bill, tariff in found if tariff and bill["tariff_id"]},
             "next_cursor": str(asked.cursor + asked.limit) if len(found) > asked.limit else None,
         }
@@ -164,6 +167,8 @@ async def _file(node: Core, partners: Partners, http: HttpRequest, asked: Statem
         owed = [bill for bill in page["items"] if not bill["is_refused"]]
         if isinstance(form, CsvFormat):
             parts.append(form.rows(owed))
+        elif "cdrs" in page:
+            parts += map(orjson.dumps, page["cdrs"])
         else:
             tariffs = {name: tariff_from(tariff) for name, tariff in page["tariffs"].items()}
             nameless = (bill | {"driver_id": bill["contract_id"]} for bill in owed)

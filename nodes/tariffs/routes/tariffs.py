@@ -15,7 +15,7 @@ from fastapi import Request as HttpRequest
 
 from nodes.api.middleware.caller import check_token_for, identity_of
 from nodes.api.operations import ANY_TOKEN, OPERATORS, Operations
-from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid_body
+from nodes.api.parameters import AskedNode, IfVersion, check_version, invalid, invalid_body
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import TimeZone
 from nodes.core import Core
@@ -311,7 +311,7 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
 
     async def show(_: str) -> Answer:
         catalog = node.actor.tariffs
-        details = {"address": catalog.company_address, "tax_number": catalog.tax_number}
+        details = {"address": catalog.company_address, "tax_number": catalog.tax_number, "party": tariffs.party}
         return ok({"node": node.id, "name": catalog.company} | details)
 
     @api.get("", "getCompany", "Get a node's company", OPERATORS, CompanyAnswer)
@@ -326,6 +326,8 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
 
         async def answer(own: str) -> Answer:
             changes = {member: text.strip() or None for member, text in given.items()}
+            if changes.get("party", tariffs.party) != tariffs.party and tariffs.is_party_known():
+                raise invalid("body", "party", f"outside parties know this node as {tariffs.party}", body.party)
             if "name" in changes:
                 tariffs.name_company(changes.pop("name"))
             tariffs.describe_company(**changes)

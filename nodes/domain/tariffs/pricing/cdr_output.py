@@ -35,7 +35,7 @@ def cdr_members(
         "end_date_time": instant_text(periods[-1].start_s + periods[-1].duration_s),
         "currency": priced.currency,
         "charging_periods": [_period(each, tariff_id, has_session=bool(session)) for each in periods],
-        "total_cost": _cost(total.excl_minor, total.incl_minor, total.taxes, priced.currency, version),
+        "total_cost": price_json(total.excl_minor, total.incl_minor, total.taxes, priced.currency, version),
         "total_energy": json_number(Fraction(sum(each.energy_wh for each in periods), 1000)),
         "total_time": _hours(sum(each.duration_s for each in session)),
         "total_parking_time": _hours(sum(each.duration_s for each in session if each.state != "charging")),
@@ -46,7 +46,7 @@ def cdr_members(
             incl_minor = sum(line.incl_minor for line in lines)
             name = priced.taxes[0].name if len({tax.name for tax in priced.taxes}) == 1 else "Taxes"
             taxes = [TaxAmount(name, None, excl_minor, incl_minor - excl_minor)] if incl_minor != excl_minor else []
-            members[key] = _cost(excl_minor, incl_minor, taxes, priced.currency, version)
+            members[key] = price_json(excl_minor, incl_minor, taxes, priced.currency, version)
     return members
 
 
@@ -77,7 +77,11 @@ def _hours(seconds: int) -> int | float:
     return json_number(Fraction(seconds * 10_000 // 3600, 10_000))
 
 
-def _cost(excl_minor: int, incl_minor: int, taxes: Sequence[TaxAmount], currency: str, version: str) -> dict[str, Any]:
+def price_json(
+    excl_minor: int, incl_minor: int, taxes: Sequence[TaxAmount], currency: str, version: str
+) -> dict[str, Any]:
+    """Return OCPI's Price."""
+
     def amount(minor: int) -> int | float:
         return json_number(Fraction(minor, 10 ** minor_digits(currency)))
 

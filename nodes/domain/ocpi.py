@@ -1,0 +1,166 @@
+"""Records of OCPI: outside parties, their tokens and authorisations, and published locations."""
+
+import re
+from dataclasses import dataclass
+from enum import StrEnum
+from hashlib import sha256
+from typing import Annotated
+
+from nodes.domain.fields import IN_MEMORY, Millis
+
+VERSIONS = ("2.3.0", "2.2.1")
+"""The preferred one first."""
+HUB = "HUB"
+EMSP = "EMSP"
+_URL = re.compile(r"(?i)(https?)://([a-z0-9.-]+|\[[0-9a-f:]+\])(?::([0-9]{1,5}))?(?:/[!-\"$-\[\]-~]*)?")
+"""Without a user, a fragment and a backslash, which parsers disagree about."""
+_PORTS = {"http": 80, "https": 443}
+
+
+def origin_of(url: str) -> str | None:
+    """Return a URL's scheme, host and port, in one spelling; None: it is no URL of HTTP."""
+    if (match := _URL.fullmatch(url)) is None:
+        return None
+    scheme = match[1].lower()
+    port = int(match[3] or _PORTS[scheme])
+    origin = f"{scheme}://{match[2].lower()}"
+    return origin if port == _PORTS[scheme] else f"{origin}:{port}"
+
+
+class PartyState(StrEnum):
+    """How far a party is connected."""
+
+    INVITED = "invited"
+    JOINING = "joining"
+    """The node is registering there. This is never stored."""
+    CONNECTED = "connected"
+    ENDED = "ended"
+    """The operator has ended the agreement. The party still gets its sessions and CDRs."""
+    UNREGISTERED = "unregistered"
+    """Neither side calls the other."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Party:
+    """An outside platform. Its terms and books are those of the ``Partner`` with the same id."""
+
+    id: str
+    state: PartyState = PartyState.INVITED
+    origins: tuple[str, ...] = ()
+    """The only ones that the node calls."""
+    digests: tuple[str, ...] = ()
+    """Of the credentials tokens with which it may call. After a renewal there are two, until it has used the last."""
+    secret: str = ""
+    """The credentials token with which it is called."""
+    version: str = VERSIONS[-1]
+    endpoints: tuple[tuple[str, str], ...] = ()
+    """Modules, each with the URL at which it is called."""
+    roles: tuple[tuple[str, str], ...] = ()
+    """Roles, each with a party's id, such as ``DE-NOR``."""
+    registration: int = 0
+    """Counts its registrations. Tokens that it has pushed during an earlier one don't count."""
+    tokens: int = 0
+    """How many it has pushed during this one."""
+    confirmed: int = 0
+    """The ``sequence`` of the last bill whose CDR it has confirmed or refused."""
+    updated_ms: Millis = 0
+    """The latest ``last_updated`` of its sessions and CDRs."""
+
+    @property
+    def hub(self) -> str | None:
+        """Its id as a hub."""
+        return next((party_id for role, party_id in self.roles if role == HUB), None)
+
+    @property
+    def providers(self) -> list[str]:
+        """The ids of its eMSPs."""
+        return [party_id for role, party_id in self.roles if role == EMSP]
+
+    def url(self, module: str) -> str | None:
+        """Return where a module is called; None: the party hasn't that one, or isn't called."""
+        is_called = self.state in (PartyState.CONNECTED, PartyState.ENDED)
+        return dict(self.endpoints).get(module) if is_called else None
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PushedToken:
+    """A driver's card or app, as its party has sent it last."""
+
+    id: str
+    """Of partner, owner, type and uid."""
+    partner: str
+    registration: int
+    uid: str
+    type: str
+    """This and ``uid`` are in upper case."""
+    document: str
+    """The token as JSON."""
+    is_deleted: Annotated[bool, IN_MEMORY] = False
+    """Makes the store delete the row."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Pass:
+    """A party's consent to one charge."""
+
+    id: str
+    """A contract's id, which is the driver of the session and its bills."""
+    partner: str
+    owner: str
+    """The eMSP's id. This and the next three fields are the token's."""
+    uid: str
+    token_type: str
+    contract_id: str
+    auth_method: str
+    reference: str | None = None
+    """OCPI's ``authorization_reference``."""
+    id_tag: str | None = None
+    """With ``station_id``: the card, and where it was shown."""
+    station_id: str | None = None
+    is_open: bool = False
+    """Whether the card's next start at that station may use it."""
+    created_ms: Millis
+    is_deleted: Annotated[bool, IN_MEMORY] = False
+    """Makes the store delete the row."""
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PartySession:
+    """A session under a pass."""
+
+    id: str
+    """See ``party_session_id``."""
+    partner: str
+    session_id: str
+    pass_id: str
+    updated_ms: Millis
+    is_settled: bool = False
+    """Whether its last state needn't be sent any more."""
+
+
+def party_session_id(session_id: str, pass_id: str) -> str:
+    """Return a session's id in OCPI. The pass makes it unique, also if a restored node uses the session's id again."""
+    return sha256(f"{session_id} {pass_id}".encode()).hexdigest()[:32].upper()
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class Evse:
+    """A published point."""
+
+    point_id: str
+    uid: str
+    members: str
+    """What its operator has given of OCPI's EVSE, as JSON."""
+    is_removed: bool = False
+
+
+@dataclass(frozen=True, slots=True, kw_only=True)
+class PublishedLocation:
+    """Published points at one address."""
+
+    id: str
+    number: int
+    """Counts the node's locations."""
+    members: str
+    """OCPI's Location without its owner, id, EVSEs and time, as JSON."""
+    evses: tuple[Evse, ...]

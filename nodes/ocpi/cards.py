@@ -1,0 +1,234 @@
+"""Cards of outside parties' drivers at this node's stations."""
+
+import asyncio
+from collections import OrderedDict
+from collections.abc import Sequence
+from dataclasses import replace
+from typing import NamedTuple
+
+from nodes.core import Core
+from nodes.domain.history.erasure import UNKNOWN_DRIVER
+from nodes.domain.ocpi import Party, Pass
+from nodes.domain.partners.contract import home_of
+from nodes.domain.stations.station import Card, CardStatus
+from nodes.ocpi import queries
+from nodes.ocpi.client import Client, url_of
+from nodes.ocpi.messages import AuthorizationInfo, Refused, Status, Token, read
+from nodes.ocpi.parties import Parties
+from nodes.ocpi.publication import Publication
+from nodes.ocpi.tokens import Tokens
+from nodes.partners.cards import CARD_GRACE_MS
+from nodes.partners.service import Partners
+from nodes.responses.record_json import Json
+from nodes.stations.registry import StationRegistry
+
+ASK_S = 4.0
+"""Time limit of a real-time authorisation. Stations wait for 10 seconds or more."""
+_OTHERS_S = 0.5
+"""Once a party has allowed a card, the others have this long to claim it too. So one that is down delays no driver."""
+_REFUSALS = {"EXPIRED": CardStatus.EXPIRED}
+_REMEMBERED_MAX = 20_000
+
+
+class Showing(NamedTuple):
+    """A card at a station. The fields are the arguments of ``OtherCards.check``."""
+
+    id_tag: str
+    has_begun: bool
+    point_id: str | None
+    station_id: str | None
+
+
+Decision = Pass | CardStatus
+"""A party's consent, or why a card is refused."""
+
+
+class PartyCards:
+    """See ``OtherCards``. Decides about cards whose tokens were pushed; ``AskedCards`` does about all others.
+
+    A decision holds for one station, because only some points are published, and because a party may allow only some places.
+    """
+
+    def __init__(
+        self,
+        core: Core,
+        registry: StationRegistry,
+        partners: Partners,
+        parties: Parties,
+        client: Client,
+        publication: Publication,
+        tokens: Tokens,
+    ) -> None:
+        self._core = core
+        self._registry = registry
+        self._partners = partners
+        self._parties = parties
+        self._client = client
+        self._publication = publication
+        self._tokens = tokens
+        self._decided: OrderedDict[tuple[str | None, str], Decision | None] = OrderedDict()
+        """By station and card. None: no party claims it."""
+
+    @property
+    def has_partners(self) -> bool:
+        """See ``OtherCards.has_partners``."""
+        return bool(self._parties.by_name)
+
+    def card(self, id_tag: str, station_id: str | None) -> Card | None:
+        """See ``OtherCards.card``. A charge that runs keeps its card through a restart."""
+        if not self._parties.by_name:
+            return None
+        if (station_id, id_tag) not in self._decided:
+            driver_id = self._charging_driver(id_tag, station_id)
+        elif isinstance(decision := self._decided[station_id, id_tag], CardStatus):
+            return Card(id_tag=id_tag, driver_id=UNKNOWN_DRIVER + id_tag, status=decision, created_ms=0)
+        else:
+            driver_id = None if decision is None else decision.id
+        if driver_id is None:
+            return None
+        cached_ms = self._core.clock.now_ms() + CARD_GRACE_MS
+        return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, created_ms=0)
+
+    async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
+        """See ``OtherCards.check``."""
+        if self._parties.by_name:
+            showing = Showing(id_tag, has_begun, point_id, station_id)
+            await self._keep(showing, await self._decide_known(showing))
+
+    async def ask_all(self, showing: Showing) -> None:
+        """Ask all parties that send drivers about a card that nobody else claims."""
+        place = self._place_of(showing)
+        senders = [party for name, party in self._parties.by_name.items() if self._parties.sends_drivers(name)]
+        if place is None or not senders:
+            return
+        answers = await self._answers_of(senders, showing.id_tag, place)
+        passes = [answer for answer in answers if isinstance(answer, Pass)]
+        if len({consent.owner for consent in passes}) > 1:
+            await self._keep(showing, self._refuse_doubled(showing.id_tag, [consent.partner for consent in passes]))
+        else:
+            refusals = (answer for answer in answers if answer not in (None, CardStatus.INVALID))
+            await self._keep(showing, passes[0] if passes else next(refusals, None))
+
+    async def _decide_known(self, showing: Showing) -> Decision | None:
+        """Decide by the pass of the card's ``Authorize``, or else by its pushed token."""
+        if (place := self._place_of(showing)) is None:
+            return None
+        claims = await self._tokens.claims(showing.id_tag)
+        consent = await self._take_open_pass(showing)
+        is_withdrawn = consent is not None and consent.auth_method == "WHITELIST" and not _is_any_valid(claims)
+        if consent is not None and showing.has_begun and not is_withdrawn:
+            return consent
+        # An invalid token stands back, so that a party can't block another's cards.
+        claims = [claim for claim in claims if claim[1].valid] or claims[:1]
+        if len({token.owner for _, token in claims}) > 1:
+            return self._refuse_doubled(showing.id_tag, [party.id for party, _ in claims])
+        return await self._decide_pushed(*claims[0], place) if claims else None
+
+    async def _take_open_pass(self, showing: Showing) -> Pass | None:
+        """Close the card's passes at the station, and return one that still counts."""
+        usable = None
+        for consent in await self._partners.books.read(queries.list_open_passes, showing.id_tag):
+            if consent.station_id == showing.station_id:
+                self._core.actor.journal.register(replace(consent, is_open=False))
+                is_recent = abs(self._core.clock.now_ms() - consent.created_ms) < CARD_GRACE_MS
+                if is_recent and self._parties.sends_drivers(consent.partner):
+                    usable = consent
+        return usable
+
+    async def _decide_pushed(self, party: Party, token: Token, place: Json) -> Decision:
+        if token.whitelist in ("NEVER", "ALLOWED_OFFLINE"):
+            answer = await self._ask(party, token.uid, token.type, token.owner, place)
+            if answer is not None or token.whitelist == "NEVER":
+                return answer or CardStatus.INVALID
+        return self._parties.new_pass(party.id, token, "WHITELIST", None) if token.valid else CardStatus.BLOCKED
+
+    async def _answers_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[Decision | None]:
+        """Ask parties at once, and return the answers that come in time."""
+        questions = []
+        for party in senders:
+            receiver = None if party.hub else party.providers[0]
+            questions.append(asyncio.create_task(self._ask(party, id_tag, "RFID", receiver, place)))
+        try:
+            for question in asyncio.as_completed(questions):
+                if isinstance(await question, Pass):
+                    await asyncio.wait(questions, timeout=_OTHERS_S)
+                    break
+            return [question.result() for question in questions if question.done()]
+        finally:
+            for question in questions:
+                question.cancel()
+
+    async def _ask(self, party: Party, uid: str, token_type: str, to: str | None, place: Json) -> Decision | None:
+        """Return a party's real-time decision; None: it gives no usable one."""
+        if (endpoint := party.url("tokens")) is None:
+            return None
+        url = f"{url_of(endpoint, uid, 'authorize')}?type={token_type}"
+        reply = await self._client.call(party, "POST", url, place, to, ASK_S)
+        if reply.status == Status.UNKNOWN_TOKEN or reply.http_status == 404:
+            return CardStatus.INVALID
+        try:
+            info = read(AuthorizationInfo, reply.data)
+        except Refused:
+            return None
+        if info.allowed != "ALLOWED":
+            return _REFUSALS.get(info.allowed, CardStatus.BLOCKED)
+        if info.token.uid.upper() != uid.upper() or not self._parties.acts_for(party, info.token.owner):
+            return None
+        return self._parties.new_pass(party.id, info.token, "AUTH_REQUEST", info.authorization_reference)
+
+    async def _keep(self, showing: Showing, decision: Decision | None) -> None:
+        """Remember a decision. A pass is on disk before its station hears of it."""
+        if isinstance(decision, Pass):
+            is_open = not showing.has_begun
+            decision = replace(decision, id_tag=showing.id_tag, station_id=showing.station_id, is_open=is_open)
+            journal = self._core.actor.journal
+            await journal.flushed(journal.register(decision))
+        key = showing.station_id, showing.id_tag
+        self._decided[key] = decision
+        self._decided.move_to_end(key)
+        if len(self._decided) > _REMEMBERED_MAX:
+            self._decided.popitem(last=False)
+
+    def _refuse_doubled(self, id_tag: str, claimants: list[str]) -> CardStatus:
+        self._partners.agreements.note_doubled_card(id_tag, sorted(set(claimants)))
+        return CardStatus.INVALID
+
+    def _points_of(self, station_id: str | None) -> list[str]:
+        station = self._registry.stations.get(station_id or "")
+        return [] if station is None else [connector.point_id for connector in station.connectors]
+
+    def _place_of(self, showing: Showing) -> Json | None:
+        """Return OCPI's LocationReferences; None: the card isn't at a published point."""
+        point_ids = self._points_of(showing.station_id) if showing.point_id is None else [showing.point_id]
+        places = [self._publication.places[each] for each in point_ids if self._publication.is_published(each)]
+        if not places:
+            return None
+        key, _ = places[0]
+        uids = [evse.uid for other_key, evse in places if other_key == key]
+        return {"location_id": self._publication.locations[key].id, "evse_uids": uids}
+
+    def _charging_driver(self, id_tag: str, station_id: str | None) -> str | None:
+        points = filter(None, map(self._core.actor.point, self._points_of(station_id)))
+        drivers = (point.session.driver_id for point in points if point.session and point.session.id_tag == id_tag)
+        return next((driver_id for driver_id in drivers if home_of(driver_id) in self._parties.by_name), None)
+
+
+class AskedCards:
+    """See ``OtherCards``. It comes last, because it shows a card's id to all parties that send drivers."""
+
+    has_partners = False
+
+    def __init__(self, cards: PartyCards) -> None:
+        self._cards = cards
+
+    def card(self, id_tag: str, station_id: str | None) -> Card | None:
+        """See ``OtherCards.card``."""
+        return self._cards.card(id_tag, station_id)
+
+    async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
+        """See ``OtherCards.check``."""
+        await self._cards.ask_all(Showing(id_tag, has_begun, point_id, station_id))
+
+
+def _is_any_valid(claims: Sequence[tuple[Party, Token]]) -> bool:
+    return any(token.valid for _, token in claims)

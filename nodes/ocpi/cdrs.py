@@ -1,0 +1,58 @@
+"""The bills of outside parties as CDRs. A CDR is made only of what never changes."""
+
+from dataclasses import replace
+
+import orjson
+
+from nodes.billing.cdr_export import CdrFormat, standard_in
+from nodes.domain.ocpi import party_session_id
+from nodes.domain.partners.bills import PartnerBill
+from nodes.ocpi.messages import time_text
+from nodes.ocpi.parties import Parties
+from nodes.ocpi.prices import for_other_readers
+from nodes.ocpi.publication import Publication
+from nodes.ocpi.queries import StoredCdr
+from nodes.ocpi.sessions import consent_json
+from nodes.responses.record_json import Json
+from nodes.tariffs.catalog import TariffCatalog
+
+
+def cdr_id(entry: PartnerBill) -> str:
+    """Return the bill's number and time of issue, because a restored node uses numbers again."""
+    return f"{entry.bill_id.partition('.')[2].upper()}-{entry.issued_ms}"
+
+
+class Cdrs:
+    """Completes the entries of parties' bills, and writes their CDRs."""
+
+    def __init__(self, tariffs: TariffCatalog, parties: Parties, publication: Publication) -> None:
+        self._tariffs = tariffs
+        self._parties = parties
+        self._publication = publication
+
+    def completed(self, entry: PartnerBill) -> PartnerBill:
+        """See ``Books.completed``."""
+        if entry.partner not in self._parties.by_name:
+            return entry
+        place = orjson.dumps(self._publication.cdr_location(entry.point_id)).decode()
+        return replace(entry, cdr_location=place, updated_ms=self._parties.next_time_ms(entry.partner))
+
+    async def json(self, stored: StoredCdr, version: str) -> Json:
+        """Return OCPI's CDR. A credit has the place of the CDR that it cancels."""
+        entry, bill, consent, credited = stored
+        tariff = None if bill.tariff_id is None else await self._tariffs.find(bill.tariff_id)
+        cdr = CdrFormat(version, self._publication.own_id).cdr(orjson.loads(orjson.dumps(bill)), tariff)
+        cdr["id"] = cdr_id(entry)
+        cdr["session_id"] = party_session_id(entry.booking_id or entry.id, entry.contract_id)
+        cdr["last_updated"] = time_text(entry.updated_ms or bill.issued_ms)
+        if consent is not None:
+            cdr |= consent_json(consent)
+        if credited is not None:
+            cdr["credit_reference_id"] = cdr_id(credited)
+        if place := orjson.loads((credited or entry).cdr_location or "null"):
+            cdr["cdr_location"] = place | {"connector_standard": standard_in(version, place["connector_standard"])}
+        for written in cdr["tariffs"]:
+            for_other_readers(written, tariff, version)
+        for period in cdr["charging_periods"]:
+            period.pop("cancelled", None)
+        return cdr

@@ -1,0 +1,115 @@
+"""Calls outside parties, and reads OCPI's envelope."""
+
+from base64 import b64encode
+from contextlib import suppress
+from typing import Any, NamedTuple
+from urllib.parse import quote
+from uuid import UUID
+
+import orjson
+
+from nodes.core import Core
+from nodes.domain.ocpi import Party, origin_of
+from nodes.ocpi.messages import Status
+from nodes.ports import Web, WebRequest, WebResponse
+from nodes.tariffs.catalog import TariffCatalog
+
+_RESPONSE_BYTES_MAX = 262_144
+_TIMEOUT_S = 15.0
+_MESSAGE_CHARS_MAX = 200
+REQUEST_IDS = ("X-Request-ID", "X-Correlation-ID")
+
+
+class Reply(NamedTuple):
+    """What has come of a call."""
+
+    problem: str | None
+    """None: it has succeeded."""
+    http_status: int = 0
+    status: int = 0
+    data: Any = None
+
+    @property
+    def is_refusal(self) -> bool:
+        """Whether the party has understood the call and objects to its content, so that repeating it is of no use."""
+        is_client_error = Status.CLIENT_ERROR <= self.status < Status.SERVER_ERROR
+        return self.http_status in (400, 422) or (200 <= self.http_status < 300 and is_client_error)
+
+
+def url_of(endpoint: str, *ids: str) -> str:
+    """Return the address of an object below an endpoint, which may end with a slash."""
+    return "/".join([endpoint.rstrip("/"), *(quote(part, safe="") for part in ids)])
+
+
+def routing_headers(side: str, party_id: str | None) -> dict[str, str]:
+    """Return the headers that name a message's sender (``from``) or receiver (``to``), if it is known."""
+    if party_id is None:
+        return {}
+    return {f"OCPI-{side}-country-code": party_id[:2], f"OCPI-{side}-party-id": party_id[3:]}
+
+
+class Client:
+    """The only way in which the node calls a party."""
+
+    def __init__(self, core: Core, tariffs: TariffCatalog, web: Web | None) -> None:
+        self._core = core
+        self._tariffs = tariffs
+        self._web = web
+
+    async def call(
+        self, party: Party, method: str, url: str, body: object, to: str | None, timeout_s: float = _TIMEOUT_S
+    ) -> Reply:
+        """Call a module. ``to``: the id of the receiver on the party's platform; None: a hub is to find it."""
+        routing = routing_headers("from", self._tariffs.party) | routing_headers("to", to)
+        return await self._send(party, method, url, body, routing, timeout_s)
+
+    async def configure(self, party: Party, method: str, url: str, body: object = None) -> Reply:
+        """Call versions or credentials, which belong to the platform as a whole."""
+        return await self._send(party, method, url, body, {}, _TIMEOUT_S)
+
+    def request_id(self) -> str:
+        """Return a new id for a message."""
+        return str(UUID(bytes=self._core.random_bytes(16), version=4))
+
+    async def close(self) -> None:
+        """Close the connections."""
+        if self._web is not None:
+            await self._web.close()
+
+    async def _send(
+        self, party: Party, method: str, url: str, body: object, routing: dict[str, str], timeout_s: float
+    ) -> Reply:
+        lease = self._core.lease
+        if self._web is None or (lease is not None and not lease.is_valid):
+            return Reply("this process calls nobody")
+        if (origin := origin_of(url)) not in party.origins:
+            return Reply(f"{origin or 'an invalid address'} isn't one of the party's origins")
+        headers = routing | {name: self.request_id() for name in REQUEST_IDS}
+        headers["Authorization"] = f"Token {_encoded(party.secret)}"
+        content = None if body is None else orjson.dumps(body)
+        if content is not None:
+            headers["Content-Type"] = "application/json"
+        request = WebRequest(method, url, headers, content, timeout_s, _RESPONSE_BYTES_MAX)
+        return _reply_of(await self._web.request(request), party.secret)
+
+
+def _encoded(secret: str) -> str:
+    return b64encode(secret.encode()).decode()
+
+
+def _reply_of(response: WebResponse, secret: str) -> Reply:
+    """Only OCPI's status says that a call has succeeded: many platforms send their errors with HTTP 200."""
+    if response.status is None:
+        return Reply(response.error)
+    envelope = None
+    with suppress(orjson.JSONDecodeError):
+        envelope = orjson.loads(response.body)
+    if not isinstance(envelope, dict) or type(status := envelope.get("status_code")) is not int:
+        return Reply(f"HTTP {response.status} without a status of OCPI", response.status)
+    if 200 <= response.status < 300 and Status.SUCCESS <= status < Status.CLIENT_ERROR:
+        return Reply(None, response.status, status, envelope.get("data"))
+    problem = f"HTTP {response.status}, status {status}"
+    if isinstance(message := envelope.get("status_message"), str) and message:
+        message = message.replace(secret, "…").replace(_encoded(secret), "…")[:_MESSAGE_CHARS_MAX]
+        problem += ": " + "".join(char if char.isprintable() else " " for char in message)
+    return Reply(problem, response.status, status)

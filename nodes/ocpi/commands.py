@@ -1,0 +1,153 @@
+"""Starts and stops that parties ask for. The response says that the node has taken one, the result what the station has said."""
+
+import asyncio
+from collections.abc import Callable, Coroutine
+from typing import Any
+
+from nodes.core import Core
+from nodes.domain.commands import PlugIn, Stop
+from nodes.domain.ids import point_of
+from nodes.domain.ocpi import Party, origin_of
+from nodes.domain.session import Session
+from nodes.ocpi import queries
+from nodes.ocpi.client import Client
+from nodes.ocpi.messages import StartSession, StopSession
+from nodes.ocpi.parties import Parties
+from nodes.ocpi.publication import Publication
+from nodes.ocpp.messages import ACCEPTING
+from nodes.partners.books import Books
+from nodes.requests.request import Request
+from nodes.responses.record_json import Json
+from nodes.stations.gateway import StationGateway
+
+TIMEOUT_S = 60
+_STATION_S = 45
+"""How long the node waits for a station, so that the result arrives within ``TIMEOUT_S``."""
+_RESULT_PAUSES_S = (0, 2, 4, 8)
+"""Before each attempt to send a result."""
+_NO_ORIGIN = "response_url isn't at one of the origins that the operator has named"
+
+
+def response(result: str, text: str | None = None) -> Json:
+    """Return OCPI's CommandResponse."""
+    message = {} if text is None else {"message": [{"language": "en", "text": text}]}
+    return {"result": result, "timeout": TIMEOUT_S} | message
+
+
+class Commands:
+    """Results are kept in memory. After a crash, the party learns from the session what has happened."""
+
+    def __init__(
+        self,
+        core: Core,
+        stations: StationGateway,
+        books: Books,
+        parties: Parties,
+        client: Client,
+        publication: Publication,
+        spawn: Callable[[Coroutine[Any, Any, None]], None],
+    ) -> None:
+        """``spawn`` runs a coroutine until the node stops."""
+        self._core = core
+        self._registry = stations.registry
+        self._books = books
+        self._parties = parties
+        self._client = client
+        self._publication = publication
+        self._spawn = spawn
+        self._answers: dict[tuple[str, str], asyncio.Future[str]] = {}
+        """By command and session: the station's next answer."""
+        stations.instructions.on_start_answered.add(lambda *answer: self._on_answer("start", *answer))
+        stations.instructions.stops.on_answered.add(lambda *answer: self._on_answer("stop", *answer))
+
+    async def start(self, party: Party, asked: StartSession) -> Json:
+        """Start a session under a new pass. The party has checked the token."""
+        point_id = self._point_of(asked)
+        if origin_of(asked.response_url) not in party.origins:
+            return response("REJECTED", _NO_ORIGIN)
+        if not (self._parties.sends_drivers(party.id) and self._parties.acts_for(party, asked.token.owner)):
+            return response("REJECTED", f"the drivers of {asked.token.owner} aren't accepted from this platform")
+        if point_id is None:
+            return response("REJECTED", "expected a published location, and evse_uid if it has several EVSEs")
+        if point_id not in self._registry.connectors:
+            return response("NOT_SUPPORTED", "the EVSE can't be started from afar")
+        consent = self._parties.new_pass(party.id, asked.token, "COMMAND", asked.authorization_reference)
+        self._core.actor.journal.register(consent)
+        # Not through the dispatcher, which lets only a node book under a contract.
+        answer = await self._core.actor.handle(Request(point_id, PlugIn(consent.id)))
+        if answer.status >= 300:
+            return response("REJECTED", answer.json()["title"])
+        session_id = answer.json()["id"]
+        self._spawn(self._follow_start(party.id, asked, session_id, self._expect("start", session_id)))
+        return response("ACCEPTED")
+
+    async def stop(self, party: Party, asked: StopSession, owner: str | None) -> Json:
+        """Stop one of a party's sessions. ``owner``: only one of this eMSP's drivers."""
+        if origin_of(asked.response_url) not in party.origins:
+            return response("REJECTED", _NO_ORIGIN)
+        stored = await self._books.read(queries.find_party_session, asked.session_id.upper())
+        if stored is None or stored.shown.partner != party.id or owner not in (None, stored.consent.owner):
+            return response("UNKNOWN_SESSION")
+        session = stored.session
+        answer = await self._core.dispatcher.ask(Request(session.point_id, Stop(session.id, None, stored.consent.id)))
+        if answer.status >= 300:
+            return response("REJECTED", answer.json()["title"])
+        answered = self._expect("stop", session.id)
+        if answer.json()["station_id"] is None:  # no car has come, so the station has nothing to stop
+            answered.set_result(ACCEPTING[0])
+        self._spawn(self._follow_stop(party.id, asked, stored.consent.owner, session.id, answered))
+        return response("ACCEPTED")
+
+    def _point_of(self, asked: StartSession) -> str | None:
+        location = self._publication.locations.get(asked.location_id.upper())
+        evses = [evse for evse in (location.evses if location else ()) if self._publication.is_published(evse.point_id)]
+        if asked.evse_uid:
+            evses = [evse for evse in evses if evse.uid.upper() == asked.evse_uid.upper()]
+        return evses[0].point_id if len(evses) == 1 else None
+
+    def _expect(self, command: str, session_id: str) -> "asyncio.Future[str]":
+        return self._answers.setdefault((command, session_id), asyncio.get_running_loop().create_future())
+
+    def _on_answer(self, command: str, session_id: str, status: str) -> None:
+        answered = self._answers.get((command, session_id))
+        if answered is not None and not answered.done():
+            answered.set_result(status)
+
+    async def _result_of(self, command: str, session_id: str, answered: "asyncio.Future[str]") -> str:
+        await asyncio.wait([answered], timeout=_STATION_S)
+        self._answers.pop((command, session_id), None)
+        if not answered.done():
+            return "TIMEOUT"
+        return "ACCEPTED" if answered.result() in ACCEPTING else "REJECTED"
+
+    async def _follow_start(
+        self, name: str, asked: StartSession, session_id: str, answered: "asyncio.Future[str]"
+    ) -> None:
+        result = await self._result_of("start", session_id, answered)
+        session = self._session(session_id)
+        if session is not None and session.station_id is not None:  # it charges, whatever it has answered
+            result = "ACCEPTED"
+        elif result == "TIMEOUT":  # the driver is told so, and must not pay for the next car
+            await self._core.dispatcher.ask(Request(point_of(session_id), Stop(session_id)))
+        await self._send_result(name, asked.response_url, asked.token.owner, result)
+
+    async def _follow_stop(
+        self, name: str, asked: StopSession, owner: str, session_id: str, answered: "asyncio.Future[str]"
+    ) -> None:
+        result = await self._result_of("stop", session_id, answered)
+        session = self._session(session_id)
+        has_stopped = session is not None and not session.is_open
+        await self._send_result(name, asked.response_url, owner, "ACCEPTED" if has_stopped else result)
+
+    def _session(self, session_id: str) -> Session | None:
+        return self._core.actor.actors[point_of(session_id)].point.known_session(session_id)
+
+    async def _send_result(self, name: str, url: str, to: str, result: str) -> None:
+        for pause_s in _RESULT_PAUSES_S:
+            await self._core.clock.sleep_s(pause_s)
+            party = self._parties.by_name[name]
+            if not party.secret:  # it has unregistered
+                return
+            reply = await self._client.call(party, "POST", url, {"result": result}, to)
+            if reply.problem is None or reply.is_refusal:
+                return

@@ -1,0 +1,82 @@
+"""How OCPI plugs into a node."""
+
+from collections.abc import Callable, Iterable, Mapping
+from typing import TYPE_CHECKING
+
+from nodes.core import Core
+from nodes.feature import Feature
+from nodes.ocpi import queries
+from nodes.ocpi.cards import AskedCards
+from nodes.ocpi.service import Ocpi
+from nodes.partners.service import Partners
+from nodes.ports import Web
+from nodes.stations.gateway import StationGateway
+from nodes.tariffs.catalog import TariffCatalog
+from nodes.util.tasks import end
+
+if TYPE_CHECKING:
+    from fastapi import APIRouter
+    from starlette.types import ASGIApp
+
+    from nodes.api.request_handler import RequestHandler
+
+
+class OcpiFeature(Ocpi, Feature):
+    """A node's outside parties and published locations."""
+
+    loaders = (queries.load,)
+
+    def __init__(
+        self,
+        core: Core,
+        tariffs: TariffCatalog,
+        stations: StationGateway,
+        partners: Partners,
+        web: Web | None,
+        public_url: str,
+    ) -> None:
+        super().__init__(core, tariffs, stations, partners, web, public_url)
+        core.condition_sources.append(self.conditions)
+        tariffs.is_party_known.register(lambda: bool(self.parties.by_name))
+        tariffs.on_group.add(self.on_group)
+        stations.registry.other_cards.insert(0, self.cards)
+        stations.registry.other_cards.append(AskedCards(self.cards))
+        partners.agreements.on_ended.add(self.parties.on_ended)
+        partners.books.completed.register(self.cdrs.completed)
+        partners.books.on_change.add(self.on_bill)
+        partners.party_json.register(self.describe)
+        partners.party_cdrs.register(self.cdrs_of_bills)
+
+    def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
+        """See ``Feature.routers``."""
+        from nodes.ocpi.routes.connections import connections_router
+        from nodes.ocpi.routes.locations import locations_router
+
+        return [connections_router(handler, self), locations_router(handler, self.publication)]
+
+    def applications(self) -> "Mapping[str, Callable[[], ASGIApp]]":
+        """See ``Feature.applications``."""
+
+        def create() -> "ASGIApp":
+            from nodes.ocpi.routes.modules import ocpi_application
+
+            return ocpi_application(self)
+
+        return {"/ocpi/": create}
+
+    async def on_start(self) -> None:
+        """See ``Feature.on_start``."""
+        self.start()
+
+    def on_halt(self) -> None:
+        """See ``Feature.on_halt``."""
+        self.halt()
+
+    async def on_stop(self) -> None:
+        """See ``Feature.on_stop``."""
+        for task in list(self.tasks):
+            await end(task)
+
+    async def on_drained(self) -> None:
+        """See ``Feature.on_drained``."""
+        await self.client.close()

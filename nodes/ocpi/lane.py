@@ -1,0 +1,98 @@
+"""A set of objects that are due at one module of one party, and the task that sends them."""
+
+import asyncio
+import logging
+from collections import OrderedDict
+from collections.abc import Awaitable, Callable, Iterable
+
+from nodes.errors import StoreError, StoreUnreadable
+from nodes.ocpi.client import Reply
+from nodes.ports import Clock
+from nodes.util.backoff import backoff
+
+_RETRY_S = (2.0, 30.0)
+"""The first and the longest pause after a failure."""
+_REFUSED_S = 600
+"""After this time, objects that the party has refused are sent again."""
+DONE = Reply(None)
+
+_log = logging.getLogger(__name__)
+
+
+class Lane:
+    """It holds keys, not messages: each attempt sends an object's present state, so it never grows with an outage."""
+
+    def __init__(self, name: str, clock: Clock, send: Callable[[str], Awaitable[Reply]]) -> None:
+        self.problem: str | None = None
+        """Why the last attempt has failed."""
+        self.failing_since_ms: int | None = None
+        self.refused: dict[str, str] = {}
+        """By key: the party's reason."""
+        self._name = name
+        self._clock = clock
+        self._send = send
+        self._fresh: OrderedDict[str, None] = OrderedDict()
+        self._backlog: OrderedDict[str, None] = OrderedDict()
+        """Sent only while nothing is fresh."""
+        self._wake = asyncio.Event()
+        self._failures = 0
+
+    def add(self, key: str) -> None:
+        """Send an object that has just changed."""
+        self._backlog.pop(key, None)
+        self._fresh[key] = None
+        self._wake.set()
+
+    def catch_up(self, keys: Iterable[str]) -> None:
+        """Send objects when there is time."""
+        self._backlog.update(dict.fromkeys(keys))
+        self._wake.set()
+
+    async def run(self) -> None:
+        """Send until this is cancelled. Raises ``StoreError``."""
+        while True:
+            if not self._fresh and not self._backlog:
+                self._wake.clear()
+                await self._wake.wait()
+                continue
+            key, _ = (self._fresh or self._backlog).popitem(last=False)
+            self._backlog.pop(key, None)
+            await self._clock.sleep_s(self._note(key, await self._attempt(key)))
+
+    async def _attempt(self, key: str) -> Reply:
+        try:
+            return await self._send(key)
+        except StoreUnreadable as error:
+            return Reply(str(error))
+        except StoreError:
+            raise
+        except Exception:  # noqa: BLE001 - one object must not end all others
+            _log.exception("%s: %s could not be made", self._name, key)
+            return Reply("an error of the node; its log has the details")
+
+    def _note(self, key: str, reply: Reply) -> float:
+        """Note the outcome of an attempt, and return the pause before the next."""
+        if reply.problem is not None and not reply.is_refusal:
+            return self._note_failure(key, reply.problem)
+        self._failures = 0
+        self.problem = None
+        self.failing_since_ms = None
+        if reply.problem is None:
+            self.refused.pop(key, None)
+        else:
+            self.refused[key] = reply.problem
+            self._clock.call_later_s(_REFUSED_S, lambda: self._retry_refused(key))
+        return 0
+
+    def _note_failure(self, key: str, problem: str) -> float:
+        if self.problem is None:
+            _log.warning("%s: %s; this is tried again", self._name, problem)
+        self.problem = problem
+        self.failing_since_ms = self.failing_since_ms or self._clock.now_ms()
+        self._backlog[key] = None  # the others go first: the fault may be in this one
+        self._failures += 1
+        return backoff(*_RETRY_S, self._failures - 1)
+
+    def _retry_refused(self, key: str) -> None:
+        if key in self.refused:
+            self.catch_up([key])

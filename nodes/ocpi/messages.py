@@ -1,0 +1,188 @@
+"""What outside parties send, and how a request is refused. Members that the node doesn't know are ignored."""
+
+from datetime import UTC, datetime, timedelta
+from enum import IntEnum
+from typing import Annotated, Literal, TypeVar
+
+from pydantic import AfterValidator, BaseModel, Field, StrictBool, ValidationError
+
+from nodes.domain.ocpi import EMSP, HUB
+from nodes.util.iso_time import iso_time
+
+M = TypeVar("M", bound=BaseModel)
+_EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
+_MILLISECOND = timedelta(milliseconds=1)
+SECRET_PATTERN = r"^[!-~]{1,255}$"  # noqa: S105 - OCPI allows 64 characters, and some platforms use more
+ID_PATTERN = r"^[ -~]{1,36}$"
+
+
+class Status(IntEnum):
+    """OCPI's ``status_code``."""
+
+    SUCCESS = 1000
+    CLIENT_ERROR = 2000
+    INVALID = 2001
+    UNKNOWN_LOCATION = 2003
+    UNKNOWN_TOKEN = 2004
+    SERVER_ERROR = 3000
+    UNABLE_TO_CALL = 3001
+    UNSUPPORTED_VERSION = 3002
+    NO_ENDPOINTS = 3003
+
+
+class Refused(Exception):
+    """Ends a party's request, or a handshake. The text is for people."""
+
+    def __init__(self, text: str, status: Status = Status.INVALID, http_status: int = 200) -> None:
+        super().__init__(text)
+        self.status = status
+        self.http_status = http_status
+
+
+def time_ms(text: str) -> int:
+    """Return a DateTime of OCPI, which is in UTC unless it says otherwise. Raises ``ValueError``."""
+    moment = iso_time(text)
+    return (moment.replace(tzinfo=moment.tzinfo or UTC) - _EPOCH) // _MILLISECOND
+
+
+def time_text(at_ms: int) -> str:
+    """Return a DateTime of OCPI with milliseconds, so that two changes in one second differ."""
+    return (_EPOCH + at_ms * _MILLISECOND).isoformat(timespec="milliseconds").replace("+00:00", "Z")
+
+
+def _checked_time(text: str) -> str:
+    time_ms(text)
+    return text
+
+
+DateTime = Annotated[str, Field(max_length=40), AfterValidator(_checked_time)]
+_Id = Annotated[str, Field(pattern=ID_PATTERN)]
+_Reference = Annotated[str, Field(pattern=r"^[ -~]{0,36}$")]
+_Text = Annotated[str, Field(pattern=r"^\P{Cc}{0,255}$")]
+_Url = Annotated[str, Field(max_length=2_000)]
+_Code = Annotated[str, Field(pattern=r"^[A-Za-z0-9_]{1,40}$")]
+
+
+def read(model: type[M], data: object) -> M:
+    """Return data as a model, also if it stands alone in a list. Raises ``Refused``."""
+    try:
+        return model.model_validate(data[0] if isinstance(data, list) and len(data) == 1 else data)
+    except ValidationError as error:
+        first = error.errors()[0]
+        place = ".".join(map(str, first["loc"])) or model.__name__
+        raise Refused(f"{place}: {first['msg']}") from None
+
+
+class Owned(BaseModel):
+    """What names a party."""
+
+    country_code: Annotated[str, Field(pattern=r"^[A-Za-z]{2}$")]
+    party_id: Annotated[str, Field(pattern=r"^[A-Za-z0-9]{3}$")]
+
+    @property
+    def owner(self) -> str:
+        """The party's id, such as ``DE-NOR``."""
+        return f"{self.country_code}-{self.party_id}".upper()
+
+
+class BusinessDetails(BaseModel):
+    """A company."""
+
+    name: _Text
+
+
+class CredentialsRole(Owned):
+    """A party on a platform."""
+
+    role: _Code
+    business_details: BusinessDetails
+
+
+class Credentials(BaseModel):
+    """How a platform is called."""
+
+    token: Annotated[str, Field(pattern=SECRET_PATTERN)]
+    url: _Url
+    roles: list[CredentialsRole] = Field(min_length=1)
+    hub_party_id: Annotated[str, Field(pattern=r"^[A-Za-z]{2}[A-Za-z0-9]{3}$")] | None = None
+
+    @property
+    def own_roles(self) -> tuple[tuple[str, str], ...]:
+        """The roles of the platform itself. A hub of OCPI 2.3.0 lists those of its clients, which come and go."""
+        if self.hub_party_id is not None:
+            return ((HUB, f"{self.hub_party_id[:2]}-{self.hub_party_id[2:]}".upper()),)
+        return tuple(dict.fromkeys((role.role.upper(), role.owner) for role in self.roles))
+
+    @property
+    def company(self) -> str:
+        """The name of its first eMSP or hub, or else of its first party."""
+        return min(self.roles, key=lambda role: role.role not in (EMSP, HUB)).business_details.name
+
+
+class Version(BaseModel):
+    """A version that a platform offers."""
+
+    version: _Text
+    url: _Url
+
+
+class Versions(BaseModel):
+    """The list of them."""
+
+    versions: list[Version]
+
+
+class Endpoint(BaseModel):
+    """Where a platform has one side of a module."""
+
+    identifier: _Text
+    role: _Text | None = None
+    url: _Url
+
+
+class VersionDetails(BaseModel):
+    """The endpoints of a version."""
+
+    endpoints: list[Endpoint]
+
+
+class Token(Owned):
+    """A driver's card or app."""
+
+    uid: _Id
+    type: _Code
+    contract_id: _Id
+    visual_number: _Text | None = None
+    issuer: _Text
+    group_id: _Reference | None = None
+    valid: StrictBool
+    whitelist: Literal["ALWAYS", "ALLOWED", "ALLOWED_OFFLINE", "NEVER"]
+    language: _Text | None = None
+    default_profile_type: _Code | None = None
+    energy_contract: dict[_Code, _Text | None] | None = Field(default=None, max_length=4)
+    last_updated: DateTime
+
+
+class AuthorizationInfo(BaseModel):
+    """A party's answer about a card."""
+
+    allowed: _Code
+    token: Token
+    authorization_reference: _Reference | None = None
+
+
+class StartSession(BaseModel):
+    """A start by app."""
+
+    response_url: _Url
+    token: Token
+    location_id: _Id
+    evse_uid: _Reference | None = None
+    authorization_reference: _Reference | None = None
+
+
+class StopSession(BaseModel):
+    """A stop by app."""
+
+    response_url: _Url
+    session_id: _Id

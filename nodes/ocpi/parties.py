@@ -1,0 +1,119 @@
+"""The outside parties of a node: in memory, and written through the journal."""
+
+from collections.abc import Iterable
+from dataclasses import replace
+from hashlib import sha256
+from typing import Any
+
+from nodes.core import Core
+from nodes.domain.ocpi import Party, PartyState, Pass
+from nodes.domain.partners.agreement import Terms
+from nodes.domain.partners.contract import contract_id
+from nodes.ocpi.messages import Token
+from nodes.partners.agreements import Agreements
+from nodes.util.hooks import Observers
+
+
+def digest_of(secret: str) -> str:
+    """Return what is stored of a credentials token that the node has made. It is random, so it needs no salt."""
+    return sha256(secret.encode()).hexdigest()
+
+
+class Parties:
+    """Finds parties by name and by token, and says what each may do."""
+
+    def __init__(self, core: Core, agreements: Agreements, parties: Iterable[Party]) -> None:
+        self.by_name = {party.id: party for party in parties}
+        self.on_connected: Observers[[str]] = Observers()
+        """Called with a party that has new credentials, or new endpoints."""
+        self._core = core
+        self._agreements = agreements
+        self._by_digest = {digest: party.id for party in self.by_name.values() for digest in party.digests}
+
+    def change(self, name: str, **changes: Any) -> Party:
+        """Change fields of a party, or make one, in the journal's open transaction."""
+        former = self.by_name.get(name) or Party(id=name)
+        party = self.by_name[name] = replace(former, **changes)
+        for digest in former.digests:
+            del self._by_digest[digest]
+        self._by_digest |= dict.fromkeys(party.digests, name)
+        self._core.actor.journal.register(party)
+        return party
+
+    def connect(self, party: Party, company: str | None, *, is_new: bool) -> None:
+        """Store the result of a handshake. ``is_new``: it is a registration, and not a renewal."""
+        names = ("origins", "digests", "secret", "version", "endpoints", "roles")
+        changes = {name: getattr(party, name) for name in names}
+        if is_new:
+            registration = self.by_name[party.id].registration + 1 if party.id in self.by_name else 1
+            changes |= {"state": PartyState.CONNECTED, "registration": registration, "tokens": 0}
+        self.change(party.id, **changes)
+        self._agreements.change(party.id, theirs=Terms(company=company))
+        self.show_terms(party.id)
+        self.on_connected(party.id)
+
+    def disconnect(self, name: str, state: PartyState, digests: tuple[str, ...] = ()) -> None:
+        """Forget a party's credentials. It may still call with ``digests``."""
+        self.change(name, state=state, digests=digests, secret="", endpoints=(), roles=(), tokens=0)
+        self.show_terms(name)
+
+    def show_terms(self, name: str) -> None:
+        """Give the partner the terms that its party stands for: OCPI exchanges none."""
+        party = self.by_name[name]
+        partner = self._agreements.get(name)
+        has_drivers = party.state is PartyState.CONNECTED and bool(party.hub or party.providers)
+        is_sent = has_drivers and partner.own is not None and partner.own.accept_drivers
+        self._agreements.change(name, theirs=replace(partner.theirs or Terms(), send_drivers=is_sent))
+
+    def on_ended(self, name: str) -> None:
+        """An operator has ended an agreement."""
+        party = self.by_name.get(name)
+        if party is not None and party.state is PartyState.INVITED:
+            self.disconnect(name, PartyState.UNREGISTERED)
+        elif party is not None and party.state is PartyState.CONNECTED:
+            self.change(name, state=PartyState.ENDED, tokens=0)
+
+    def calling_with(self, secret: str) -> Party | None:
+        """Return the party of a credentials token. The first use of a renewed one ends the one before."""
+        digest = digest_of(secret)
+        if (name := self._by_digest.get(digest)) is None:
+            return None
+        party = self.by_name[name]
+        return self.change(name, digests=(digest,)) if party.digests[1:] == (digest,) else party
+
+    def new_secret(self) -> str:
+        """Return a new credentials token."""
+        return self._core.random_bytes(24).hex()
+
+    def sends_drivers(self, name: str) -> bool:
+        """Whether a party's drivers may begin to charge now."""
+        return self._agreements.get(name).accepts_drivers
+
+    def holder_of(self, owner: str) -> str | None:
+        """Return the name of the connected platform that has a party's id as its own."""
+        connected = (party for party in self.by_name.values() if party.state is PartyState.CONNECTED)
+        return next((party.id for party in connected if owner in (party.hub, *party.providers)), None)
+
+    def acts_for(self, party: Party, owner: str) -> bool:
+        """Whether a platform speaks for an eMSP. A hub does for all that aren't connected themselves."""
+        return owner in party.providers or (party.hub is not None and self.holder_of(owner) in (None, party.id))
+
+    def next_time_ms(self, name: str) -> int:
+        """Return a ``last_updated`` that is later than all that the party has got, whatever the clock has done."""
+        updated_ms = max(self._core.clock.now_ms(), self.by_name[name].updated_ms + 1)
+        self.change(name, updated_ms=updated_ms)
+        return updated_ms
+
+    def new_pass(self, name: str, token: Token, auth_method: str, reference: str | None) -> Pass:
+        """Return a party's consent to a charge. It isn't stored yet."""
+        return Pass(
+            id=contract_id(self._core.random_bytes(12), name),
+            partner=name,
+            owner=token.owner,
+            uid=token.uid,
+            token_type=token.type,
+            contract_id=token.contract_id,
+            auth_method=auth_method,
+            reference=reference or None,
+            created_ms=self._core.clock.now_ms(),
+        )

@@ -1,0 +1,245 @@
+"""The published locations, and the state of their points as outside parties see it."""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import replace
+from math import ceil
+from typing import NamedTuple
+
+import orjson
+
+from nodes.billing.cdr_export import connector_json, evse_id_of, standard_in
+from nodes.core import Core
+from nodes.domain.ocpi import Evse, PublishedLocation
+from nodes.domain.point import Point, PointStatus, StationState
+from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
+from nodes.ocpi.messages import time_text
+from nodes.ocpi.prices import Price, price_of
+from nodes.ports import JournalEvent
+from nodes.responses.record_json import Json
+from nodes.stations.registry import StationRegistry
+from nodes.tariffs.catalog import TariffCatalog
+from nodes.util.hooks import Observers
+
+_REMOVED = "REMOVED"
+_AT_STATIONS = ("RFID_READER", "REMOTE_START_STOP_CAPABLE")
+_VOLTS_AND_PHASES = {"AC_1_PHASE": (230, 1), "AC_3_PHASE": (230, 3), "DC": (400, 1)}
+"""OCPI requires a voltage and a current, of which a point knows only the product."""
+_NOT_IN_2_2_1 = ("help_phone", "accepted_service_providers")
+_SHORT_ADDRESS_CHARS = 45
+"""Of a CDR, and of all addresses in 2.2.1."""
+
+
+class _State(NamedTuple):
+    """What is published of a point."""
+
+    status: str
+    price: Price
+    connector: str | None
+    max_power_w: int
+    has_station: bool
+
+
+class Publication:
+    """The times of changes are kept in memory, so all counts as changed when the node starts."""
+
+    def __init__(
+        self,
+        core: Core,
+        tariffs: TariffCatalog,
+        registry: StationRegistry,
+        locations: Iterable[PublishedLocation],
+    ) -> None:
+        self.locations: dict[str, PublishedLocation] = {}
+        """By id in upper case, oldest first."""
+        self.places: dict[str, tuple[str, Evse]] = {}
+        """By point: the key of its location, and its EVSE."""
+        self.holders: dict[str, str] = {}
+        """The point of each of ``names_of``."""
+        self.on_changed: Observers[[str]] = Observers()
+        """Called with the key of a location."""
+        self._core = core
+        self._tariffs = tariffs
+        self._registry = registry
+        self._states: dict[str, _State] = {}
+        self._point_ms: dict[str, int] = {}
+        self._location_ms: dict[str, int] = {}
+        self._price_ms: dict[Price, int] = {}
+        """Since when each public price is in use, oldest first."""
+        self._price_uses: Counter[Price] = Counter()
+        self._last_ms = self._renewed_ms = core.clock.now_ms()
+        for location in sorted(locations, key=lambda location: location.number):
+            self._index(location)
+        for point_id in self.places:
+            self.review(point_id)
+
+    @property
+    def own_id(self) -> str:
+        """The node's id in OCPI."""
+        return self._tariffs.party or NO_PARTY
+
+    def put(self, location_id: str, members: Json, evses: Sequence[Evse]) -> PublishedLocation:
+        """Publish a location, or replace it. EVSEs that it no longer has stay, as removed: OCPI can't delete one."""
+        former = self.locations.get(location_id.upper())
+        by_point = {evse.point_id: replace(evse, is_removed=True) for evse in (former.evses if former else ())}
+        by_point |= {evse.point_id: evse for evse in evses}
+        location = PublishedLocation(
+            id=former.id if former else location_id,
+            number=former.number if former else len(self.locations) + 1,
+            members=orjson.dumps(members).decode(),
+            evses=tuple(by_point.values()),
+        )
+        if location != former:
+            self._core.actor.journal.register(location)
+            self._index(location)
+            for evse in location.evses:
+                self.review(evse.point_id, is_changed=True)
+        return location
+
+    def review(self, point_id: str, *, is_changed: bool = False) -> None:
+        """Note the present state of a point, if it is published."""
+        if point_id not in self.places:
+            return
+        key, evse = self.places[point_id]
+        state = self._state_of(self._core.actor.actors[point_id].point, evse)
+        former = self._states.get(point_id)
+        if state == former and not is_changed:
+            return
+        self._states[point_id] = state
+        self._point_ms[point_id] = self._location_ms[key] = self._next_time_ms()
+        self._price_ms.setdefault(state.price, self._last_ms)
+        self._price_uses[state.price] += 1
+        if former is not None:
+            self._price_uses[former.price] -= 1
+            if not self._price_uses[former.price]:
+                del self._price_uses[former.price], self._price_ms[former.price]
+        self.on_changed(key)
+
+    def renew(self) -> None:
+        """Let all count as changed now."""
+        self._renewed_ms = self._next_time_ms()
+
+    def is_published(self, point_id: str) -> bool:
+        """Whether outside parties' drivers may charge at a point."""
+        return point_id in self._states and self._states[point_id].status != _REMOVED
+
+    def changed_between(self, from_ms: int, until_ms: int) -> list[str]:
+        """Return the keys of the locations whose ``last_updated`` lies in that time, oldest location first."""
+        if self._renewed_ms >= until_ms:
+            return []
+        earliest_ms = 0 if self._renewed_ms >= from_ms else from_ms
+        return [key for key in self.locations if earliest_ms <= self._location_ms.get(key, 0) < until_ms]
+
+    def prices_for(self, name: str) -> dict[Price, int]:
+        """Return the prices that a party's drivers pay at published points, each with its ``last_updated``."""
+        prices = self._price_ms.items()
+        catalog = self._tariffs.catalog
+        return {price.for_party(catalog, name): max(since_ms, self._renewed_ms) for price, since_ms in prices}
+
+    def prices_at(self, key: str, name: str) -> dict[Price, int]:
+        """As ``prices_for``, of one location."""
+        public = dict.fromkeys(self._states[evse.point_id].price for evse in self.locations[key].evses)
+        catalog = self._tariffs.catalog
+        return {price.for_party(catalog, name): max(self._price_ms[price], self._renewed_ms) for price in public}
+
+    def location_json(self, key: str, name: str, version: str) -> Json:
+        """Return OCPI's Location, with the tariffs of a party."""
+        location = self.locations[key]
+        members = _in_version(location.members, version)
+        if version == "2.2.1":
+            members["address"] = members["address"][:_SHORT_ADDRESS_CHARS]
+        return {
+            **party_members(self.own_id),
+            "id": location.id,
+            **members,
+            "evses": [self._evse_json(evse, name, version) for evse in location.evses],
+            "last_updated": time_text(max(self._location_ms.get(key, 0), self._renewed_ms)),
+        }
+
+    def cdr_location(self, point_id: str) -> Json | None:
+        """Return OCPI's CdrLocation of a point, if it was ever published. A charge doesn't say which connector it has used."""
+        if point_id not in self.places:
+            return None
+        key, evse = self.places[point_id]
+        members = orjson.loads(self.locations[key].members)
+        shown = self._evse_json(evse, "", "2.3.0")
+        connector = shown["connectors"][0]
+        copied = ("name", "city", "postal_code", "state", "country", "coordinates")
+        return {
+            "id": self.locations[key].id,
+            "address": members["address"][:_SHORT_ADDRESS_CHARS],
+            **{name: members[name] for name in copied if name in members},
+            "evse_uid": evse.uid,
+            "evse_id": shown["evse_id"],
+            **{f"connector_{name}": connector[name] for name in ("id", "standard", "format", "power_type")},
+        }
+
+    def _evse_json(self, evse: Evse, name: str, version: str) -> Json:
+        state = self._states[evse.point_id]
+        given = _in_version(evse.members, version)
+        updated = time_text(max(self._point_ms[evse.point_id], self._renewed_ms))
+        connectors = given.get("connectors") or [_own_connector(state)]
+        for connector in connectors:
+            connector["standard"] = standard_in(version, connector["standard"])
+            connector["tariff_ids"] = [state.price.for_party(self._tariffs.catalog, name).id]
+            connector["last_updated"] = updated
+        return {
+            "uid": evse.uid,
+            "evse_id": evse_id_of(self.own_id, evse.point_id),
+            "capabilities": _AT_STATIONS if state.has_station else (),
+            **given,
+            "status": state.status,
+            "connectors": connectors,
+            "last_updated": updated,
+        }
+
+    def _state_of(self, point: Point, evse: Evse) -> _State:
+        status: str = point.status(self._core.clock.now_ms())
+        is_offline = point.station_state is StationState.OFFLINE and point.out_of_service is None
+        if evse.is_removed or point.spec.retired_ms is not None:
+            status = _REMOVED
+        elif is_offline and status == PointStatus.INOPERATIVE:
+            status = "UNKNOWN"
+        spec = point.spec
+        has_station = point.id in self._registry.connectors
+        return _State(status, price_of(spec), spec.connector, spec.max_power_w, has_station)
+
+    def _index(self, location: PublishedLocation) -> None:
+        key = location.id.upper()
+        if not self.locations:  # a node that publishes nothing pays nothing
+            self._core.events.durable.add(self._on_durable)
+            self._core.events.time_passed.add(self.review)
+            self._registry.on_point.add(self.review)
+        for evse in self.locations[key].evses if key in self.locations else ():
+            for name in names_of(evse):
+                del self.holders[name]
+        self.locations[key] = location
+        for evse in location.evses:
+            self.places[evse.point_id] = key, evse
+            self.holders |= dict.fromkeys(names_of(evse), evse.point_id)
+
+    def _on_durable(self, events: Sequence[JournalEvent]) -> None:
+        for point_id in dict.fromkeys(event.point_id for event in events):
+            self.review(point_id)
+
+    def _next_time_ms(self) -> int:
+        self._last_ms = max(self._core.clock.now_ms(), self._last_ms)
+        return self._last_ms
+
+
+def names_of(evse: Evse) -> list[str]:
+    """Return the ids that no other EVSE may have, each after its kind. A removed one leaves its ``evse_id`` to its successor."""
+    evse_id = None if evse.is_removed else orjson.loads(evse.members).get("evse_id")
+    return [f"uid {evse.uid.upper()}", *([f"evse_id {evse_id.upper().replace('*', '')}"] if evse_id else [])]
+
+
+def _in_version(members: str, version: str) -> Json:
+    read: Mapping[str, object] = orjson.loads(members)
+    return {name: value for name, value in read.items() if version != "2.2.1" or name not in _NOT_IN_2_2_1}
+
+
+def _own_connector(state: _State) -> Json:
+    connector = connector_json(state.connector, state.max_power_w)
+    volts, phases = _VOLTS_AND_PHASES[connector["power_type"]]
+    amperes = ceil(state.max_power_w / (volts * phases))
+    return connector | {"max_voltage": volts, "max_amperage": amperes, "max_electric_power": state.max_power_w}

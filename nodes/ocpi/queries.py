@@ -1,0 +1,187 @@
+"""Reads parties, locations, tokens, passes, and the sessions and bills of outside parties."""
+
+from collections.abc import Sequence
+from typing import Any, NamedTuple
+
+from sqlalchemy import Connection, Select, exists, func
+from sqlmodel import select
+
+from nodes.domain.billing.bill import Bill
+from nodes.domain.ocpi import Party, PartySession, Pass, PublishedLocation, PushedToken
+from nodes.domain.partners.bills import PartnerBill
+from nodes.domain.session import Session
+from nodes.partners.queries import find_bills
+from nodes.ports import Start
+from nodes.store.models import (
+    IS_UNSETTLED,
+    LocationRow,
+    PartnerBillRow,
+    PartyRow,
+    PartySessionRow,
+    PassRow,
+    PushedTokenRow,
+)
+from nodes.store.queries import all_records, find_session, first_record, records
+
+_TOKEN = PushedTokenRow.__table__.c
+_PASS = PassRow.__table__.c
+_SESSION = PartySessionRow.__table__.c
+_ENTRY = PartnerBillRow.__table__.c
+
+
+class Loaded(NamedTuple):
+    """What the node keeps in memory."""
+
+    parties: list[Party]
+    locations: list[PublishedLocation]
+    unsettled: list[PartySession]
+
+
+class PageQuery(NamedTuple):
+    """A page of a party's list. The times are those of ``last_updated``."""
+
+    partner: str
+    from_ms: int
+    until_ms: int
+    offset: int
+    limit: int
+    owner: str | None = None
+    """Only the charges of this eMSP's drivers."""
+
+
+class StoredSession(NamedTuple):
+    """All that a session of OCPI is made of."""
+
+    shown: PartySession
+    consent: Pass
+    session: Session
+    bill: Bill | None
+    """The first. Corrections change only CDRs."""
+
+
+class StoredCdr(NamedTuple):
+    """All that a CDR is made of, but for its tariff."""
+
+    entry: PartnerBill
+    bill: Bill
+    consent: Pass | None
+    credited: PartnerBill | None
+
+
+def load(start: Start) -> Loaded:
+    """Return all parties and locations, and the sessions whose last state hasn't been sent."""
+    connection = start.connection
+    return Loaded(
+        all_records(connection, Party, PartyRow),
+        all_records(connection, PublishedLocation, LocationRow),
+        records(connection, PartySession, select(PartySessionRow).where(IS_UNSETTLED)),
+    )
+
+
+def find_token(connection: Connection, key: str) -> PushedToken | None:
+    """Return a token."""
+    return first_record(connection, PushedToken, select(PushedTokenRow).where(_TOKEN.id == key))
+
+
+def list_tokens(connection: Connection, uid: str, types: Sequence[str], limit: int) -> list[PushedToken]:
+    """Return the tokens of these types with an identifier that were pushed during their parties' last registrations."""
+    party = PartyRow.__table__.c
+    is_current = party.id == _TOKEN.partner, party.registration == _TOKEN.registration
+    found = select(PushedTokenRow).where(_TOKEN.uid == uid, _TOKEN.type.in_(types), *is_current)
+    return records(connection, PushedToken, found.order_by(_TOKEN.id).limit(limit))
+
+
+def list_old_tokens(connection: Connection, partner: str, before: int, limit: int) -> list[PushedToken]:
+    """Return tokens of a party's registrations before that one."""
+    old = select(PushedTokenRow).where(_TOKEN.partner == partner, _TOKEN.registration < before)
+    return records(connection, PushedToken, old.limit(limit))
+
+
+def find_pass(connection: Connection, pass_id: str) -> Pass | None:
+    """Return a pass."""
+    return first_record(connection, Pass, select(PassRow).where(_PASS.id == pass_id))
+
+
+def list_open_passes(connection: Connection, id_tag: str) -> list[Pass]:
+    """Return the passes with which a card could still start."""
+    return records(connection, Pass, select(PassRow).where(_PASS.id_tag == id_tag, _PASS.is_open.is_(True)))
+
+
+def has_pass(connection: Connection, id_tag: str) -> bool:
+    """Whether a card has been accepted at any station."""
+    return connection.execute(select(_PASS.id).where(_PASS.id_tag == id_tag).limit(1)).first() is not None
+
+
+def list_unused_passes(connection: Connection, before_ms: int, limit: int) -> list[Pass]:
+    """Return old passes that have neither a session nor a bill."""
+    is_used = exists().where(_SESSION.pass_id == _PASS.id) | exists().where(_ENTRY.contract_id == _PASS.id)
+    return records(connection, Pass, select(PassRow).where(_PASS.created_ms < before_ms, ~is_used).limit(limit))
+
+
+def find_party_session(connection: Connection, key: str) -> StoredSession | None:
+    """Return a session by its id in OCPI."""
+    shown = first_record(connection, PartySession, select(PartySessionRow).where(_SESSION.id == key))
+    return None if shown is None else _stored_session(connection, shown)
+
+
+def list_sessions(connection: Connection, asked: PageQuery) -> tuple[int, list[StoredSession]]:
+    """Return how many sessions fit, and a page of them in the order of their passes."""
+    fitting = select(PartySessionRow).where(_PASS.id == _SESSION.pass_id, *_fits(_SESSION, asked))
+    if asked.owner is not None:
+        fitting = fitting.where(_PASS.owner == asked.owner)
+    page = fitting.order_by(_PASS.created_ms, _SESSION.id).offset(asked.offset).limit(asked.limit)
+    found = [_stored_session(connection, shown) for shown in records(connection, PartySession, page)]
+    return _count(connection, fitting), found
+
+
+def list_cdrs(connection: Connection, asked: PageQuery) -> tuple[int, list[StoredCdr]]:
+    """Return how many CDRs fit, and a page of them in the order of their issue."""
+    fitting = _entries(asked.partner).where(*_fits(_ENTRY, asked))
+    if asked.owner is not None:
+        fitting = fitting.where(_PASS.id == _ENTRY.contract_id, _PASS.owner == asked.owner)
+    page = fitting.order_by(_ENTRY.sequence).offset(asked.offset).limit(asked.limit)
+    return _count(connection, fitting), _stored_cdrs(connection, page)
+
+
+def list_cdrs_of_bills(connection: Connection, partner: str, bill_ids: Sequence[str]) -> list[StoredCdr]:
+    """Return the CDRs of these bills."""
+    return _stored_cdrs(connection, _entries(partner).where(_ENTRY.bill_id.in_(bill_ids)).order_by(_ENTRY.sequence))
+
+
+def find_cdr_after(connection: Connection, partner: str, sequence: int) -> StoredCdr | None:
+    """Return the CDR that follows the one with that sequence number."""
+    return next(iter(_stored_cdrs(connection, _entries(partner).where(_ENTRY.sequence == sequence + 1))), None)
+
+
+def _fits(table: Any, asked: PageQuery) -> tuple[Any, ...]:
+    return table.partner == asked.partner, table.updated_ms >= asked.from_ms, table.updated_ms < asked.until_ms
+
+
+def _count(connection: Connection, query: Select[Any]) -> int:
+    return connection.scalar(select(func.count()).select_from(query.subquery())) or 0
+
+
+def _entries(partner: str) -> Select[Any]:
+    return select(PartnerBillRow).where(_ENTRY.partner == partner, _ENTRY.is_payable.is_(False))
+
+
+def _stored_session(connection: Connection, shown: PartySession) -> StoredSession:
+    consent = find_pass(connection, shown.pass_id)
+    session = find_session(connection, shown.session_id)
+    assert consent is not None and session is not None, f"{shown.session_id} has no pass, or no row"
+    of_pass = records(connection, PartnerBill, select(PartnerBillRow).where(_ENTRY.contract_id == shown.pass_id))
+    entries = [entry for entry in of_pass if entry.booking_id == shown.session_id]
+    first = min(entries, key=lambda entry: entry.sequence, default=None)
+    bill = None if first is None else find_bills(connection, [first])[first.bill_id]
+    return StoredSession(shown, consent, session, bill)
+
+
+def _stored_cdrs(connection: Connection, query: Select[Any]) -> list[StoredCdr]:
+    entries = records(connection, PartnerBill, query)
+    bills = find_bills(connection, entries)
+    found = []
+    for entry in entries:
+        of_credited = select(PartnerBillRow).where(_ENTRY.bill_id == entry.credits)
+        credited = None if entry.credits is None else first_record(connection, PartnerBill, of_credited)
+        found.append(StoredCdr(entry, bills[entry.bill_id], find_pass(connection, entry.contract_id), credited))
+    return found

@@ -1,0 +1,95 @@
+"""``/v1/partners/{id}/ocpi``: how an operator connects an outside party."""
+
+from fastapi import APIRouter, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import AskedNode, invalid
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.domain.ocpi import VERSIONS, Party
+from nodes.ocpi.messages import Refused
+from nodes.ocpi.schemas import ConnectionAnswer, ConnectionBody
+from nodes.ocpi.service import Ocpi
+from nodes.partners.routes.partners import PartnerPath, put_in_group, unknown_partner
+from nodes.partners.schemas import PartyAnswer
+from nodes.responses.answer import Answer
+from nodes.responses.record_json import Json
+from nodes.tariffs.routes.tariffs import at_owner, operator
+
+
+def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
+    """Return the routes."""
+    api = Operations("partners", "/v1/partners/{id}/ocpi")
+    node = handler.node
+
+    @api.post("", "connectParty", "Connect an outside party over OCPI", OPERATORS, ConnectionAnswer)
+    async def connect(http: HttpRequest, name: PartnerPath, body: ConnectionBody, asked: AskedNode = None) -> Response:
+        """Repeating it replaces the party's credentials, and keeps its books. The party must then push its tokens again."""
+
+        async def answer(_: str) -> Answer:
+            try:
+                secrets = await _connect(ocpi, name, body, operator(http))
+            except Refused as error:
+                field = "versions_url" if body.endpoints is None else "endpoints"
+                raise invalid("body", field, str(error), None) from None
+            return ok({"versions_url": ocpi.handshake.versions_url} | secrets)
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+
+    @api.post(
+        "/repetitions",
+        "repeatRefused",
+        "Send again what a party has refused",
+        OPERATORS,
+        PartyAnswer,
+        "unknown-partner",
+    )
+    async def repeat_refused(http: HttpRequest, name: PartnerPath, asked: AskedNode = None) -> Response:
+        """The CDRs and locations are sent in the background. The dispute of a CDR ends when the party confirms it."""
+
+        async def answer(_: str) -> Answer:
+            if name not in ocpi.parties.by_name:
+                return unknown_partner(node, ocpi.partners, name)
+            if name in ocpi.outboxes:
+                ocpi.outboxes[name].repeat_refused()
+            return ok(ocpi.describe(name))
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, {})
+
+    return api.router
+
+
+async def _connect(ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) -> Json:
+    """Connect a party in the way that the body asks for, and return the token that it needs. Raises ``Refused``."""
+    _check(ocpi, name, body)
+    secret = body.token_a or body.token or ""
+    party = Party(id=name, origins=tuple(body.origins), secret=secret, version=body.version or VERSIONS[-1])
+    secrets = {}
+    company = None
+    if body.versions_url is not None:
+        party, company = await ocpi.handshake.register_at(party, body.versions_url)
+        _check(ocpi, name, body)  # time has passed
+    elif body.endpoints is not None:
+        party, secrets["token"] = ocpi.handshake.without_handshake(party, tuple(body.endpoints.items()))
+
+    agreements = ocpi.partners.agreements
+    agreements.change(name, is_outside=True)
+    agreements.put(name, accept_drivers=body.accept_drivers)
+    if party.digests:
+        ocpi.parties.connect(party, company, is_new=True)
+    else:
+        secrets["token_a"] = ocpi.handshake.invite(name, party.origins)
+    if body.group is not None:
+        put_in_group(ocpi.core, ocpi.tariffs, name, body.group, by)
+    return secrets
+
+
+def _check(ocpi: Ocpi, name: str, body: ConnectionBody) -> None:
+    node = ocpi.core
+    is_partner = name in ocpi.partners.agreements.partners
+    if name not in ocpi.parties.by_name and (name == node.id or name in node.view.nodes or is_partner):
+        raise invalid("path", "id", "expected a name that no node has", name)
+    if ocpi.tariffs.party is None:
+        raise invalid("path", "id", "first give the company its id in OCPI, such as NL-REC, as its party", name)
+    if body.group and node.actor.tariffs.group(body.group) is None:
+        raise invalid("body", "group", f"{node.id} has no such group; create it, and give it a tariff", body.group)

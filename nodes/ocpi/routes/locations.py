@@ -1,0 +1,150 @@
+"""``/v1/locations``: which points outside parties see."""
+
+from collections.abc import Iterator
+from itertools import islice
+from typing import Annotated
+
+import orjson
+from fastapi import APIRouter, Path, Query, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import AskedNode, invalid_body
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.billing.cdr_export import ocpi_id
+from nodes.core import Core
+from nodes.documents import Finding
+from nodes.domain.ocpi import VERSIONS, Evse
+from nodes.ocpi.messages import ID_PATTERN
+from nodes.ocpi.publication import Publication, names_of
+from nodes.ocpi.schemas import EVSES_MAX, EvseBody, LocationAnswer, LocationBody, LocationPage
+from nodes.responses.answer import Answer
+from nodes.responses.problem_types import PROBLEM_TYPES
+from nodes.responses.problems import problem
+from nodes.responses.record_json import Json
+from nodes.tariffs.routes.tariffs import at_owner
+
+_LocationPath = Annotated[str, Path(alias="id", pattern=ID_PATTERN, examples=["centro"])]
+_PAGE_MAX = 100
+
+
+def locations_router(handler: RequestHandler, publication: Publication) -> APIRouter:
+    """Return the routes."""
+    api = Operations("partners", "/v1/locations")
+    node = handler.node
+
+    @api.get("", "listLocations", "List the locations that are published over OCPI", OPERATORS, LocationPage)
+    async def list_locations(
+        http: HttpRequest,
+        cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,
+        limit: Annotated[int, Query(ge=1, le=_PAGE_MAX)] = _PAGE_MAX,
+        asked: AskedNode = None,
+    ) -> Response:
+        """Also those whose EVSEs are all removed."""
+
+        async def answer(_: str) -> Answer:
+            items = []
+            for key in list(islice(publication.locations, cursor, cursor + limit)):
+                items.append(orjson.Fragment(orjson.dumps(_shown(publication, key))))
+                await node.clock.sleep_s(0)
+            has_more = cursor + limit < len(publication.locations)
+            return ok({"items": items, "next_cursor": str(cursor + limit) if has_more else None})
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+
+    @api.get("/{id:path}", "getLocation", "Get a published location", OPERATORS, LocationAnswer, "unknown-location")
+    async def get_location(http: HttpRequest, location_id: _LocationPath, asked: AskedNode = None) -> Response:
+        """Ids ignore case."""
+
+        async def answer(_: str) -> Answer:
+            if location_id.upper() not in publication.locations:
+                return problem(PROBLEM_TYPES["unknown-location"], f"{node.id} has no location {location_id}")
+            return ok(_shown(publication, location_id.upper()))
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer)
+
+    @api.put("/{id:path}", "putLocation", "Publish points over OCPI", OPERATORS, LocationAnswer)
+    async def put_location(
+        http: HttpRequest, location_id: _LocationPath, body: LocationBody, asked: AskedNode = None
+    ) -> Response:
+        """All parties see them, and the drivers of those that are accepted can charge there. A point never changes its location."""
+
+        async def answer(_: str) -> Answer:
+            key = location_id.upper()
+            evses = [_evse(publication, given) for given in body.evses]
+            members = _of_points(node, body) | body.model_dump(exclude_none=True, exclude={"evses"})
+            findings = [
+                *_evse_findings(node, publication, key, evses),
+                *_location_findings(publication, key, members, evses),
+            ]
+            if findings:
+                raise invalid_body(findings)
+            publication.put(location_id, members, evses)
+            return ok(_shown(publication, key))
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+
+    return api.router
+
+
+def _shown(publication: Publication, key: str) -> Json:
+    location = publication.locations[key]
+    kept = (evse for evse in location.evses if not evse.is_removed)
+    evses = [{"point_id": evse.point_id, "uid": evse.uid, **orjson.loads(evse.members)} for evse in kept]
+    definition = orjson.loads(location.members) | {"evses": evses}
+    return {"id": location.id, "definition": definition, "published": publication.location_json(key, "", VERSIONS[0])}
+
+
+def _evse(publication: Publication, given: EvseBody) -> Evse:
+    place = publication.places.get(given.point_id)
+    uid = given.uid or (ocpi_id(given.point_id) if place is None else place[1].uid)
+    members = given.model_dump_json(exclude_none=True, exclude={"point_id", "uid"})
+    return Evse(point_id=given.point_id, uid=uid, members=members)
+
+
+def _of_points(node: Core, body: LocationBody) -> Json:
+    """Return the coordinates and the time zone that a location's first points have."""
+    members: Json = {}
+    for point in filter(None, (node.actor.point(evse.point_id) for evse in body.evses)):
+        place = point.spec.location
+        if place.lat is not None:
+            members.setdefault("coordinates", {"latitude": f"{place.lat:.6f}", "longitude": f"{place.lon:.6f}"})
+        site = node.actor.tariffs.site_of(point.id)
+        if zone := point.spec.time_zone or (site and site.time_zone):
+            members.setdefault("time_zone", zone)
+    return members
+
+
+def _evse_findings(node: Core, publication: Publication, key: str, evses: list[Evse]) -> Iterator[Finding]:
+    point_ids = set()
+    location = publication.locations.get(key)
+    # The EVSEs of this location may pass their ``evse_id`` on to each other.
+    released = {name for evse in (location.evses if location else ()) for name in names_of(evse)[1:]}
+    holders: dict[str, str] = {}
+    for number, evse in enumerate(evses):
+        former_key, former = publication.places.get(evse.point_id, (key, evse))
+        if node.actor.point(evse.point_id) is None:
+            yield Finding(("evses", number, "point_id"), f"{node.id} has no point {evse.point_id}")
+        elif evse.point_id in point_ids:
+            yield Finding(("evses", number, "point_id"), f"{evse.point_id} is given twice")
+        elif former_key != key:
+            other = publication.locations[former_key].id
+            yield Finding(("evses", number, "point_id"), f"{evse.point_id} is in {other}, and OCPI can't move an EVSE")
+        elif former.uid != evse.uid:
+            yield Finding(("evses", number, "uid"), f"parties know {evse.point_id} as {former.uid}, which must stay")
+        point_ids.add(evse.point_id)
+        for name in names_of(evse):
+            former_holder = None if name in released else publication.holders.get(name)
+            holder = holders.setdefault(name, former_holder or evse.point_id)
+            if holder != evse.point_id:
+                yield Finding(("evses", number), f"{holder} has the {name} already")
+
+
+def _location_findings(publication: Publication, key: str, members: Json, evses: list[Evse]) -> Iterator[Finding]:
+    former = publication.locations.get(key)
+    count = len({evse.point_id for evse in (*evses, *(former.evses if former else ()))})
+    if not 1 <= count <= EVSES_MAX:
+        yield Finding(("evses",), f"expected 1 to {EVSES_MAX} points, removed ones included")
+    for name in ("coordinates", "time_zone"):
+        if name not in members:
+            yield Finding((name,), "required, because none of the points says it")

@@ -1,0 +1,176 @@
+"""What all requests of parties share: authentication, limits, OCPI's envelope, and pages."""
+
+from base64 import b64decode
+from collections.abc import Awaitable, Callable, Iterable, Mapping
+from contextlib import suppress
+from dataclasses import dataclass, field
+from typing import Any, TypeVar
+from urllib.parse import unquote, urlencode
+
+import orjson
+from fastapi import Request as HttpRequest
+from fastapi import Response
+
+from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
+from nodes.domain.fields import MS_MAX
+from nodes.domain.ocpi import VERSIONS, Party, PartyState
+from nodes.errors import RecargaError
+from nodes.ocpi.client import REQUEST_IDS
+from nodes.ocpi.messages import Refused, Status, time_ms, time_text
+from nodes.ocpi.parties import digest_of
+from nodes.ocpi.queries import PageQuery
+from nodes.ocpi.service import Ocpi
+from nodes.responses.record_json import Json
+
+T = TypeVar("T")
+PAGE_MAX = 100
+_OF_PARTY = RateLimit(per_s=200, burst=2_000)
+_OF_STRANGER = RateLimit(per_s=5, burst=50)
+_NUMBER_DIGITS_MAX = 9
+_ROUTING = ("country-code", "party-id")
+
+
+@dataclass(slots=True)
+class Call:
+    """A request of a party."""
+
+    http: HttpRequest
+    party: Party
+    secret: str
+    headers: dict[str, str] = field(default_factory=dict)
+    """Of the response."""
+
+    @property
+    def version(self) -> str:
+        """The version in the request's path."""
+        version: str = self.http.path_params["version"]
+        return version
+
+    @property
+    def ids(self) -> list[str]:
+        """The parts of the path after the module's name. Each may contain an encoded slash."""
+        raw_path: str = self.http.scope["raw_path"].decode("latin-1")
+        return [unquote(part) for part in raw_path.rstrip("/").split("/")[4:]]
+
+    @property
+    def owner(self) -> str | None:
+        """The eMSP for which a hub asks. It must see nothing of the hub's other clients."""
+        sender = "-".join(self.http.headers.get(f"OCPI-from-{name}", "") for name in _ROUTING).upper()
+        return None if self.party.hub is None or sender in ("-", self.party.hub) else sender
+
+    async def body(self) -> Json:
+        """Return the request's object."""
+        try:
+            data = orjson.loads(await self.http.body())
+        except orjson.JSONDecodeError:
+            raise Refused("the body isn't JSON", http_status=400) from None
+        if not isinstance(data, dict):
+            raise Refused("expected an object")
+        return data
+
+    def page_query(self) -> PageQuery:
+        """Return which page of a list is asked for."""
+        limit = min(self._number("limit") or PAGE_MAX, PAGE_MAX)
+        times_ms = self._time_ms("date_from", 0), self._time_ms("date_to", MS_MAX)
+        return PageQuery(self.party.id, *times_ms, self._number("offset"), limit, self.owner)
+
+    def _number(self, name: str) -> int:
+        text = self.http.query_params.get(name) or "0"
+        if not (text.isascii() and text.isdigit() and len(text) <= _NUMBER_DIGITS_MAX):
+            raise Refused(f"{name}: expected a whole number")
+        return int(text)
+
+    def _time_ms(self, name: str, default_ms: int) -> int:
+        text = self.http.query_params.get(name)
+        try:
+            return time_ms(text) if text else default_ms
+        except (ValueError, OverflowError):
+            raise Refused(f"{name}: expected a time such as 2027-01-31T08:00:00Z") from None
+
+
+Handler = Callable[[Call], Awaitable[Any]]
+"""Returns a response's ``data``, or raises ``Refused``."""
+
+
+class Transport:
+    """Turns handlers into endpoints."""
+
+    def __init__(self, ocpi: Ocpi) -> None:
+        self._ocpi = ocpi
+        self._core = ocpi.core
+        self._rates = RateLimiter(ocpi.core.clock, ocpi.core.config.limits.rate_names_max)
+
+    def endpoint(self, handle: Handler, *states: PartyState) -> Callable[[HttpRequest], Awaitable[Response]]:
+        """Return the endpoint of a handler that parties in these states may use. All that it says is on disk."""
+
+        async def serve(http: HttpRequest) -> Response:
+            try:
+                call = self._admit(http, states)
+                self._core.check_history()
+                with self._core.actor.count_request():
+                    data = await handle(call)
+                    await self._core.actor.flushed()
+            except RecargaError as error:
+                return self._of_error(http, error)
+            return self._respond(http, 200, {"data": data, "status_code": Status.SUCCESS}, call.headers)
+
+        return serve
+
+    def refusal(self, http: HttpRequest, refused: Refused, headers: Mapping[str, str] | None = None) -> Response:
+        """Return the response to a request that is refused."""
+        envelope = {"status_code": refused.status, "status_message": str(refused)}
+        return self._respond(http, refused.http_status, envelope, headers or {})
+
+    async def page(
+        self, call: Call, asked: PageQuery, total: int, found: Iterable[T], write: Callable[[T], Awaitable[Json]]
+    ) -> list[orjson.Fragment]:
+        """Return the objects of a page, and set its headers. Other requests get a turn after each object."""
+        items = []
+        for each in found:
+            items.append(orjson.Fragment(orjson.dumps(await write(each))))
+            await self._core.clock.sleep_s(0)
+        call.headers |= {"X-Total-Count": str(total), "X-Limit": str(PAGE_MAX)}
+        if (offset := asked.offset + len(items)) < total:
+            filters = {name: text for name, text in call.http.query_params.items() if name in ("date_from", "date_to")}
+            query = urlencode(filters | {"offset": offset, "limit": asked.limit})
+            path = call.http.scope["path"].removeprefix("/ocpi")
+            call.headers["Link"] = f'<{self._ocpi.handshake.base_url}{path}?{query}>; rel="next"'
+        return items
+
+    def _admit(self, http: HttpRequest, states: tuple[PartyState, ...]) -> Call:
+        for secret in _secrets_in(http.headers.get("Authorization", "")):
+            party = self._ocpi.parties.calling_with(secret) or self._ocpi.handshake.offered.get(digest_of(secret))
+            if party is not None and party.state in states:
+                self._rates.take(f"party {party.id}", _OF_PARTY)
+                if http.path_params.get("version", VERSIONS[0]) not in VERSIONS:
+                    raise Refused(f"expected OCPI {' or '.join(VERSIONS)}", Status.UNSUPPORTED_VERSION, 404)
+                return Call(http, party, secret)
+        self._rates.take(address_name(http.client.host) if http.client else "unknown", _OF_STRANGER)
+        raise Refused("expected Authorization: Token, with a token that is valid for this", Status.CLIENT_ERROR, 401)
+
+    def _of_error(self, http: HttpRequest, error: RecargaError) -> Response:
+        answer = self._core.dispatcher.error_answer(error)
+        status = Status.CLIENT_ERROR if answer.status < 500 else Status.SERVER_ERROR
+        headers = {} if answer.retry_after_s is None else {"Retry-After": str(answer.retry_after_s)}
+        return self.refusal(http, Refused(answer.json()["title"], status, answer.status), headers)
+
+    def _respond(self, http: HttpRequest, status: int, envelope: Json, headers: Mapping[str, str]) -> Response:
+        sent = {name: http.headers.get(name) or self._ocpi.client.request_id() for name in REQUEST_IDS}
+        for side, other in (("from", "to"), ("to", "from")):
+            for name in _ROUTING:
+                if value := http.headers.get(f"OCPI-{other}-{name}"):
+                    sent[f"OCPI-{side}-{name}"] = value
+        members = {name: value for name, value in envelope.items() if value is not None}
+        body = orjson.dumps(members | {"timestamp": time_text(self._core.clock.now_ms())})
+        return Response(body, status, sent | dict(headers), "application/json")
+
+
+def _secrets_in(authorization: str) -> list[str]:
+    """Return the tokens that a header may mean: many platforms leave Base64 out, and some encode a final newline."""
+    scheme, _, text = authorization.partition(" ")
+    if scheme.lower() != "token":
+        return []
+    secrets = [text.strip()]
+    with suppress(ValueError):
+        secrets.append(b64decode(text).decode().strip())
+    return secrets

@@ -1,0 +1,261 @@
+"""Bodies and responses of the operators' routes. A location has the members and values of OCPI 2.2.1, unless noted."""
+
+from ipaddress import ip_address
+from typing import Annotated, Any, Literal, Self
+from urllib.parse import urlsplit
+
+from pydantic import AfterValidator, Field, StrictBool, model_validator
+
+from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
+from nodes.api.schemas.responses import AnswerModel
+from nodes.domain.ocpi import origin_of
+from nodes.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime
+
+EVSES_MAX = 500
+"""Of one location, removed ones included."""
+
+
+def _origin(text: str) -> str:
+    origin = origin_of(text)
+    if origin is None or urlsplit(text).path.strip("/") or "?" in text:
+        raise ValueError("expected https://host or https://host:port, without a path")
+    if origin.startswith("http:") and not _is_loopback(urlsplit(origin).hostname or ""):
+        raise ValueError("expected https; plain HTTP would show the tokens, and is for this machine only")
+    return origin
+
+
+def _is_loopback(host: str) -> bool:
+    try:
+        return ip_address(host).is_loopback
+    except ValueError:
+        return host == "localhost"
+
+
+def _text(chars_max: int) -> Any:
+    return Field(min_length=1, max_length=chars_max)
+
+
+def _one_of(names: str) -> Any:
+    return Field(pattern=f"^({'|'.join(names.split())})$")
+
+
+_Id = Annotated[str, Field(pattern=ID_PATTERN)]
+_Url = Annotated[str, Field(pattern=r"^https?://[!-~]+$", max_length=255)]
+_Secret = Annotated[str, Field(pattern=SECRET_PATTERN)]
+_Count = Annotated[int, Field(strict=True, ge=1, le=10_000_000)]
+_TimeOfDay = Annotated[str, Field(pattern=r"^([01][0-9]|2[0-3]):[0-5][0-9]$")]
+
+
+class ConnectionBody(Body):
+    """A party to invite. With `versions_url` and `token_a` the node registers there; with `endpoints` and `token` nobody does."""
+
+    origins: list[Annotated[str, Field(max_length=255), AfterValidator(_origin)]] = Field(
+        min_length=1, max_length=20, description="the only ones that the node calls for this party"
+    )
+    accept_drivers: StrictBool = Field(description="false: it only gets locations and tariffs")
+    group: str | None = Field(default=None, max_length=64, description="whose tariff it gets; empty: the public one")
+    versions_url: _Url | None = None
+    token_a: _Secret | None = None
+    endpoints: dict[Literal["locations", "tariffs"], _Url] | None = Field(
+        default=None, description="where they are pushed; empty: the party only pulls"
+    )
+    token: _Secret | None = Field(default=None, description="with which `endpoints` are called")
+    version: Literal["2.2.1", "2.3.0"] | None = Field(default=None, description="of `endpoints`; default: 2.2.1")
+
+    @model_validator(mode="after")
+    def _has_one_way(self) -> Self:
+        if (self.versions_url is None) != (self.token_a is None):
+            raise ValueError("expected versions_url together with token_a")
+        if bool(self.endpoints) != (self.token is not None):
+            raise ValueError("expected endpoints together with token")
+        if self.endpoints is None and self.version is not None:
+            raise ValueError("expected version only with endpoints; a handshake finds it")
+        if self.endpoints is not None and (self.versions_url is not None or self.accept_drivers):
+            raise ValueError("expected endpoints without versions_url and accept_drivers; drivers need a handshake")
+        return self
+
+
+class ConnectionAnswer(AnswerModel):
+    """What the operator passes on to the party. Its token is shown only here."""
+
+    versions_url: str
+    token_a: str | None = Field(default=None, description="with which an invited party registers")
+    token: str | None = Field(default=None, description="with which a party without a handshake pulls")
+
+
+class DisplayText(Body):
+    """A text for drivers."""
+
+    language: Annotated[str, Field(pattern=r"^[a-z]{2}$")]
+    text: Annotated[Text, _text(512)]
+
+
+class GeoLocation(Body):
+    """Degrees as text, with five to seven decimals."""
+
+    latitude: Annotated[str, Field(pattern=r"^-?[1-8]?[0-9]\.[0-9]{5,7}$", max_length=10)]
+    longitude: Annotated[str, Field(pattern=r"^-?(1[0-7][0-9]|[1-9]?[0-9])\.[0-9]{5,7}$", max_length=11)]
+
+
+class RelatedLocation(GeoLocation):
+    """A place nearby, such as an entrance."""
+
+    name: DisplayText | None = None
+
+
+class Image(Body):
+    """A photo or a logo."""
+
+    url: _Url
+    thumbnail: _Url | None = None
+    category: Annotated[str, _one_of("CHARGER ENTRANCE LOCATION NETWORK OPERATOR OTHER OWNER")]
+    type: Annotated[str, Field(pattern=r"^[A-Za-z]{1,4}$")]
+    width: _Count | None = None
+    height: _Count | None = None
+
+
+class Business(Body):
+    """A company."""
+
+    name: Annotated[Text, _text(100)]
+    website: _Url | None = None
+    logo: Image | None = None
+
+
+class RegularHours(Body):
+    """Local times of one weekday; 1 is Monday."""
+
+    weekday: Annotated[int, Field(strict=True, ge=1, le=7)]
+    period_begin: _TimeOfDay
+    period_end: _TimeOfDay
+
+
+class ExceptionalPeriod(Body):
+    """A time in UTC."""
+
+    period_begin: DateTime
+    period_end: DateTime
+
+
+class Hours(Body):
+    """When a location is open."""
+
+    twentyfourseven: StrictBool
+    regular_hours: list[RegularHours] | None = None
+    exceptional_openings: list[ExceptionalPeriod] | None = None
+    exceptional_closings: list[ExceptionalPeriod] | None = None
+
+    @model_validator(mode="after")
+    def _has_hours(self) -> Self:
+        if self.twentyfourseven == bool(self.regular_hours):
+            raise ValueError("expected regular_hours if, and only if, twentyfourseven is false")
+        return self
+
+
+class EnergySource(Body):
+    """A part of the energy."""
+
+    source: Annotated[str, _one_of("NUCLEAR GENERAL_FOSSIL COAL GAS GENERAL_GREEN SOLAR WIND WATER")]
+    percentage: Annotated[float, Field(ge=0, le=100)]
+
+
+class EnvironmentalImpact(Body):
+    """Grams per kWh."""
+
+    category: Literal["NUCLEAR_WASTE", "CARBON_DIOXIDE"]
+    amount: Annotated[float, Field(ge=0, le=10_000)]
+
+
+class EnergyMix(Body):
+    """Where the energy comes from."""
+
+    is_green_energy: StrictBool
+    energy_sources: list[EnergySource] | None = None
+    environ_impact: list[EnvironmentalImpact] | None = None
+    supplier_name: Annotated[Text, _text(64)] | None = None
+    energy_product_name: Annotated[Text, _text(64)] | None = None
+
+
+_STANDARDS = """CHADEMO CHAOJI DOMESTIC_[A-O] GBT_AC GBT_DC IEC_60309_2_single_16 IEC_60309_2_three_(16|32|64) MCS SAE_J3400
+    IEC_62196_T[12](_COMBO)? IEC_62196_T3[AC] NEMA_(5_20|6_30|6_50|10_30|10_50|14_30|14_50) PANTOGRAPH_(BOTTOM_UP|TOP_DOWN)
+    TESLA_[RS]"""
+_CAPABILITIES = """CHARGING_PROFILE_CAPABLE CHARGING_PREFERENCES_CAPABLE CHIP_CARD_SUPPORT CONTACTLESS_CARD_SUPPORT
+    CREDIT_CARD_PAYABLE DEBIT_CARD_PAYABLE PED_TERMINAL REMOTE_START_STOP_CAPABLE RESERVABLE RFID_READER
+    START_SESSION_CONNECTOR_REQUIRED TOKEN_GROUP_CAPABLE UNLOCK_CAPABLE"""
+_FACILITIES = """HOTEL RESTAURANT CAFE MALL SUPERMARKET SPORT RECREATION_AREA NATURE MUSEUM BIKE_SHARING BUS_STOP TAXI_STAND
+    TRAM_STOP METRO_STATION TRAIN_STATION AIRPORT PARKING_LOT CARPOOL_PARKING FUEL_STATION WIFI"""
+_PARKING_TYPES = "ALONG_MOTORWAY PARKING_GARAGE PARKING_LOT ON_DRIVEWAY ON_STREET UNDERGROUND_GARAGE"
+_RESTRICTIONS = "EV_ONLY PLUGGED DISABLED CUSTOMERS MOTORCYCLES"
+_EVSE_ID = r"^[A-Za-z]{2}\*?[A-Za-z0-9]{3}\*?[Ee][A-Za-z0-9][A-Za-z0-9*]{0,30}$"
+
+
+class ConnectorBody(Body):
+    """A socket or cable. Its tariff is the point's."""
+
+    id: _Id
+    standard: Annotated[str, _one_of(_STANDARDS)]
+    format: Literal["SOCKET", "CABLE"]
+    power_type: Literal["AC_1_PHASE", "AC_2_PHASE", "AC_2_PHASE_SPLIT", "AC_3_PHASE", "DC"]
+    max_voltage: _Count
+    max_amperage: _Count
+    max_electric_power: _Count | None = None
+    terms_and_conditions: _Url | None = None
+
+
+class EvseBody(Body):
+    """A point. Its ids, capabilities and connector derive from the point, unless they are given."""
+
+    point_id: PointId
+    uid: _Id | None = Field(default=None, description="it never changes")
+    evse_id: Annotated[str, Field(pattern=_EVSE_ID, examples=["NL*REC*E1"])] | None = None
+    capabilities: list[Annotated[str, _one_of(_CAPABILITIES)]] | None = None
+    connectors: list[ConnectorBody] | None = Field(default=None, max_length=10, description="CDRs name the first")
+    floor_level: Annotated[Text, _text(4)] | None = None
+    coordinates: GeoLocation | None = None
+    physical_reference: Annotated[Text, _text(16)] | None = None
+    directions: list[DisplayText] | None = None
+    parking_restrictions: list[Annotated[str, _one_of(_RESTRICTIONS)]] | None = None
+    images: list[Image] | None = None
+    accepted_service_providers: list[Annotated[Text, _text(50)]] | None = Field(default=None, description="for 2.3.0")
+
+
+class LocationBody(Body):
+    """Points at one address. Coordinates and time zone are those of the first point that has them, unless they are given."""
+
+    name: Annotated[Text, _text(255)] | None = None
+    address: Annotated[Text, _text(255)] = Field(description="CDRs and OCPI 2.2.1 have its first 45 characters")
+    city: Annotated[Text, _text(45)]
+    postal_code: Annotated[Text, _text(10)] | None = None
+    state: Annotated[Text, _text(20)] | None = None
+    country: Annotated[str, Field(pattern=r"^[A-Z]{3}$", examples=["NLD"], description="ISO 3166-1 alpha-3")]
+    coordinates: GeoLocation | None = None
+    time_zone: TimeZone | None = None
+    publish: StrictBool = Field(default=True, description="false: parties get it, but must not show it")
+    evses: list[EvseBody] = Field(max_length=EVSES_MAX, description="those that are left out stay as `REMOVED`")
+    related_locations: list[RelatedLocation] | None = None
+    parking_type: Annotated[str, _one_of(_PARKING_TYPES)] | None = None
+    directions: list[DisplayText] | None = None
+    operator: Business | None = None
+    suboperator: Business | None = None
+    owner: Business | None = None
+    facilities: list[Annotated[str, _one_of(_FACILITIES)]] | None = None
+    opening_times: Hours | None = None
+    charging_when_closed: StrictBool | None = None
+    images: list[Image] | None = None
+    energy_mix: EnergyMix | None = None
+    help_phone: Annotated[str, Field(pattern=r"^[ -~]{1,25}$")] | None = Field(default=None, description="for 2.3.0")
+
+
+class LocationAnswer(AnswerModel):
+    """A published location."""
+
+    id: str
+    definition: dict[str, Any] = Field(description="a body that would change nothing")
+    published: dict[str, Any] = Field(description="OCPI's Location of 2.3.0, with the public tariffs")
+
+
+class LocationPage(AnswerModel):
+    """Locations, oldest first."""
+
+    items: list[LocationAnswer]
+    next_cursor: str | None

@@ -1,0 +1,189 @@
+"""The parts of a node that deal with outside parties, and their tasks."""
+
+import asyncio
+from collections.abc import Awaitable, Coroutine, Iterator, Sequence
+from contextlib import suppress
+from typing import Any
+
+from nodes.core import Core
+from nodes.domain.alerts import AlertDetails, AlertKind, Condition
+from nodes.domain.ocpi import PartySession, PartyState
+from nodes.errors import StoreError, StoreUnreadable
+from nodes.ocpi import queries
+from nodes.ocpi.cards import PartyCards
+from nodes.ocpi.cdrs import Cdrs
+from nodes.ocpi.client import Client
+from nodes.ocpi.commands import Commands
+from nodes.ocpi.handshake import Handshake
+from nodes.ocpi.outbox import NEXT_CDR, Outbox
+from nodes.ocpi.parties import Parties
+from nodes.ocpi.publication import Publication
+from nodes.ocpi.sessions import Sessions
+from nodes.ocpi.tokens import Tokens
+from nodes.partners.service import Partners
+from nodes.ports import Web
+from nodes.responses.record_json import Json
+from nodes.stations.gateway import StationGateway
+from nodes.tariffs.catalog import TariffCatalog
+
+_FAILING_MS = 3_600_000
+_SWEEP_S = 86_400
+
+
+class Ocpi:
+    """Without a party, it observes no session and runs no task."""
+
+    def __init__(
+        self,
+        core: Core,
+        tariffs: TariffCatalog,
+        stations: StationGateway,
+        partners: Partners,
+        web: Web | None,
+        public_url: str,
+    ) -> None:
+        loaded = core.actor.recovered(queries.load)
+        registry = stations.registry
+        self.core = core
+        self.tariffs = tariffs
+        self.partners = partners
+        self.parties = parties = Parties(core, partners.agreements, loaded.parties)
+        self.client = client = Client(core, tariffs, web)
+        self.handshake = Handshake(parties, client, tariffs, public_url)
+        self.publication = publication = Publication(core, tariffs, registry, loaded.locations)
+        self.tokens = Tokens(core, parties, partners.books, stations)
+        self.cards = PartyCards(core, registry, partners, parties, client, publication, self.tokens)
+        self.sessions = Sessions(core, tariffs, parties, publication, loaded.unsettled)
+        self.cdrs = Cdrs(tariffs, parties, publication)
+        self.commands = Commands(core, stations, partners.books, parties, client, publication, self._spawn)
+        self.outboxes: dict[str, Outbox] = {}
+        self.tasks: set[asyncio.Task[None]] = set()
+        self._is_running = False
+        self._groups: list[tuple[str, str]] = []
+        parties.on_connected.add(self._push_all)
+        publication.on_changed.add(self._on_location)
+        self.sessions.on_changed.add(self._on_session)
+        if parties.by_name:
+            self._observe()
+
+    def start(self) -> None:
+        """Send each party all that it may lack."""
+        self._is_running = True
+        self._groups = self._groups_of_parties()
+        for name in self.parties.by_name:
+            self._push_all(name)
+
+    def halt(self) -> None:
+        """Call nobody any more."""
+        self._is_running = False
+        for task in self.tasks:
+            task.cancel()
+
+    def on_bill(self, name: str) -> None:
+        """A partner has a new bill."""
+        if name in self.outboxes:
+            self.outboxes[name].lanes["cdrs"].add(NEXT_CDR)
+
+    def on_group(self) -> None:
+        """If a party has come into another group, any point may have another tariff for it."""
+        if (groups := self._groups_of_parties()) != self._groups:
+            self._groups = groups
+            self.publication.renew()
+            for outbox in self.outboxes.values():
+                outbox.catch_up()
+
+    def conditions(self, now_ms: int) -> Iterator[Condition]:
+        """Yield the parties at which a module has failed for long."""
+        for name, outbox in self.outboxes.items():
+            for module, lane in outbox.lanes.items():
+                if lane.failing_since_ms is not None and now_ms - lane.failing_since_ms >= _FAILING_MS:
+                    details = AlertDetails(fault=f"{module}: {lane.problem}")
+                    yield Condition(AlertKind.PARTY_FAILING, name, lane.failing_since_ms, details)
+                    break
+
+    def describe(self, name: str) -> Json | None:
+        """See ``Partners.party_json``."""
+        if (party := self.parties.by_name.get(name)) is None:
+            return None
+        is_registered = party.state in (PartyState.CONNECTED, PartyState.ENDED)
+        only_pulls = is_registered and party.url("cdrs") is None
+        return {
+            "state": party.state,
+            "version": party.version if is_registered else None,
+            "origins": party.origins,
+            "roles": [" ".join(role) for role in party.roles],
+            "modules": sorted(module for module, _ in party.endpoints),
+            "tokens": party.tokens,
+            "unconfirmed_cdrs": None if only_pulls else self.partners.agreements.get(name).sent - party.confirmed,
+            "refused_cdrs": len(self.partners.books.disputes.of(name)),
+            "problems": dict(self._problems(name)),
+        }
+
+    def cdrs_of_bills(self, name: str, bill_ids: Sequence[str]) -> Awaitable[list[Json]] | None:
+        """See ``Partners.party_cdrs``."""
+        return self._cdrs_of(name, bill_ids) if name in self.parties.by_name else None
+
+    async def _cdrs_of(self, name: str, bill_ids: Sequence[str]) -> list[Json]:
+        cdrs = []
+        for stored in await self.partners.books.read_long(queries.list_cdrs_of_bills, name, bill_ids):
+            cdrs.append(await self.cdrs.json(stored, self.parties.by_name[name].version))
+            await self.core.clock.sleep_s(0)
+        return cdrs
+
+    def _problems(self, name: str) -> Iterator[tuple[str, str]]:
+        for module, lane in self.outboxes[name].lanes.items() if name in self.outboxes else ():
+            if lane.problem is not None:
+                yield module, lane.problem
+            elif lane.refused:
+                key, reason = next(iter(lane.refused.items()))
+                yield module, f"{len(lane.refused)} refused, such as {key}: {reason}"
+
+    def _observe(self) -> None:
+        journal = self.core.actor.journal
+        if self.sessions.on_records not in journal.on_records:
+            journal.on_records.add(self.sessions.on_records)
+
+    def _push_all(self, name: str) -> None:
+        self._observe()
+        if not self.outboxes:
+            self._spawn(self._sweep_daily())
+        if name not in self.outboxes:
+            parts = self.partners.books, self.parties, self.client, self.publication, self.sessions, self.cdrs
+            self.outboxes[name] = Outbox(name, self.core, *parts)
+            for lane in self.outboxes[name].lanes.values():
+                self._spawn(lane.run())
+        self.outboxes[name].catch_up()
+
+    def _on_location(self, key: str) -> None:
+        for outbox in self.outboxes.values():
+            outbox.lanes["locations"].add(key)
+
+    def _on_session(self, shown: PartySession) -> None:
+        if shown.partner in self.outboxes:
+            self.outboxes[shown.partner].lanes["sessions"].add(shown.id)
+
+    def _groups_of_parties(self) -> list[tuple[str, str]]:
+        groups = self.tariffs.catalog.groups
+        return [(name, group) for name in self.parties.by_name for group in groups if f"@{name}" in groups[group]]
+
+    async def _sweep_daily(self) -> None:
+        while True:
+            with suppress(StoreUnreadable):
+                await self.tokens.sweep()
+            await self.core.clock.sleep_s(_SWEEP_S)
+
+    def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
+        if not self._is_running:
+            work.close()
+            return
+        task = asyncio.create_task(work)
+        self.tasks.add(task)
+        task.add_done_callback(self._on_done)
+
+    def _on_done(self, task: asyncio.Task[None]) -> None:
+        self.tasks.discard(task)
+        with suppress(asyncio.CancelledError):
+            try:
+                task.result()
+            except StoreError as error:
+                self.core.actor.journal.fail(error)

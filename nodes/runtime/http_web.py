@@ -1,0 +1,85 @@
+"""Requests to other companies' servers, by aiohttp."""
+
+from collections.abc import Mapping
+from contextlib import suppress
+from urllib import request
+
+import aiohttp
+from yarl import URL
+
+from nodes.errors import ConfigError
+from nodes.ports import WebRequest, WebResponse
+from nodes.util.http_headers import retry_after_s
+from nodes.version import VERSION
+
+_KEEP_ALIVE_S = 2
+"""Shorter than that of common servers, so that no request meets a connection that is being closed."""
+_HEADERS: Mapping[str, str] = {"User-Agent": f"recarga/{VERSION}", "Accept-Encoding": "identity"}
+
+
+class HttpWeb:
+    """See ``Web``."""
+
+    def __init__(self) -> None:
+        self._session: aiohttp.ClientSession | None = None
+
+    async def request(self, asked: WebRequest) -> WebResponse:
+        """See ``Web.request``."""
+        try:
+            return await self._send(asked)
+        except TimeoutError:
+            return WebResponse(error=f"no response within {asked.timeout_s:g} s")
+        except aiohttp.ClientConnectorCertificateError as error:
+            return WebResponse(error=f"its certificate is refused: {error.certificate_error}")
+        except aiohttp.ClientHttpProxyError as error:
+            return WebResponse(error=f"the proxy refuses the connection: HTTP {error.status}")
+        except aiohttp.ClientProxyConnectionError as error:
+            return WebResponse(error=f"no connection to the proxy: {error.strerror}")
+        except aiohttp.ClientConnectorError as error:
+            return WebResponse(error=f"no connection: {error.strerror}")
+        except ConfigError as error:
+            return WebResponse(error=str(error))
+        except (aiohttp.ClientError, OSError, ValueError) as error:
+            return WebResponse(error=f"no valid response ({type(error).__name__})")  # its text may quote the address
+
+    async def close(self) -> None:
+        """See ``Web.close``."""
+        if self._session is not None:
+            await self._session.close()
+
+    async def _send(self, asked: WebRequest) -> WebResponse:
+        if self._session is None:
+            # No limit of connections: a slow server must not take those of the others.
+            connector = aiohttp.TCPConnector(limit=0, keepalive_timeout=_KEEP_ALIVE_S)
+            self._session = aiohttp.ClientSession(
+                connector=connector, headers=_HEADERS, cookie_jar=aiohttp.DummyCookieJar(), auto_decompress=False
+            )
+        url = URL(asked.url, encoded=True)
+        async with self._session.request(
+            asked.method,
+            url,
+            data=asked.body,
+            headers=asked.headers,
+            timeout=aiohttp.ClientTimeout(total=asked.timeout_s),
+            allow_redirects=False,
+            proxy=proxy_for(url),
+        ) as response:
+            body = bytearray()
+            while len(body) < asked.bytes_max and (part := await response.content.read(asked.bytes_max - len(body))):
+                body += part
+            return WebResponse(response.status, bytes(body), retry_after_s(response.headers) or 0)
+
+
+def proxy_for(url: URL) -> URL | None:
+    """Return the proxy of ``HTTP_PROXY`` or ``HTTPS_PROXY``, unless ``NO_PROXY`` names the host. Raises ``ConfigError``.
+
+    aiohttp's ``trust_env`` would also send the passwords of ``.netrc``.
+    """
+    text = request.getproxies_environment().get(url.scheme)
+    if text is None or request.proxy_bypass(f"{url.host}:{url.port}"):
+        return None
+    with suppress(ValueError):
+        proxy = URL(text if "://" in text else f"http://{text}")
+        if proxy.scheme in ("http", "https") and proxy.host and proxy.port:
+            return proxy
+    raise ConfigError(f"{url.scheme.upper()}_PROXY: expected http://[user:password@]host:port, for --webhook and OCPI")
