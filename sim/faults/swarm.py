@@ -39,6 +39,7 @@ retention           if the scenario has ``network.keep_history_s``: in two third
 companies           if the scenario has any: in half of the seeds an operator ends an agreement 4 or 20 times an hour, and
                     makes it again; no request passes through the HTTP API. In half one company lies, each way
                     with a chance of a half; in a quarter the partners of one see it restored after 1, 2 or 4 bills
+outside parties     if the scenario has any: each has each of its faults in half of the seeds, 2 or 8 times an hour
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
                     are frequent and large
@@ -58,6 +59,7 @@ from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
 from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
+from sim.scenario.parties import PartyFault
 from sim.scenario.quantities import NOT_NODES
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario
@@ -128,6 +130,7 @@ _AGREEMENT_ENDS_PER_HOUR = (0.0, 0.0, 4.0, 20.0)
 _LIAR_SHARE = 0.5
 _RESTORED_OWNER_SHARE = 0.25
 _RESTORED_AFTER_BILLS = (1, 2, 4)
+_PARTY_FAULTS_PER_HOUR = (0.0, 0.0, 2.0, 8.0)
 _ARCHIVE_FAULT_SHARES = (0.0, 0.01, 0.04)
 _ARCHIVE_LIMITS = {"history_step_rows": (20, 200), "archive_events": (30, 1_000_000)}
 _FINAL_CRASHES_SHARE = 0.15
@@ -185,6 +188,8 @@ def swarm(data: Json, seed: int) -> Json:
         drawn["network"] = network | stations | power
     if network.get("companies"):
         drawn["network"] = drawn["network"] | {"companies": _companies(randomness, network["companies"])}
+    if parties := network.get("parties"):
+        drawn["network"] = drawn["network"] | {"parties": [_party(randomness, party) for party in parties]}
     scenario = Scenario.model_validate_json(json.dumps(drawn))
     world = _world(randomness, scenario.network.node_ids)
     if scenario.tariffs:
@@ -226,6 +231,12 @@ def _companies(randomness: Randomness, given: list[Json]) -> list[Json]:
     if "restored_after_bills" not in given_keys and rng.random() < _RESTORED_OWNER_SHARE:
         rng.choice(companies)["restored_after_bills"] = rng.choice(_RESTORED_AFTER_BILLS)
     return companies
+
+
+def _party(randomness: Randomness, given: Json) -> Json:
+    """Return an outside party with the rates of its faults, unless it has some."""
+    rng = randomness.stream("swarm", f"party.{given.get('name')}")
+    return {"faults_per_hour": {kind: rng.choice(_PARTY_FAULTS_PER_HOUR) for kind in get_args(PartyFault)}} | given
 
 
 def _old_backup(randomness: Randomness, scenario: Scenario, virtual: Json, node_ids: list[str]) -> list[Json]:

@@ -1,7 +1,7 @@
 """Drivers who charge at stations that speak OCPP: with a card, with a reservation, or by app."""
 
 import asyncio
-from collections.abc import Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
 from math import inf
 from random import Random
@@ -50,6 +50,8 @@ class StationDriver:
 
     id: str
     card: str | None
+    party_app: Callable[[str, PlugIn | Stop], Awaitable[RequestOutcome]] | None = None
+    """Of an outside party's customer, who can't reserve: starts or stops at a point through that party."""
 
 
 class StationDrivers:
@@ -128,7 +130,7 @@ class StationDrivers:
         station = self._station
         energy_wh = max(1, int(self._settings.energy_wh.draw(rng)))
         uses_app = self._uses_api and (driver.card is None or rng.random() < self._settings.app_share)
-        reserves = self._uses_api and rng.random() < self._settings.reserve_share
+        reserves = self._uses_api and driver.party_app is None and rng.random() < self._settings.reserve_share
         reserved = await self._reserve(connector, driver) if reserves else None
         if self._closing.done():
             return await self._cancel(connector, driver, reserved)
@@ -184,7 +186,7 @@ class StationDrivers:
         is_plugged = self._rng.random() < 0.5
         if is_plugged:
             self._station.plug_in(connector.id, vehicle)
-        outcome = await self._ask(connector, "start", PlugIn(driver.id), {"driver_id": driver.id})
+        outcome = await self._use_app(connector, driver, "start", PlugIn(driver.id), {"driver_id": driver.id})
         if not is_plugged:
             await self.pause(self._rng.uniform(0, 60))
             self._station.plug_in(connector.id, vehicle)
@@ -220,7 +222,7 @@ class StationDrivers:
         """End by app, by card, or just unplug."""
         chance = self._rng.random()
         if session is not None and (chance < 0.5 or connector.transaction is None):
-            await self._ask(connector, "stop", Stop(session, None, driver.id), {"id": session})
+            await self._use_app(connector, driver, "stop", Stop(session, None, driver.id), {"id": session})
             await self.pause(self._rng.uniform(0, 600 if self._settings.idle_share else 10))
             if any(quirk.resists_stop for quirk in self._station.model.quirks):
                 await self._wait_for_end(connector)
@@ -252,6 +254,13 @@ class StationDrivers:
     async def _cancel(self, connector: Connector, driver: StationDriver, reservation_id: str | None) -> None:
         if reservation_id is not None:
             await self._ask(connector, "cancel", Cancel(reservation_id, driver.id), {"id": reservation_id})
+
+    async def _use_app(
+        self, connector: Connector, driver: StationDriver, f: str, action: PlugIn | Stop, value: Json
+    ) -> RequestOutcome:
+        if driver.party_app is None:
+            return await self._ask(connector, f, action, value)
+        return await driver.party_app(self._place.points[connector.id - 1].id, action)
 
     async def _ask(
         self, connector: Connector, f: str, action: Reserve | Cancel | PlugIn | Stop, value: Json

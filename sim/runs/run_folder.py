@@ -106,6 +106,11 @@ class RunFolder:
         return self.path / "companies.json"
 
     @property
+    def parties(self) -> Path:
+        """What outside parties have allowed, received and pulled."""
+        return self.path / "parties.jsonl"
+
+    @property
     def received(self) -> Path:
         """What drivers, readers and subscribers of the broker received."""
         return self.path / "received.tsv.gz"

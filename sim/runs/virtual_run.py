@@ -116,7 +116,7 @@ class VirtualRun:
     4. Liveness phase: resolve every request of unknown outcome (``LivenessPhase``).
     5. Convergence: send nothing and measure how long the views take to agree with their owners.
     6. Read every view and every point, for the audit; ask for others' data as a stranger; wait until partners have
-       exchanged their bills; then stop the nodes.
+       exchanged their bills, and outside parties have their CDRs; then stop the nodes.
     """
 
     def __init__(
@@ -222,6 +222,8 @@ class VirtualRun:
             received.close()
             if world.partners is not None:
                 self._folder.companies.write_bytes(orjson.dumps(world.partners.record(world.stations.card_places())))
+            if world.parties is not None:
+                self._folder.parties.write_bytes(world.parties.log)
             if self._scenario.virtual.billing_acts_per_hour:
                 self._folder.bills.write_bytes(billing.log)
             if world.stations.log:
@@ -243,6 +245,8 @@ class VirtualRun:
         await world.visit_as_stranger(received)
         if world.partners is not None:
             await world.partners.drain()
+        if world.parties is not None:
+            await world.parties.drain()
 
     def _fleet_client(self, history: HistoryWriter, power_log: PowerLog, world: VirtualWorld) -> FleetClient:
         return FleetClient(
@@ -297,6 +301,7 @@ class VirtualRun:
         environment.process(self._misbehaving_client(client).run())
         billed = [self._loop.event_of(billing.run())] if self._scenario.virtual.billing_acts_per_hour else []
         ending = [] if world.partners is None else [self._loop.event_of(world.partners.end_agreements(self._scenario))]
+        roaming = [] if world.parties is None else [self._loop.event_of(world.parties.run())]
         healing = environment.process(self._heal(world, record, faults))
         # End: vehicles that have not finished unplug and leave.
         yield fleet | end
@@ -311,7 +316,7 @@ class VirtualRun:
         yield self._loop.event_of(world.stations.close())
         # Liveness phase. The operator comes first, because a point left out of service would look stuck.
         yield operating
-        yield from (*outages, *billed)
+        yield from (*outages, *billed, *roaming)
         yield environment.process(operator.restore_points())
         yield self._loop.event_of(liveness_phase.resolve_unknown())
         # Convergence: from here on nothing is sent.

@@ -193,6 +193,11 @@
     companies:
       - {name: Aurora, nodes: [north], lies: [inflates, epochs]}
       - {name: Brisa, nodes: [south], restored_after_bills: 4}
+- name: with_a_hub
+  network:
+    stations: {per_node: 2}
+    parties:
+      - {name: hub, version: 2.3.0, is_hub: true, share: 0.5, faults_per_hour: {down: 2, refuses: 1}, fault_s: 120}
 - name: my_server
   extends: seed_race
   race:

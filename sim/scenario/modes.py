@@ -53,7 +53,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.sites[]", "tariff", _OWN_POINTS),
     **_each("network", "strategy keep_history_s", _WITH_NODES - {"remote"}),
     **_each("network", "stations", _WITH_NODES),
-    **_each("network", "companies", _VIRTUAL),
+    **_each("network", "companies parties", _VIRTUAL),
     **_each("network.power", f"{_POWER_KEYS} per_node", _ALL),
     **_each("network.power", "reserved_w", _WITH_NODES),
     **_each("network.sites[].power", _POWER_KEYS, _ALL),
@@ -188,10 +188,12 @@ def warnings_without_nodes(scenario: Scenario) -> list[str]:
 
 
 def refuse_companies(loaded: LoadedScenario) -> None:
-    """Raise ``DocumentError`` if the scenario has companies. For all modes but the virtual one."""
-    if loaded.scenario.network.companies:
+    """Raise ``DocumentError`` if the scenario has companies or outside parties. For all modes but the virtual one."""
+    network = loaded.scenario.network
+    if network.companies or network.parties:
+        key = "companies" if network.companies else "parties"
         message = "works in virtual runs only; use --mode virtual, or remove this key"
-        raise DocumentError([loaded.problem(("network", "companies"), message, on_key=True)])
+        raise DocumentError([loaded.problem(("network", key), message, on_key=True)])
 
 
 def refuse_asking(loaded: LoadedScenario) -> None:

@@ -3,6 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterator
+from math import fsum
 from typing import Annotated, Any, Literal
 
 from pydantic import BeforeValidator, Field, model_validator
@@ -13,6 +14,7 @@ from nodes.domain.fields import Member
 from nodes.domain.point import Terms
 from nodes.responses.record_models import ModelOf
 from sim.scenario.companies import Company, check_companies
+from sim.scenario.parties import Party
 from sim.scenario.power import NetworkPower, Power
 from sim.scenario.quantities import NOT_NODES, NodeId, ScenarioModel
 from sim.scenario.sites import NO_TARIFF, ChargerKind, Site, SiteChargers, TariffRef, area_around
@@ -77,6 +79,8 @@ class Network(ScenarioModel):
     companies: Annotated[list[Company], Field(max_length=50)] = []
     """Companies that compete and are partners, in virtual runs (docs/guides/simulate_companies.md). Default: all nodes serve
     all drivers."""
+    parties: Annotated[list[Party], Field(max_length=20)] = []
+    """Outside companies whose drivers charge at ``stations`` over OCPI, in virtual runs (docs/guides/simulate_companies.md)."""
     sites: Annotated[list[Site], Field(max_length=10_000)] = []
     """Places with their own chargers and their own demand."""
     points_per_node: Annotated[int, Field(ge=1, le=POINTS_MAX)] | None = 20
@@ -207,4 +211,17 @@ class Network(ScenarioModel):
             if node not in ids:
                 raise ValueError(f"points_files.{node}: there is no such node; there are {', '.join(ids)}")
         check_companies(self.companies, ids)
+        return self
+
+    @model_validator(mode="after")
+    def _has_valid_parties(self) -> "Network":
+        names = self.node_ids
+        for number, party in enumerate(self.parties):
+            if party.name in names:
+                raise ValueError(f"parties[{number}].name: a node or another party is called {party.name}")
+            names.append(party.name)
+        if fsum(party.share for party in self.parties) > 1:
+            raise ValueError("parties: expected shares that add up to at most 1")
+        if self.parties and self.companies:
+            raise ValueError("parties: can't be simulated together with companies; remove one of the two keys")
         return self

@@ -153,7 +153,7 @@ class BillingOperator:
     def _drivers_at(self, node_id: str) -> list[str]:
         """Return the drivers that bills have shown so far; with companies, only those of the node's own."""
         if (companies := self._city.companies) is None:
-            return list(self._drivers)
+            return [each for each in self._drivers if "@" not in each]  # a pass is a party's consent to one charge
         return [each for each in self._drivers if companies.homes.get(each) is companies.of_node[node_id]]
 
     def _some_bill(self, node_id: str) -> Json | None:

@@ -15,7 +15,7 @@ from nodes.errors import StoreError
 from nodes.node import Node
 from nodes.points.site_entries import SiteEntry
 from nodes.points.tariff_entries import CatalogEntries
-from nodes.ports import Buggify, never
+from nodes.ports import Buggify, Web, never
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 from sim.engine.loop import VirtualLoop
@@ -141,6 +141,8 @@ class SharedServices:
     """That of each node; empty in a run without companies."""
     proxy: Proxy | None = None
     """Of a run with companies."""
+    web_of: Callable[["Host"], Web | None] = lambda _host: None
+    """Returns the port through which a new process calls outside parties."""
 
 
 class Host:
@@ -360,6 +362,7 @@ class Host:
             random_bytes=shared.randomness.stream("secrets", process.name).randbytes,
             lease=self.lease,
             key_limits=self._key_limits if shared.companies else None,
+            web=shared.web_of(self),
         )
         self.node = node
         self._gauges = Gauges(node)

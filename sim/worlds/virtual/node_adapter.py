@@ -2,7 +2,7 @@
 
 import re
 from collections.abc import Callable, MutableMapping
-from typing import Any, Protocol
+from typing import TYPE_CHECKING, Any, Protocol
 from urllib.parse import unquote
 
 import orjson
@@ -22,6 +22,10 @@ from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem, refusal_answer
 from nodes.tariffs.queries import list_tariff_versions
 from sim.fleet.target import ALL_NODES, PointSearch
+
+if TYPE_CHECKING:
+    from starlette.datastructures import Headers
+    from starlette.types import ASGIApp
 
 AsgiDict = MutableMapping[str, Any]
 """An ASGI scope or message."""
@@ -132,22 +136,26 @@ class ApiAdapter:
         return await self._send(HttpRequest("GET", "/v1/nodes", {}, b""))
 
     async def _send(self, http: HttpRequest) -> Answer:
-        """Call the application (ASGI 3.0, HTTP protocol 2.3)."""
-        from starlette.datastructures import Headers
+        return answer_from(*await call_application(self._app, http))
 
-        incoming: list[AsgiDict] = [{"type": "http.request", "body": http.body, "more_body": False}]
-        sent: list[AsgiDict] = []
 
-        async def receive() -> AsgiDict:
-            return incoming.pop(0) if incoming else {"type": "http.disconnect"}
+async def call_application(app: "ASGIApp", http: HttpRequest) -> tuple[int, "Headers", bytes]:
+    """Call an application (ASGI 3.0, HTTP protocol 2.3)."""
+    from starlette.datastructures import Headers
 
-        async def send(message: AsgiDict) -> None:
-            sent.append(message)
+    incoming: list[AsgiDict] = [{"type": "http.request", "body": http.body, "more_body": False}]
+    sent: list[AsgiDict] = []
 
-        await self._app(_scope(http), receive, send)
-        start = next(message for message in sent if message["type"] == "http.response.start")
-        body = b"".join(message.get("body", b"") for message in sent if message["type"] == "http.response.body")
-        return answer_from(start["status"], Headers(raw=list(start["headers"])), body)
+    async def receive() -> AsgiDict:
+        return incoming.pop(0) if incoming else {"type": "http.disconnect"}
+
+    async def send(message: AsgiDict) -> None:
+        sent.append(message)
+
+    await app(_scope(http), receive, send)
+    start = next(message for message in sent if message["type"] == "http.response.start")
+    body = b"".join(message.get("body", b"") for message in sent if message["type"] == "http.response.body")
+    return start["status"], Headers(raw=list(start["headers"])), body
 
 
 def _nothing_known(point_id: str) -> Answer:

@@ -3,6 +3,7 @@
 import asyncio
 from collections.abc import Mapping
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from io import BytesIO
 from itertools import count
@@ -27,6 +28,7 @@ from sim.worlds.stations import StationAccount, StationFleet, account_of
 from sim.worlds.virtual.clock import VirtualClock
 from sim.worlds.virtual.host import Host, until_done
 from sim.worlds.virtual.network import Network
+from sim.worlds.virtual.parties.world import OutsideParties
 from sim.worlds.virtual.site_world import SiteWorld, sites_of_stations
 from sim.worlds.virtual.station_connections import StationConnections
 from sim.worlds.virtual.station_watch import StationWatch
@@ -61,9 +63,15 @@ class VirtualStations(StationFleet):
         self.log: list[str] = []
         """What has happened at the stations, and all their messages."""
 
-    async def register(self, places: list[CityStation], companies: Companies | None = None) -> None:
+    async def register(
+        self, places: list[CityStation], companies: Companies | None = None, parties: OutsideParties | None = None
+    ) -> None:
         """Let the nodes accept all stations and the cards of their drivers. A company has only its own drivers' cards."""
         self._accounts = [account_of(place, self._settings) for place in places]
+        if parties is not None:
+            for number, account in enumerate(self._accounts):
+                adopted = [parties.adopt(account.place, driver) for driver in account.drivers]
+                self._accounts[number] = replace(account, drivers=adopted)
         for account in self._accounts:
             own = account.place.node_id
             drivers: dict[str, list[StationDriver]] = {own: []}
@@ -84,7 +92,7 @@ class VirtualStations(StationFleet):
             answer = await operator.put(place.id, Registration.ACCEPTED, connectors, None)
             assert answer.status == 200, answer.body
         for driver in drivers:
-            if driver.card is not None:
+            if driver.card is not None and driver.party_app is None:
                 await operator.put_card(Card(id_tag=driver.card, driver_id=driver.id, created_ms=node.clock.now_ms()))
 
     def start(self, client: FleetClient) -> None:

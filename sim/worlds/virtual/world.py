@@ -24,6 +24,7 @@ from sim.worlds.virtual.forger import Forger
 from sim.worlds.virtual.host import Host, SharedServices
 from sim.worlds.virtual.machines import CLUSTER, Machines
 from sim.worlds.virtual.network import Addresses, Chance, Network
+from sim.worlds.virtual.parties.world import OutsideParties
 from sim.worlds.virtual.partners import PartnerOperators
 from sim.worlds.virtual.peers import VirtualTarget
 from sim.worlds.virtual.proxy import Proxy
@@ -97,6 +98,9 @@ class VirtualWorld:
         )
         self.stations = VirtualStations(scenario, loop, self.network, self.hosts)
         self.partners = None if city.companies is None else PartnerOperators(city.companies, self.hosts, proxy)
+        self.parties = OutsideParties(scenario, city, self.hosts) if scenario.network.parties else None
+        if self.parties is not None:
+            self._shared.web_of = self.parties.web_of
         self._connections.on_exit = self.stations.connections.break_all
         forger = Forger(self.broker, city, randomness, CLUSTER)
         self.fault_injector = FaultInjector(self.machines, self.network, self.broker, forger)
@@ -139,7 +143,7 @@ class VirtualWorld:
         """Let the operators make their agreements, and register stations and cards."""
         if self.partners is not None:
             await self.partners.agree()
-        await self.stations.register(city.stations, city.companies)
+        await self.stations.register(city.stations, city.companies, self.parties)
         if self._has_tabs:  # directory nodes have their handovers, as in a network that has run for a while
             running = [(host, host.node) for host in self.hosts.values() if host.node is not None]
             await asyncio.gather(*(host.spawn(node.directory.prepare()) for host, node in running))
@@ -213,6 +217,8 @@ class VirtualWorld:
         counted.update(self.stations.figures())
         if self.partners is not None:
             counted.update(self.partners.figures())
+        if self.parties is not None:
+            counted.update(party_fault=self.parties.counts["fault"])
         return {**dict(sorted(counted.items())), "starts": starts, "buggified": self.injected_faults.counts.total()}
 
     async def until_commit(self, node_id: str, at_most_s: float) -> None:

@@ -1,0 +1,33 @@
+# yaml-language-server: $schema=scenario.schema.json
+# Outside parties of OCPI under all faults, for recarga explore.
+# Meant for many short runs: recarga explore ocpi_exploration --seeds 1..100
+# Each seed draws the faults of nodes, stations and parties, and an operator who corrects bills (sim/faults/swarm.py).
+name: ocpi_exploration
+description: >-
+  Drivers of a mobility provider and of a hub charge with cards and by app, while parties fail and nodes crash. Every bill must
+  reach its party as one CDR, and every charge needs that party's consent.
+seed: 1
+time:
+  start: 2026-05-31T23:45:00Z  # the statements of two months
+  duration_s: 1800
+  drain_s: 60
+tariffs:
+  public: {energy: 0.49, start_fee: 0.35, vat: 21, tax_included: true}
+network:
+  nodes: 1
+  points_per_node: 1
+  currency: EUR
+  tariff: public
+  parties:
+    - {name: provider, version: 2.2.1, share: 0.5}
+    - {name: hub, version: 2.3.0, is_hub: true, share: 0.35}
+  stations:
+    per_node: 1
+    connectors: 3
+    pause_s: {exponential: 100}
+    energy_wh: {triangular: [1000, 1200, 2000]}
+    stay_s: {uniform: [120, 400]}
+    offline_s: {exponential: 300}
+fleet:
+  vehicles: 2
+  meter_every_s: 120

@@ -1,0 +1,107 @@
+"""The side of a party that a node calls."""
+
+import asyncio
+from base64 import b64encode
+from collections.abc import Callable
+from random import Random
+from urllib.parse import unquote, urlsplit
+
+import orjson
+
+from nodes.ports import WebRequest, WebResponse
+from sim.history import Json
+from sim.scenario.parties import Party, PartyFault
+
+_MODULES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "RECEIVER") | {"tokens": "SENDER"}
+_LATENCY_S = (0.01, 0.2)
+_SLOW_S = (1.0, 25.0)
+_BLOCKED_SHARE = 0.2
+"""Share of real-time authorisations that are refused although the token is valid."""
+
+
+def authorization(secret: str) -> str:
+    """Return the header for a credentials token."""
+    return f"Token {b64encode(secret.encode()).decode()}"
+
+
+def _response(status_code: int, data: object = None, http_status: int = 200) -> WebResponse:
+    return WebResponse(http_status, orjson.dumps({"status_code": status_code, "data": data}))
+
+
+class PartyServer:
+    """A party's endpoints for one node. ``note`` adds a line to the record."""
+
+    def __init__(self, party: Party, rng: Random, note: Callable[..., None]) -> None:
+        self.origin = f"https://{party.name}.example"
+        self.fault: PartyFault | None = None
+        self.tokens: dict[str, Json] = {}
+        """By uid."""
+        self.session_ids: dict[str | None, str] = {}
+        """By authorisation reference."""
+        self._party = party
+        self._rng = rng
+        self._note = note
+        self._authorizations: set[str] = set()
+        self._cdr_ids: set[str] = set()
+
+    def new_secret(self) -> str:
+        """Return a credentials token with which the node may call."""
+        secret = self._rng.randbytes(16).hex()
+        self._authorizations.add(authorization(secret))
+        return secret
+
+    def consent(self, uid: str) -> str:
+        """Allow a charge, and return the authorisation reference."""
+        reference = self._rng.randbytes(8).hex()
+        self._note("consent", uid=uid, reference=reference)
+        return reference
+
+    def lose_state(self) -> None:
+        """Forget the node's credentials, and all that it has sent."""
+        self._authorizations.clear()
+        self._cdr_ids.clear()
+        self.session_ids.clear()
+
+    async def serve(self, asked: WebRequest) -> WebResponse:
+        """Handle a request as the present fault allows."""
+        fault = self.fault
+        if fault == "down":
+            return WebResponse(error="connection refused")
+        if asked.headers["Authorization"] not in self._authorizations:
+            return _response(2000, http_status=401)
+        delay_s = self._rng.uniform(*(_SLOW_S if fault == "slow" else _LATENCY_S))
+        is_answered = fault != "loses_responses" and delay_s < asked.timeout_s
+        _, module, *ids = map(unquote, urlsplit(asked.url).path.split("/"))
+        body = orjson.loads(asked.body or b"null")
+        outcome, response = ("failed", _response(3000)) if fault == "fails" else self._handle(module, ids, body)
+        self._note("received", module=module, ids=ids, body=body, outcome=outcome, is_answered=is_answered)
+        await asyncio.sleep(delay_s if is_answered else asked.timeout_s)
+        return response if is_answered else WebResponse(error="no response in time")
+
+    def _handle(self, module: str, ids: list[str], body: Json) -> tuple[str, WebResponse]:
+        """Return the outcome for the record, and the response."""
+        data: object = None
+        match module:
+            case "versions":
+                data = [{"version": self._party.version, "url": f"{self.origin}/details"}]
+            case "details":
+                urls = {name: f"{self.origin}/{name}" for name in _MODULES}
+                data = {"endpoints": [{"identifier": name, "role": _MODULES[name], "url": urls[name]} for name in urls]}
+            case "tokens":
+                return "taken", self._authorize(ids[0])
+            case "sessions":
+                self.session_ids[body.get("authorization_reference")] = body["id"]
+            case "cdrs" if body["id"] in self._cdr_ids:
+                return "taken", _response(2000, http_status=409)
+            case "cdrs" if self.fault == "refuses":
+                return "refused", _response(2001)
+            case "cdrs":
+                self._cdr_ids.add(body["id"])
+        return "taken", _response(1000, data)
+
+    def _authorize(self, uid: str) -> WebResponse:
+        if (token := self.tokens.get(uid)) is None:
+            return _response(2004, http_status=404)
+        if not token["valid"] or self._rng.random() < _BLOCKED_SHARE:
+            return _response(1000, {"allowed": "BLOCKED", "token": token})
+        return _response(1000, {"allowed": "ALLOWED", "token": token, "authorization_reference": self.consent(uid)})

@@ -1,0 +1,158 @@
+"""All parties of a run, and the operators who connect them."""
+
+import asyncio
+from collections import Counter
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from datetime import timedelta
+from functools import partial
+
+import orjson
+
+from nodes.billing.cdr_export import ocpi_id
+from nodes.domain.ocpi import Evse, origin_of
+from nodes.node import Node
+from nodes.ports import WebRequest, WebResponse
+from sim.engine.randomness import Randomness
+from sim.fleet.city import City, CityStation
+from sim.fleet.station_drivers import StationDriver
+from sim.history import Json
+from sim.scenario.schema import Scenario
+from sim.worlds.virtual.host import Host, until_done
+from sim.worlds.virtual.parties.client import PartyClient
+from sim.worlds.virtual.parties.server import PartyServer
+
+_ADDRESS = {
+    "address": "Wilgenkade 3",
+    "city": "Utrecht",
+    "country": "NLD",
+    "coordinates": {"latitude": "52.090000", "longitude": "5.120000"},
+    "time_zone": "Europe/Amsterdam",
+}
+_DELIVERY_S = 60
+"""Within this time, a node must send any change to a party that works."""
+_DRAIN_ROUNDS = 10
+
+
+@dataclass(frozen=True, slots=True)
+class VirtualWeb:
+    """The port ``Web`` of one process. A machine that its node has left reaches nobody."""
+
+    host: Host
+    servers: Mapping[str | None, PartyServer]
+    """By origin."""
+
+    async def request(self, asked: WebRequest) -> WebResponse:
+        """See ``Web.request``."""
+        if self.host.is_superseded:
+            self.host.report_act("called an outside party")
+        if self.host.is_retired:
+            return WebResponse(error="the network is unreachable")
+        return await self.servers[origin_of(asked.url)].serve(asked)
+
+    async def close(self) -> None:
+        """See ``Web.close``."""
+
+
+class OutsideParties:
+    """Each node is a CPO that publishes its stations, and each party is connected to each node.
+
+    1. ``adopt`` makes some of the stations' drivers the parties' customers.
+    2. ``run`` connects the parties, and lets them act and fail while drivers come.
+    3. ``drain`` just before the nodes stop.
+    """
+
+    def __init__(self, scenario: Scenario, city: City, hosts: Mapping[str, Host]) -> None:
+        self.log = bytearray()
+        """The content of ``parties.jsonl``."""
+        self.counts: Counter[str] = Counter()
+        """Its lines by type."""
+        self._scenario = scenario
+        self._city = city
+        self._hosts = hosts
+        randomness = Randomness(scenario.seed)
+        self._rng = randomness.stream("party_drivers")
+        self._clients: list[PartyClient] = []
+        for node_id in city.node_ids:
+            for number, party in enumerate(scenario.network.parties):
+                rng = randomness.stream(f"party.{party.name}", node_id)
+                note = partial(self._note, party.name, node_id)
+                self._clients.append(PartyClient(party, number, node_id, hosts, rng, note, self._invite))
+
+    def web_of(self, host: Host) -> VirtualWeb:
+        """Return the port for a new process."""
+        return VirtualWeb(host, {client.server.origin: client.server for client in self._clients_of(host.id)})
+
+    def adopt(self, place: CityStation, driver: StationDriver) -> StationDriver:
+        """Return a driver, as a party's customer by the parties' shares."""
+        roll = self._rng.random()
+        for client in self._clients_of(place.node_id):
+            roll -= client.party.share
+            if roll < 0:
+                return client.adopt(driver, place.id)
+        return driver
+
+    async def run(self) -> None:
+        """Act until the scenario's duration is over."""
+        until_s = self._scenario.time.duration_s
+        acts = [client.act(until_s) for client in self._clients]
+        await asyncio.gather(*acts, *(client.suffer_faults(until_s) for client in self._clients))
+
+    async def drain(self) -> None:
+        """Give the nodes time to send everything, then pull all lists and read the statements.
+
+        That is repeated if anything has happened meanwhile, such as a bill that waited for its station.
+        """
+        await asyncio.gather(*(client.connect() for client in self._clients))
+        for _ in range(_DRAIN_ROUNDS):
+            before = self._progress()
+            await asyncio.sleep(_DELIVERY_S)
+            for client in self._clients:
+                for module in ("locations", "sessions", "cdrs"):
+                    await client.pull(module)
+                owed = await until_done(self._hosts, client.node_id, partial(self._read_owed, client.party.name))
+                client.note("statement", owed=owed)
+            if self._progress() == before:
+                return
+
+    def _progress(self) -> list[int]:
+        """Return how many events each node has, and how many bills for each party."""
+        counts = []
+        for node in filter(None, (host.node for host in self._hosts.values())):
+            counts.append(node.actor.journal.durable_ver)
+            counts += [partner.sent for partner in node.partners.agreements.partners.values()]
+        return counts
+
+    async def _read_owed(self, name: str, node: Node) -> list[Json]:
+        """Return what a party owes by the statements of the run's months. A node's month is of its own time zone."""
+        start = self._scenario.time.start
+        last_day = int(asyncio.get_running_loop().time() / 86_400) + 2
+        months = {f"{start + timedelta(days=day):%Y-%m}" for day in range(-1, last_day + 1)}
+        statements = [await node.partners.statements.read(name, month) for month in sorted(months)]
+        return [owed for statement in statements for owed in statement["receivable"]]
+
+    async def _invite(self, client: PartyClient) -> str:
+        return await until_done(self._hosts, client.node_id, partial(self._invite_at, client))
+
+    async def _invite_at(self, client: PartyClient, node: Node) -> str:
+        """Do the whole set-up each time, because a restored node may lack it. Return token A."""
+        name = client.party.name
+        node.ocpi.tariffs.describe_company(party=f"NL-{self._city.node_ids.index(node.id):03}")
+        for place in self._city.stations:
+            if place.node_id == node.id:
+                evses = [Evse(point_id=point.id, uid=ocpi_id(point.id), members="{}") for point in place.points]
+                node.ocpi.publication.put(ocpi_id(place.id), _ADDRESS, evses)
+        node.partners.agreements.change(name, is_outside=True)
+        node.partners.agreements.put(name, accept_drivers=True)
+        secret = node.ocpi.handshake.invite(name, (client.server.origin,))
+        await node.actor.flushed()
+        return secret
+
+    def _clients_of(self, node_id: str) -> Sequence[PartyClient]:
+        return [client for client in self._clients if client.node_id == node_id]
+
+    def _note(self, name: str, node_id: str, line_type: str, **members: object) -> None:
+        at_s = round(asyncio.get_running_loop().time(), 3)
+        line = {"type": line_type, "party": name, "node": node_id, "at_s": at_s, **members}
+        self.counts[line_type] += 1
+        self.log += orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)
