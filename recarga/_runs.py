@@ -124,7 +124,7 @@ class Run:
 
     @cached_property
     def promises(self) -> Any:
-        """A row per promise that the audit checks, P1 to P15, with its verdict and the number of violations.
+        """A row per promise that the audit checks, P1 to P16, with its verdict and the number of violations.
 
         ::
 

@@ -22,6 +22,7 @@ from sim.audit.p12_privacy import check_privacy
 from sim.audit.p13_power import check_power
 from sim.audit.p14_partners import check_partners
 from sim.audit.p15_line import check_line
+from sim.audit.p16_parties import check_parties
 from sim.audit.run_metadata import has_nodes, mode_of
 from sim.audit.trimmed import TrimmedFindings
 from sim.audit.verdicts import Findings, PromiseResult, Verdict
@@ -45,6 +46,7 @@ CHECKS: dict[str, Check] = {
     "P13": check_power,
     "P14": check_partners,
     "P15": check_line,
+    "P16": check_parties,
 }
 """The check function of every promise."""
 

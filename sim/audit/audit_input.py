@@ -10,6 +10,7 @@ from sim.audit.companies import Companies, read_companies, without_searches
 from sim.audit.databases import Database, read_databases
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
+from sim.audit.parties import Parties, read_parties
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
 from sim.audit.rows import Event, ReservationRow, SessionRow, TripRow
@@ -32,6 +33,7 @@ class AuditInput:
     """None: there were none. Otherwise ``databases`` have the names of partners' drivers, in place of their contract ids."""
     raw_books: dict[str, Books] = field(default_factory=dict)
     """By node, as they are stored."""
+    parties: Parties = field(default_factory=Parties)
     requests: list[Request] = field(init=False)
     callers: Callers = field(init=False)
     logs: dict[str, PointLog] = field(init=False)
@@ -115,4 +117,5 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}
     sites = read_sites(folder, history.metadata.civil_start_ms)
-    return AuditInput(history, databases, read_stations(folder), sites, companies, raw_books)
+    parties = read_parties(folder, databases)
+    return AuditInput(history, databases, read_stations(folder), sites, companies, raw_books, parties)

@@ -32,6 +32,11 @@ _RESERVATION_OF = {"reserved": ("RESERVATION",), "expired": ("RESERVATION_EXPIRE
 _PER_PRICE = {"FLAT": 1, "ENERGY": 1000, "TIME": 3600, "PARKING_TIME": 3600}
 
 
+def minor_digits(currency: str) -> int:
+    """Return how many decimals a currency has."""
+    return _DIGITS.get(currency, 2)
+
+
 class Usage(NamedTuple):
     """What a driver has used. Times are milliseconds."""
 
@@ -230,7 +235,7 @@ class Calculator:
         if False in began_s:
             net, gross = self._limited(net, gross, "min_price")
         net, gross = self._limited(net, gross, "max_price")
-        minor = 10 ** _DIGITS.get(self._tariff["currency"], 2)
+        minor = 10 ** minor_digits(self._tariff["currency"])
         return rounded(net * minor), rounded(gross * minor)
 
     def _facts(self, part: Slice, duration_s: int, energy_wh: int | Fraction) -> Json:

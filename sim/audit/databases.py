@@ -19,6 +19,7 @@ from sim.audit.rows import (
     Event,
     JournalRow,
     NodeRow,
+    PassRow,
     PointRow,
     ReservationRow,
     SessionRow,
@@ -197,6 +198,7 @@ T = TypeVar(
     DueRow,
     PartnerBillRow,
     AuthorizationRow,
+    PassRow,
 )
 
 
@@ -219,6 +221,7 @@ class Database:
     alerted: frozenset[str] = frozenset()
     """The subjects of alerts about doubtful bills."""
     entries: list[EntryRow] = field(default_factory=list)
+    passes: list[PassRow] = field(default_factory=list)
 
     def owns(self, point_id: str) -> bool:
         """Whether the point is this node's."""
@@ -280,6 +283,7 @@ def _read(path: Path, connection: sqlite3.Connection) -> Database:
         archive,
         frozenset(subject for (subject,) in connection.execute(_ALERTED)) if "alert" in tables else frozenset(),
         _table(path, connection, "waiting_entry", EntryRow) if "waiting_entry" in tables else [],
+        _table(path, connection, "ocpi_pass", PassRow) if "ocpi_pass" in tables else [],
     )
 
 

@@ -79,6 +79,8 @@ def check_energy(audit_input: AuditInput, findings: Findings) -> None:
 
 def _is_unvouched(audit_input: AuditInput, row: SessionRow) -> bool:
     """Whether a partner's card has charged although its home was down or the agreement had ended, so that no driver is known."""
+    if row.driver_id == f"card:{row.id_tag}" and row.id_tag in audit_input.parties.drivers:
+        return True  # an outside party may also have refused it
     companies = audit_input.companies
     stations = audit_input.stations
     if (
@@ -97,9 +99,10 @@ def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: Ses
     """
     if row.driver_id != f"card:{row.id_tag}" or transaction.clock_skew_ms <= 0:
         return False
+    name_of = audit_input.parties.name_of
     began_ms = transaction.start_ms - transaction.clock_skew_ms
     return any(
-        (each.point_id, each.driver_id, each.reason) == (row.point_id, transaction.visitor, "driver")
+        (each.point_id, name_of(each.driver_id), each.reason) == (row.point_id, transaction.visitor, "driver")
         and each.station_id is None
         and began_ms <= (each.ended_ms or 0) <= row.started_ms
         for each in audit_input.sessions.values()
@@ -167,7 +170,7 @@ def _check(
     driver = stations.driver_of(transaction)
     for row in paying:
         is_unknown = _is_unvouched(audit_input, row) or _may_be_next_car(audit_input, transaction, row)
-        if driver is not None and row.driver_id != driver and not is_unknown:
+        if driver is not None and audit_input.parties.name_of(row.driver_id) != driver and not is_unknown:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
 
 

@@ -2,6 +2,7 @@
 
 All that a node receives from other nodes, and all rows of its database, are searched as text. Reported as
 ``name-reached-partner``, and the same for ``key``, ``card``, ``token``, ``contract`` and ``mark``.
+So is all that an outside party has received or pulled. Reported as ``reached-other-party``.
 """
 
 import re
@@ -12,11 +13,13 @@ from pathlib import Path
 from sim.archives import attach_archive
 from sim.audit.audit_input import AuditInput
 from sim.audit.companies import Companies
+from sim.audit.verdicts import Findings
 from sim.databases import open_read_only
 
 Confined = dict[bytes, tuple[str, str, set[str]]]
 """Words that only some companies may know: each with its kind, its driver if it has one, and the nodes of these companies."""
 _MARKS = re.compile(rb'"marks": ?\[([^]]*)')
+_WORD = re.compile(r"[\w@-]+")
 
 
 def marks_in(text: bytes) -> set[bytes]:
@@ -38,6 +41,24 @@ def confined_words(audit_input: AuditInput, companies: Companies) -> Confined:
     for card, name in () if audit_input.stations is None else audit_input.stations.cards.items():
         words[card] = "card", name, homes[name] | nodes_of[nodes[companies.cards[card]]]
     return {word.encode(): each for word, each in words.items()}
+
+
+def check_party_privacy(audit_input: AuditInput, findings: Findings) -> None:
+    """Check that an outside party learns no name, and the cards and passes of its own drivers only."""
+    parties = audit_input.parties
+    cards = {} if audit_input.stations is None else audit_input.stations.cards
+    secrets = {*cards, *cards.values(), *parties.drivers, *parties.drivers.values(), *parties.passes}
+    for connection in parties.connections:
+        own = {line["uid"] for line in connection.of("driver")} | set(filter(connection.is_pass, parties.passes))
+        foreign = secrets - own
+        for line in (line for line in connection.lines if line["type"] in ("received", "pulled")):
+            findings.checked += 1
+            leaked = foreign.intersection(_WORD.findall(str(line)))
+            if line["module"] == "tokens":  # all parties are asked about a card whose token the node lacks
+                leaked.difference_update(parties.drivers)
+            if leaked:
+                message = f"{connection} has got {min(leaked)} in its {line['module']} at {line['at_s']} s"
+                findings.violated("reached-other-party", None, message)
 
 
 def stored_texts(path: Path) -> Iterator[bytes]:

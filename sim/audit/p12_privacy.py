@@ -15,7 +15,7 @@ from string import ascii_letters, digits
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
-from sim.audit.p12_partners import Confined, confined_words, marks_in, stored_texts
+from sim.audit.p12_partners import Confined, check_party_privacy, confined_words, marks_in, stored_texts
 from sim.audit.received import FILE, Received, read_received
 from sim.audit.verdicts import Findings
 
@@ -103,6 +103,7 @@ def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
     if not path.exists():
         findings.notes.append(f"not tested: only virtual runs record what clients receive ({FILE})")
         return
+    check_party_privacy(audit_input, findings)
     secrets = _Secrets(audit_input)
     routes = _routes(audit_input)
     if not secrets.kinds:

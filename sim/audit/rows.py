@@ -152,6 +152,16 @@ class TripRow(NamedTuple):
     seq: int
 
 
+class PassRow(NamedTuple):
+    """An outside party's consent to one charge. Its id is the driver of that session."""
+
+    id: str
+    uid: str
+    auth_method: str
+    reference: str | None
+    created_ms: int
+
+
 class EntryRow(NamedTuple):
     """A waiting entry. It has waited from after the journal's event ``first_ver`` until after ``last_ver``."""
 

@@ -50,6 +50,7 @@ def _challenges(report: Report, recording: Recording, strategy: str) -> dict[str
         "P13": Challenge("limited site", tight_sites, "network.power"),
         "P14": _lies(lies, roaming),
         "P15": Challenge("line booking", sum(line.booked for line in report.lines), "fleet.classes.0.asks_for=line"),
+        "P16": Challenge("party fault", report.run.figures.get("party_fault", 0), "network.parties.0.faults_per_hour"),
     }
 
 

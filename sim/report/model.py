@@ -159,7 +159,7 @@ class Report(BaseModel):
     explanation: str
     """The verdict's reasons."""
     promises: dict[str, Promise]
-    """The audit's result, for ``P1`` to ``P15``."""
+    """The audit's result, for ``P1`` to ``P16``."""
     generator: GeneratorHealth
     slo: list[LimitVerdict]
     """Limits of the scenario."""

@@ -160,6 +160,12 @@ PROMISES: dict[str, PromiseText] = {
         "It gets one reservation, which costs nothing unless it is used.",
         "nobody in line was passed over",
     ),
+    "P16": PromiseText(
+        "Outside parties get every CDR",
+        "Each bill or credit for an outside party has one CDR, whose id and content never change. It is sent until "
+        "confirmed or refused, and can always be pulled. A party's CDRs add up to its statement.",
+        "outside parties got every CDR",
+    ),
 }
 
 

@@ -12,7 +12,7 @@ from sim.audit.verdicts import VIOLATIONS_KEPT
 from tests.sim.audit.run_folder import RESERVATION
 from tests.sim.audit.scripted_run import A, B, at, scripted_run
 
-PROMISES = [f"P{number}" for number in range(1, 16)]
+PROMISES = [f"P{number}" for number in range(1, 17)]
 
 
 def test_the_result_as_json_has_every_promise(tmp_path: Path):

@@ -57,7 +57,7 @@ def test_the_report_is_of_this_run(smoke: FinishedRun) -> None:
     assert (run["name"], run["seed"], run["mode"]) == ("smoke", 1, smoke.mode)
     assert run["scenario_hash"] == load_scenario(SMOKE).hash
     assert run["command"] == f"recarga run {SMOKE}" + (" --mode local" if smoke.mode == "local" else "")
-    assert list(report["promises"]) == [f"P{number}" for number in range(1, 16)]
+    assert list(report["promises"]) == [f"P{number}" for number in range(1, 17)]
     for promise in ("P1", "P2", "P4", "P5", "P8", "P9"):
         assert report["promises"][promise]["verdict"] == "PASS"
         assert report["promises"][promise]["checked"] > 0

@@ -34,7 +34,7 @@ def test_the_members_that_are_documented_are_there(reported: Reported) -> None:
     ]  # fmt: skip
     assert {"name", "seed", "mode", "scenario_hash", "trace_hash", "started", "command"} <= report["run"].keys()
     assert report["run"]["trace_hash"] is None
-    assert list(report["promises"]) == [f"P{number}" for number in range(1, 16)]
+    assert list(report["promises"]) == [f"P{number}" for number in range(1, 17)]
     assert {"verdict", "checked", "violations"} <= report["promises"]["P1"].keys()
     assert report["operations"]["reserve"]["total"].keys() == {
         "offered", "accepted", "refused", "unavailable", "unknown",

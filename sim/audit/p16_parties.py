@@ -1,0 +1,166 @@
+"""P16: each bill or credit for an outside party has one CDR, which arrives, can be pulled, and never changes.
+
+- ``cdr-changed``, ``cdr-invented``, ``cdr-amount``: an id has two contents, has no bill, or hasn't its bill's total.
+- ``cdr-not-sent``: the node has given up before it was told that the CDR is taken or refused.
+- ``credit-without-cdr``: the credit of a refused CDR was pushed. The two add up to nothing, and can only be pulled.
+- ``cdr-not-pulled``, ``page-skipped``: the last pull lacks a CDR; a pull lacks what the party had seen before it began.
+- ``statement-differs``: the pulled CDRs don't add up to the statements.
+- ``pass-lost``, ``no-consent``: a session's pass isn't stored, or its party hasn't allowed it.
+- ``state-not-sent``: the last state of a location or session wasn't pushed.
+"""
+
+from collections import Counter
+from decimal import Decimal
+from hashlib import sha256
+
+from sim.audit.audit_input import AuditInput
+from sim.audit.bill_rows import BillRow
+from sim.audit.calculator import minor_digits
+from sim.audit.parties import Connection, Json
+from sim.audit.rows import PassRow
+from sim.audit.verdicts import Findings
+
+_DECISION_MS = 60_000
+"""A node that has read a token just before it was blocked may make its pass this much later."""
+_STATES = {"locations": ("evses",), "sessions": ("status", "kwh")}
+"""The members that are compared. A running session's cost grows without a change."""
+
+
+def check_parties(audit_input: AuditInput, findings: Findings) -> None:
+    """Check promise P16."""
+    if not audit_input.parties.connections:
+        findings.notes.append("there were no outside parties")
+    for connection in audit_input.parties.connections:
+        rows = audit_input.databases[connection.node].books.bills or []
+        bills = {_cdr_id(bill): bill for bill in rows if connection.is_pass(bill.driver_id)}
+        _check_contents(connection, bills, findings)
+        _check_consent(audit_input, connection, findings)
+        _check_pages(connection, findings)
+        if connection.of("statement"):  # the run has come to its end
+            _check_delivery(connection, bills, findings)
+            _check_statement(connection, findings)
+            _check_last_states(audit_input, connection, findings)
+
+
+def _cdr_id(bill: BillRow) -> str:
+    return f"{bill.id.partition('.')[2].upper()}-{bill.issued_ms}"
+
+
+def _total_minor(cdr: Json) -> Decimal:
+    """Return the total with taxes, from the price of either version."""
+    price = cdr["total_cost"]
+    if "incl_vat" in price:
+        amounts = [price["incl_vat"]]
+    else:
+        amounts = [price["before_taxes"], *(tax["amount"] for tax in price.get("taxes", ()))]
+    return sum((Decimal(str(amount)) for amount in amounts), Decimal()).scaleb(minor_digits(cdr["currency"]))
+
+
+def _check_contents(connection: Connection, bills: dict[str, BillRow], findings: Findings) -> None:
+    pushed = [line["body"] for line in connection.of("received", "cdrs")]
+    pulled = [cdr for line in connection.of("pulled", "cdrs") for cdr in line["items"]]
+    first: dict[str, Json] = {}
+    for cdr in (*pushed, *pulled):
+        findings.checked += 1
+        what = f"CDR {cdr['id']} of {connection}"
+        bill = bills.get(cdr["id"])
+        if first.setdefault(cdr["id"], cdr) != cdr:
+            findings.violated("cdr-changed", None, f"{what} has changed", facts=[str(first[cdr["id"]]), str(cdr)])
+        elif bill is None:
+            findings.violated("cdr-invented", None, f"{what} belongs to no bill", facts=[str(cdr)])
+        elif _total_minor(cdr) != bill.incl_minor:
+            message = f"{what} has the total {_total_minor(cdr):f}, but bill {bill.id} has {bill.incl_minor}"
+            findings.violated("cdr-amount", bill.point_id, message)
+
+
+def _check_delivery(connection: Connection, bills: dict[str, BillRow], findings: Findings) -> None:
+    pushes = connection.of("received", "cdrs")
+    decided = [line for line in pushes if line["is_answered"] and line["outcome"] != "failed"]
+    told = {line["body"]["id"]: line["outcome"] for line in decided}
+    taken = {line["body"]["id"] for line in pushes if line["outcome"] == "taken"}
+    pulled = connection.last_pull("cdrs")
+    cdr_ids = {bill.id: cdr_id for cdr_id, bill in bills.items()}
+    for cdr_id, bill in bills.items():
+        findings.checked += 1
+        what = f"CDR {cdr_id} of {connection}"
+        credited = cdr_ids.get(bill.credits or "")
+        cancels_refused = credited is not None and told.get(credited) == "refused"
+        if cdr_id not in told and not cancels_refused:
+            findings.violated("cdr-not-sent", bill.point_id, f"{what} was neither confirmed nor refused")
+        if cdr_id in taken and cancels_refused and credited not in taken:
+            findings.violated("credit-without-cdr", bill.point_id, f"{what} cancels {credited}, which was refused")
+        if cdr_id not in pulled:
+            findings.violated("cdr-not-pulled", bill.point_id, f"{what} is missing from the last pull")
+
+
+def _check_pages(connection: Connection, findings: Findings) -> None:
+    for module in ("cdrs", "sessions"):
+        pushed: set[str] = set()
+        expected: set[str] = set()
+        for line in (line for line in connection.lines if line.get("module") == module):
+            if line["type"] == "received":
+                pushed.add(line["body"]["id"])
+            elif line["type"] == "pull_begun":
+                expected = set(pushed)
+            else:
+                findings.checked += 1
+                if missing := expected - {item["id"] for item in line["items"]}:
+                    message = f"the {module} that {connection} had pulled by {line['at_s']} s lack {min(missing)}"
+                    findings.violated("page-skipped", None, message)
+
+
+def _check_statement(connection: Connection, findings: Findings) -> None:
+    stated: Counter[str] = Counter()
+    for owed in connection.of("statement")[-1]["owed"]:
+        stated[owed["currency"]] += owed["incl_minor"]
+    summed: Counter[str] = Counter()
+    for cdr in connection.last_pull("cdrs").values():
+        summed[cdr["currency"]] += int(_total_minor(cdr))
+    findings.checked += 1
+    if summed != stated:
+        message = f"the CDRs of {connection} add up to {dict(summed)}, but its statements to {dict(stated)}"
+        findings.violated("statement-differs", None, message)
+
+
+def _check_consent(audit_input: AuditInput, connection: Connection, findings: Findings) -> None:
+    faults = audit_input.history.metadata.faults
+    is_clock_steady = not any(fault.kind == "clock_jump" and fault.node == connection.node for fault in faults)
+    for session in audit_input.databases[connection.node].sessions.values():
+        if not connection.is_pass(session.driver_id):
+            continue
+        findings.checked += 1
+        row = audit_input.parties.passes.get(session.driver_id)
+        if row is None:
+            message = f"the pass of session {session.id} isn't stored, so {connection} can't tell who has charged"
+            findings.violated("pass-lost", session.point_id, message, rows=[session])
+        elif not _is_allowed(connection, row, is_clock_steady=is_clock_steady):
+            message = f"{connection} hasn't allowed session {session.id} of {row.uid} ({row.auth_method})"
+            findings.violated("no-consent", session.point_id, message, rows=[session])
+
+
+def _is_allowed(connection: Connection, row: PassRow, *, is_clock_steady: bool) -> bool:
+    """Whether the party has consented to this charge, or has pushed a token that allows it."""
+    if row.auth_method != "WHITELIST":
+        return any((line["uid"], line["reference"]) == (row.uid, row.reference) for line in connection.of("consent"))
+    is_listed = any(line["uid"] == row.uid and line["whitelist"] != "NEVER" for line in connection.of("driver"))
+    blocked_ms = [line["node_ms"] for line in connection.of("blocked") if line["uid"] == row.uid]
+    was_blocked = is_clock_steady and any(at_ms + _DECISION_MS < row.created_ms for at_ms in blocked_ms)
+    return is_listed and not was_blocked
+
+
+def _check_last_states(audit_input: AuditInput, connection: Connection, findings: Findings) -> None:
+    """Compare the last push of each object with the last pull. The database says which sessions there must be."""
+    sessions = audit_input.databases[connection.node].sessions.values()
+    keys = [f"{row.id} {row.driver_id}" for row in sessions if connection.is_pass(row.driver_id)]
+    required = {"locations": [], "sessions": [sha256(key.encode()).hexdigest()[:32].upper() for key in keys]}
+    for module, members in _STATES.items():
+        taken = (line["body"] for line in connection.of("received", module) if line["outcome"] == "taken")
+        pushed = {body["id"]: body for body in taken}
+        pulled = connection.last_pull(module)
+        for object_id in sorted({*pushed, *pulled, *required[module]}):
+            findings.checked += 1
+            sent = [pushed.get(object_id, {}).get(member) for member in members]
+            last = [pulled.get(object_id, {}).get(member) for member in members]
+            if sent != last or object_id not in pushed:
+                message = f"{connection} lacks the last state of {object_id} among its {module}"
+                findings.violated("state-not-sent", None, message, facts=[f"pushed: {sent}", f"pulled: {last}"])

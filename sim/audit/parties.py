@@ -1,0 +1,83 @@
+"""Reads ``parties.jsonl``: what outside parties have allowed, received and pulled.
+
+Each line has ``type``, ``party``, ``node`` and ``at_s``. The types, with their further members:
+
+- ``driver``: ``id``, the ``uid`` of the token, and its ``whitelist``, which is ``NEVER`` if it isn't pushed.
+- ``consent``: the party has allowed a charge of ``uid`` under a ``reference``.
+- ``blocked``: the node has confirmed that ``uid`` is invalid, at ``node_ms`` by its clock.
+- ``received``: a call with ``module``, ``ids`` and ``body``. Its ``outcome`` is ``taken``, ``refused`` or ``failed``.
+  Unless it ``is_answered``, the node hasn't learnt that.
+- ``pull_begun``, ``pulled``: a list of a ``module``. The second has the ``items`` of all pages.
+- ``fault``: its ``kind``.
+- ``statement``: what is ``owed`` at the end, according to the node.
+"""
+
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import orjson
+
+from sim.audit.databases import Database
+from sim.audit.rows import PassRow
+from sim.errors import AuditError
+
+FILE = "parties.jsonl"
+Json = dict[str, Any]
+
+
+@dataclass(frozen=True, slots=True)
+class Connection:
+    """The lines of one party about one node."""
+
+    party: str
+    node: str
+    lines: list[Json] = field(default_factory=list)
+
+    def __str__(self) -> str:
+        return f"{self.party} at {self.node}"
+
+    def of(self, line_type: str, module: str | None = None) -> list[Json]:
+        """Return the lines of a type; of calls and pulls, those of a module."""
+        return [line for line in self.lines if line["type"] == line_type and line.get("module") == module]
+
+    def last_pull(self, module: str) -> dict[str, Json]:
+        """Return the objects of the last whole list, by id."""
+        return {item["id"]: item for line in self.of("pulled", module)[-1:] for item in line["items"]}
+
+    def is_pass(self, driver_id: str) -> bool:
+        """Whether the driver of a session or bill is a pass of this party."""
+        return driver_id.endswith(f"@{self.party}")
+
+
+@dataclass(frozen=True, slots=True)
+class Parties:
+    """All parties of a run."""
+
+    connections: list[Connection] = field(default_factory=list)
+    drivers: dict[str, str] = field(default_factory=dict)
+    """By the uid of their token."""
+    passes: dict[str, PassRow] = field(default_factory=dict)
+    """Of all nodes, by id."""
+
+    def name_of(self, driver_id: str) -> str:
+        """Return the driver behind a pass; any other id as it is."""
+        row = self.passes.get(driver_id)
+        return driver_id if row is None else self.drivers.get(row.uid, driver_id)
+
+
+def read_parties(folder: Path, databases: dict[str, Database]) -> Parties:
+    """Read the file of a run's folder, if it has one. Raises ``AuditError``."""
+    path = folder / FILE
+    connections: dict[tuple[str, str], Connection] = {}
+    try:
+        for line in map(orjson.loads, path.read_bytes().splitlines()):
+            key = line["party"], line["node"]
+            connections.setdefault(key, Connection(*key)).lines.append(line)
+        drivers = {line["uid"]: line["id"] for connection in connections.values() for line in connection.of("driver")}
+    except FileNotFoundError:
+        return Parties()
+    except (OSError, ValueError, TypeError, KeyError) as error:
+        raise AuditError(f"{path}: {type(error).__name__}: {error}") from error
+    passes = {row.id: row for database in databases.values() for row in database.passes}
+    return Parties(list(connections.values()), drivers, passes)
