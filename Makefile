@@ -143,7 +143,7 @@ docs: $(VENV)/.docs ## build the manual as a site with search, in build/site; a 
 explore: $(VENV)/.run ## run 2,000 new seeds with random faults (or SEED_COUNT=N, or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
 
-nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies and waiting lists, every planted bug, 200 seeds twice, long queueing tests
+nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies, waiting lists and OCPI, every planted bug, 200 seeds twice, long queueing tests
 	$(MAKE) test-nightly
 	$(MAKE) test-lowest LOWEST_PYTHON=$(LATER_PYTHON)
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
@@ -156,6 +156,7 @@ nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make expl
 	$(BIN)/recarga explore scenarios/cells_exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/waiting_exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/waiting_exploration.yaml $(SEED_OPTION) --set random_faults.takeover.per_hour=20
+	$(BIN)/recarga explore scenarios/ocpi_exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
@@ -166,6 +167,7 @@ nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make expl
 	$(BIN)/recarga explore scenarios/takeovers.yaml --planted all
 	$(BIN)/recarga explore scenarios/companies_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/waiting_exploration.yaml --planted all
+	$(BIN)/recarga explore scenarios/ocpi_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/exploration.yaml --seeds 1..200 --twice
 	RECARGA_QUEUEING_VEHICLES=8000 $(BIN)/python -m pytest -q tests/sim/queueing/test_formulae.py
 

@@ -161,6 +161,8 @@ class Exploring:
         bugs = [bug for bug in (CATALOGUE if has_companies else bugs) if bug.needs_companies == has_companies]
         has_line = bool(loaded.scenario.asking_classes)
         bugs = [bug for bug in (CATALOGUE if has_line else bugs) if ("line" in bug.scenario) == has_line]
+        has_parties = bool(network.parties)
+        bugs = [bug for bug in (CATALOGUE if has_parties else bugs) if ("party" in bug.scenario) == has_parties]
         found: dict[str, BugResult] = {}
         with ExplorationDisplay(json=self.json) as display, closing(search.run(bugs)) as results:
             display.phase("bug", len(bugs))

@@ -11,6 +11,7 @@ from sim.planted_bugs import (
     durability,
     history,
     moves,
+    parties,
     partners,
     points,
     privacy,
@@ -41,6 +42,7 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
         standby,
         partners,
         waiting,
+        parties,
     )
     for value in vars(module).values()
     if isinstance(value, PlantedBug)

@@ -53,14 +53,14 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that it breaks, ``P1`` to ``P15`` (docs/explanation/promises.md)."""
+    """The promise that it breaks, ``P1`` to ``P16`` (docs/explanation/promises.md)."""
     budget_seeds: int
     """Number of seeds within which the exploration must find it."""
     description: str
     """What is wrong, and which check of the audit reports it."""
     changes: tuple[Change, ...]
     scenario: tuple[str, ...] = ()
-    """What a run needs to trigger it: kinds of faults, settings of ``virtual``, node limits, or a ``line``."""
+    """What a run needs to trigger it: kinds of faults, settings of ``virtual``, node limits, a ``line`` or a ``party``."""
     needs_trips: bool = False
     """Whether only vehicles that make trips trigger it."""
     settings: dict[str, Json] = field(default_factory=dict, hash=False)

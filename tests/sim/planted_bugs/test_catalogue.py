@@ -28,7 +28,7 @@ def test_what_a_bug_replaces_exists_and_takes_the_same_arguments(bug: PlantedBug
 @BUGS
 def test_a_bug_says_what_it_breaks_and_how_that_is_reported(bug: PlantedBug) -> None:
     """Needed when a bug isn't found."""
-    assert bug.promise in {f"P{number}" for number in range(1, 16)}
+    assert bug.promise in {f"P{number}" for number in range(1, 17)}
     assert 1 <= bug.budget_seeds <= BUDGET_SEEDS_MAX
     assert "Reported as " in bug.description
     assert all(change.address.startswith("nodes.") for change in bug.changes)
@@ -41,7 +41,7 @@ def test_names_are_unique() -> None:
 
 def test_every_promise_has_a_bug() -> None:
     """Without one, nothing shows that the promise is checked at all."""
-    assert {bug.promise for bug in CATALOGUE} == {f"P{number}" for number in range(1, 16)}
+    assert {bug.promise for bug in CATALOGUE} == {f"P{number}" for number in range(1, 17)}
 
 
 def test_a_bug_is_found_by_its_name() -> None:
@@ -61,7 +61,7 @@ def test_the_settings_of_a_bug_are_valid_and_give_way_to_the_scenarios_own(bug: 
 
 
 def test_what_a_bug_needs_of_a_run_exists() -> None:
-    """``PlantedBug.scenario`` names kinds of faults, settings of ``virtual:``, limits, and a line."""
+    """``PlantedBug.scenario`` names kinds of faults, settings of ``virtual:``, limits, a line and a party."""
     kinds = {member.model_fields["kind"].annotation.__args__[0] for member in get_args(get_args(Fault)[0])}
-    known = kinds | Virtual.model_fields.keys() | {field.name for field in fields(Limits)} | {"line"}
+    known = kinds | Virtual.model_fields.keys() | {field.name for field in fields(Limits)} | {"line", "party"}
     assert {hint for bug in CATALOGUE for hint in bug.scenario} <= known

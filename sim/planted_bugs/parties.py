@@ -1,0 +1,80 @@
+"""Planted bugs in what a node does for outside parties."""
+
+from __future__ import annotations
+
+from collections.abc import Awaitable, Callable
+from dataclasses import replace
+from typing import TYPE_CHECKING, Any
+
+from sim.planted_bugs.planting import planted_bug
+
+if TYPE_CHECKING:
+    from sqlalchemy import Connection
+
+    from nodes.ocpi.cards import Decision, PartyCards, Showing
+    from nodes.ocpi.client import Client, Reply
+    from nodes.ocpi.outbox import Outbox
+    from nodes.ocpi.queries import PageQuery, StoredCdr, StoredSession
+
+_PARTY = ("party",)
+_LATE_S = 300
+
+
+@planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
+async def cursor_moved_early(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
+    """The cursor passes a CDR before the party has answered, so a failed one is never repeated. Reported as ``cdr-not-sent``."""
+    outbox._parties.change(outbox._name, confirmed=stored.entry.sequence)
+    return await original(outbox, stored)
+
+
+@planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
+async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
+    """A repeated CDR has the time of that attempt in its id, so the party may pay twice. Reported as ``cdr-invented``."""
+    if outbox.lanes["cdrs"].problem is not None:
+        entry = replace(stored.entry, id=f"{stored.entry.bill_id} {outbox._core.clock.now_ms()}")
+        stored = stored._replace(entry=entry)
+    return await original(outbox, stored)
+
+
+@planted_bug("nodes.ocpi.queries:list_sessions", "P16", budget_seeds=60, scenario=_PARTY)
+def pages_by_time(
+    original: Callable[..., tuple[int, list[StoredSession]]], connection: Connection, asked: PageQuery
+) -> tuple[int, list[StoredSession]]:
+    """Sessions are listed by their last change, so one that changes between two pages hides another. Reported as
+    ``page-skipped``.
+    """
+    total, found = original(connection, asked._replace(offset=0, limit=1_000_000))
+    found.sort(key=lambda stored: stored.shown.updated_ms)
+    return total, found[asked.offset :][: asked.limit]
+
+
+@planted_bug("nodes.ocpi.client:Client.call", "P16", budget_seeds=10, scenario=_PARTY)
+async def blocked_accepted(original: Callable[..., Awaitable[Reply]], client: Client, *arguments: Any) -> Reply:
+    """Any successful response to a real-time authorisation counts as consent. Reported as ``no-consent``."""
+    reply = await original(client, *arguments)
+    is_blocked = isinstance(reply.data, dict) and reply.data.get("allowed") == "BLOCKED"
+    return reply._replace(data=reply.data | {"allowed": "ALLOWED"}) if is_blocked else reply
+
+
+@planted_bug(
+    "nodes.ocpi.cards:PartyCards._keep",
+    "P16",
+    budget_seeds=10,
+    scenario=(*_PARTY, "crash"),
+    settings={"random_faults": {"crash": {"per_hour": 20, "for_s": 5}}},
+)
+async def pass_stored_late(
+    original: Callable[..., Awaitable[None]], cards: PartyCards, showing: Showing, decision: Decision | None
+) -> None:
+    """A pass is written minutes after its station has heard of it, so a crash loses it. Reported as ``pass-lost``."""
+    from nodes.domain.ocpi import Pass
+
+    if not isinstance(decision, Pass):
+        return await original(cards, showing, decision)
+
+    def store() -> None:
+        cards._core.actor.journal.register(decision)
+
+    cards._decided[showing.station_id, showing.id_tag] = decision
+    cards._core.clock.call_later_s(_LATE_S, store)
+    return None
