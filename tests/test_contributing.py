@@ -208,19 +208,20 @@ def test_a_new_feature_is_its_package_and_two_lines_of_the_node(tmp_path: Path) 
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("package", "other"), [("alerts", "partners"), ("partners", "alerts")])
+@pytest.mark.parametrize(("packages", "other"), [(["alerts"], "partners"), (["partners", "ocpi"], "alerts")])
 def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
-    tmp_path: Path, package: str, other: str
+    tmp_path: Path, packages: list[str], other: str
 ) -> None:
     copy_project(tmp_path)
-    shutil.rmtree(tmp_path / "nodes" / package)
+    for package in packages:
+        shutil.rmtree(tmp_path / "nodes" / package)
     node_file = tmp_path / "nodes/node.py"
     lines = node_file.read_text(encoding="utf-8").splitlines(keepends=True)
-    kept = [line for line in lines if f"{package.title()}Feature" not in line]
-    assert len(lines) - len(kept) == 3
+    kept = [line for line in lines if not any(f"{package.title()}Feature" in line for package in packages)]
+    assert len(lines) - len(kept) == 3 * len(packages)
     node_file.write_text("".join(kept), encoding="utf-8")
     output = python(
-        tmp_path, "-c", _SERVE, tmp_path / "data", "/metrics", "/openapi.json", f"/v1/{other}", f"/v1/{package}"
+        tmp_path, "-c", _SERVE, tmp_path / "data", "/metrics", "/openapi.json", f"/v1/{other}", f"/v1/{packages[0]}"
     )
     assert output.splitlines()[0] == "[201, 201, 200, 200, 200, 404]"
     assert "--id" in python(tmp_path, "-m", "nodes", "node", "--help")

@@ -209,6 +209,7 @@ _OF_PARTNERS = {
     AlertKind.CARD_CLAIMED_TWICE: "{subject} and another company claim the same card, which is refused",
     AlertKind.MONTH_AHEAD: "The {details.fault}",
     AlertKind.TOTALS_DIFFER: "The totals with {subject} differ: {details.fault}",
+    AlertKind.PARTY_FAILING: "The outside party {subject} has taken nothing for an hour; {details.fault}",
 }
 
 

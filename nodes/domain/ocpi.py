@@ -12,7 +12,7 @@ VERSIONS = ("2.3.0", "2.2.1")
 """The preferred one first."""
 HUB = "HUB"
 EMSP = "EMSP"
-_URL = re.compile(r"(?i)(https?)://([a-z0-9.-]+|\[[0-9a-f:]+\])(?::([0-9]{1,5}))?(?:/[!-\"$-\[\]-~]*)?")
+_URL = re.compile(r"(?ai)(https?)://([a-z0-9.-]+|\[[0-9a-f:]+\])(?::([0-9]{1,5}))?(?:/[!-\"$-\[\]-~]*)?")
 """Without a user, a fragment and a backslash, which parsers disagree about."""
 _PORTS = {"http": 80, "https": 443}
 

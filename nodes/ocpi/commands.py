@@ -14,6 +14,7 @@ from nodes.ocpi.client import Client
 from nodes.ocpi.messages import StartSession, StopSession
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
+from nodes.ocpp.connection import CALL_TIMEOUT_S
 from nodes.ocpp.messages import ACCEPTING
 from nodes.partners.books import Books
 from nodes.requests.request import Request
@@ -21,8 +22,8 @@ from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 
 TIMEOUT_S = 60
-_STATION_S = 45
-"""How long the node waits for a station, so that the result arrives within ``TIMEOUT_S``."""
+_STATION_S = CALL_TIMEOUT_S - 5
+"""How long the node waits for a station. A start can be called off only until its call is given up."""
 _RESULT_PAUSES_S = (0, 2, 4, 8)
 """Before each attempt to send a result."""
 _NO_ORIGIN = "response_url isn't at one of the origins that the operator has named"

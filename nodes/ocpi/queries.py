@@ -119,8 +119,9 @@ def list_unused_passes(connection: Connection, before_ms: int, limit: int) -> li
 
 
 def find_party_session(connection: Connection, key: str) -> StoredSession | None:
-    """Return a session by its id in OCPI."""
-    shown = first_record(connection, PartySession, select(PartySessionRow).where(_SESSION.id == key))
+    """Return a session by its id in OCPI. One whose bill an operator has moved to a contract without a pass isn't shown."""
+    with_pass = select(PartySessionRow).where(_SESSION.id == key, _PASS.id == _SESSION.pass_id)
+    shown = first_record(connection, PartySession, with_pass)
     return None if shown is None else _stored_session(connection, shown)
 
 

@@ -74,7 +74,8 @@ async def test_a_kind_without_a_handler_stops_the_start(monkeypatch):
 
 
 async def test_without_partners_nobody_books_under_a_contract(monkeypatch):
-    monkeypatch.setattr(node_module, "PartnersFeature", lambda *_: Feature())
+    for name in ("PartnersFeature", "OcpiFeature"):
+        monkeypatch.setattr(node_module, name, lambda *_: Feature())
     request = Request("server1.a", Reserve(contract_id(bytes(12), "server2"), 0, 1))
     node = new_node()
     with pytest.raises(Forbidden, match="only that node books under it"):

@@ -1,20 +1,25 @@
 """``/v1/partners/{id}/ocpi``: how an operator connects an outside party."""
 
-from fastapi import APIRouter, Response
+from typing import Annotated
+
+from fastapi import APIRouter, Path, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
+from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.ocpi import VERSIONS, Party
 from nodes.ocpi.messages import Refused
 from nodes.ocpi.schemas import ConnectionAnswer, ConnectionBody
 from nodes.ocpi.service import Ocpi
-from nodes.partners.routes.partners import PartnerPath, put_in_group, unknown_partner
+from nodes.partners.routes.partners import put_in_group, unknown_partner
 from nodes.partners.schemas import PartyAnswer
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import Json
 from nodes.tariffs.routes.tariffs import at_owner, operator
+
+_PartyPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["north"])]
 
 
 def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
@@ -23,7 +28,7 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
     node = handler.node
 
     @api.post("", "connectParty", "Connect an outside party over OCPI", OPERATORS, ConnectionAnswer)
-    async def connect(http: HttpRequest, name: PartnerPath, body: ConnectionBody, asked: AskedNode = None) -> Response:
+    async def connect(http: HttpRequest, name: _PartyPath, body: ConnectionBody, asked: AskedNode = None) -> Response:
         """Repeating it replaces the party's credentials, and keeps its books. The party must then push its tokens again."""
 
         async def answer(_: str) -> Answer:
@@ -44,7 +49,7 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
         PartyAnswer,
         "unknown-partner",
     )
-    async def repeat_refused(http: HttpRequest, name: PartnerPath, asked: AskedNode = None) -> Response:
+    async def repeat_refused(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> Response:
         """The CDRs and locations are sent in the background. The dispute of a CDR ends when the party confirms it."""
 
         async def answer(_: str) -> Answer:

@@ -23,7 +23,7 @@ from nodes.responses.record_json import Json
 from nodes.tariffs.catalog import TariffCatalog
 from nodes.tariffs.routes.tariffs import at_owner, operator
 
-PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
+_PartnerPath = Annotated[str, Path(alias="id", pattern=NODE_ID_PATTERN, examples=["server2"])]
 
 
 def partners_router(handler: RequestHandler, partners: Partners, tariffs: TariffCatalog) -> APIRouter:
@@ -49,7 +49,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         return await at_owner(handler, http, f"{asked or node.id}.", answer)
 
     @api.get("/partners/{id}", "getPartner", "Get an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
-    async def get_partner(http: HttpRequest, partner: PartnerPath, asked: AskedNode = None) -> Response:
+    async def get_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
         """The partner is asked for its terms first."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(show, partner))
 
@@ -62,7 +62,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         "unknown-partner",
     )
     async def put_partner(
-        http: HttpRequest, partner: PartnerPath, body: PartnerBody, asked: AskedNode = None
+        http: HttpRequest, partner: _PartnerPath, body: PartnerBody, asked: AskedNode = None
     ) -> Response:
         """Drivers can use the other's points once both sides' terms fit. A company with several nodes does this at each."""
 
@@ -84,7 +84,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
         return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
 
     @api.delete("/partners/{id}", "endPartner", "End an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
-    async def end_partner(http: HttpRequest, partner: PartnerPath, asked: AskedNode = None) -> Response:
+    async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
         """In both directions. What is booked can still be started, and is billed. The statements stay."""
 
         async def answer(own: str) -> Answer:

@@ -150,6 +150,7 @@ CREATE TABLE company (
   file_name VARCHAR,
   address VARCHAR,
   tax_number VARCHAR,
+  party VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -280,6 +281,78 @@ CREATE TABLE node_run (
   PRIMARY KEY (id)
 );
 
+CREATE TABLE ocpi_location (
+  id VARCHAR NOT NULL,
+  number BIGINT NOT NULL,
+  members TEXT NOT NULL,
+  evses TEXT NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE TABLE ocpi_party (
+  id VARCHAR NOT NULL,
+  state VARCHAR NOT NULL,
+  origins TEXT NOT NULL,
+  digests TEXT NOT NULL,
+  secret VARCHAR NOT NULL,
+  version VARCHAR NOT NULL,
+  endpoints TEXT NOT NULL,
+  roles TEXT NOT NULL,
+  registration BIGINT NOT NULL,
+  tokens BIGINT NOT NULL,
+  confirmed BIGINT NOT NULL,
+  updated_ms BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE TABLE ocpi_pass (
+  id VARCHAR NOT NULL,
+  partner VARCHAR NOT NULL,
+  owner VARCHAR NOT NULL,
+  uid VARCHAR NOT NULL,
+  token_type VARCHAR NOT NULL,
+  contract_id VARCHAR NOT NULL,
+  auth_method VARCHAR NOT NULL,
+  reference VARCHAR,
+  id_tag VARCHAR,
+  station_id VARCHAR,
+  is_open BOOLEAN NOT NULL,
+  created_ms BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX ocpi_pass_card ON ocpi_pass (id_tag, is_open);
+
+CREATE TABLE ocpi_session (
+  id VARCHAR NOT NULL,
+  partner VARCHAR NOT NULL,
+  session_id VARCHAR NOT NULL,
+  pass_id VARCHAR NOT NULL,
+  updated_ms BIGINT NOT NULL,
+  is_settled BOOLEAN NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX ocpi_session_pass ON ocpi_session (pass_id);
+
+CREATE INDEX ocpi_session_unsettled ON ocpi_session (partner) WHERE not is_settled;
+
+CREATE INDEX ocpi_session_updated ON ocpi_session (partner, updated_ms);
+
+CREATE TABLE ocpi_token (
+  id VARCHAR NOT NULL,
+  partner VARCHAR NOT NULL,
+  registration BIGINT NOT NULL,
+  uid VARCHAR NOT NULL,
+  type VARCHAR NOT NULL,
+  document TEXT NOT NULL,
+  PRIMARY KEY (id)
+);
+
+CREATE INDEX ocpi_token_registration ON ocpi_token (partner, registration);
+
+CREATE INDEX ocpi_token_uid ON ocpi_token (uid);
+
 CREATE TABLE old_charge (
   ended_ms BIGINT NOT NULL,
   id VARCHAR NOT NULL,
@@ -307,6 +380,7 @@ CREATE TABLE partner (
   received_key VARCHAR NOT NULL,
   received_month VARCHAR NOT NULL,
   has_keyed_groups BOOLEAN,
+  is_outside BOOLEAN,
   PRIMARY KEY (id)
 );
 
@@ -353,6 +427,8 @@ CREATE TABLE partner_bill (
   is_told BOOLEAN NOT NULL,
   cancels VARCHAR,
   ended_dispute VARCHAR,
+  cdr_location TEXT,
+  updated_ms BIGINT,
   PRIMARY KEY (id)
 );
 

@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 import pytest_asyncio
 
+from nodes.api.examples import BODIES
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.requests.principal import SIGNED_IN, Role
 from sim.worlds.process import free_port
@@ -117,6 +118,11 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "getPartner": ("GET", "/v1/partners/server1?node=server2", None),
     "putPartner": ("PUT", "/v1/partners/server1?node=server2", {"accept_drivers": True, "send_drivers": True}),
     "endPartner": ("DELETE", "/v1/partners/server1?node=server2", None),
+    "connectParty": ("POST", "/v1/partners/north/ocpi?node=server2", BODIES["connectParty"]),
+    "repeatRefused": ("POST", "/v1/partners/north/ocpi/repetitions?node=server2", None),
+    "putLocation": ("PUT", "/v1/locations/a?node=server2", BODIES["putLocation"]),
+    "getLocation": ("GET", "/v1/locations/a?node=server2", None),
+    "listLocations": ("GET", "/v1/locations?node=server2", None),
     "getStatement": ("GET", "/v1/statements?partner=server1&node=server2", None),
     "listStatementBills": ("GET", "/v1/statements/bills?partner=server1&month=2026-12&side=payable&node=server2", None),
     "disputeBill": ("PUT", "/v1/statements/disputes/server1.b1?node=server2", {"reason": "why"}),

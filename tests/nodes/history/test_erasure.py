@@ -48,19 +48,25 @@ bill: periods lines taxes place company_address tax_number
 bill_due: id
 charging_point: id name address connector connector_label currency terms file_digest time_zone station_state tariff
 charging_point: tariff_id company site_id site_name site_time_zone
-company: id name file_name address tax_number
+company: id name file_name address tax_number party
 driver_group: name created_by points
 driver_notice: id subject nodes text
 erasure: id card_digests
 idempotency_key: location
 journal: node point_id type
 node: id
+ocpi_location: id members evses
+ocpi_party: id state origins digests secret version endpoints roles
+ocpi_pass: id partner owner uid token_type contract_id auth_method reference id_tag station_id
+ocpi_session: id partner session_id pass_id
+ocpi_token: id partner uid type document
 old_charge: point_id currency
 contract: id partner
 guest_card: id contract_id status charge
 partner: id own theirs sent_key sent_month received_key received_month
 partner_authorization: id contract_id point_id key trip_id currency tariff_id tariff_digest
 partner_bill: id partner month bill_id contract_id point_id booking_id credits currency document tariff spent cancels
+partner_bill: cdr_location
 reading: session_id
 reservation: point_id status trip_id trip_points currency reason tariff_id time_zone entry_id
 retention: id file

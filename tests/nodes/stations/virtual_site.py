@@ -18,7 +18,7 @@ from nodes.node import Node
 from nodes.ocpp.connection import Connection
 from nodes.ocpp.schemas import Version
 from nodes.ocpp.times import time_text
-from nodes.ports import Mailer
+from nodes.ports import Mailer, Web
 from nodes.requests.request import ReadPoint, ReadSession, Request
 from nodes.responses.answer import Answer
 from nodes.stations.operator import StationOperator
@@ -49,6 +49,7 @@ class VirtualSite:
     node: Node
     operator: StationOperator
     mailer: Mailer | None = None
+    web: Web | None = None
 
     def __init__(self, loop: VirtualLoop, folder: Path, start_ms: int) -> None:
         self.clock = VirtualClock(loop, start_ms, Random(1))
@@ -59,7 +60,14 @@ class VirtualSite:
     async def start(self) -> None:
         store = VirtualStore(self._disk)
         self.node = Node(
-            NodeConfig("server1"), self.clock, store, None, _NoPeers(), url="http://server1", mailer=self.mailer
+            NodeConfig("server1"),
+            self.clock,
+            store,
+            None,
+            _NoPeers(),
+            url="http://server1",
+            mailer=self.mailer,
+            web=self.web,
         )
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         is_new = not self.node.actor.points()

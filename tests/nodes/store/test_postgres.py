@@ -241,7 +241,10 @@ async def test_another_nodes_schema_is_refused(postgres_server: Postgres, url: U
 
 
 AS_SCHEMA_15 = """
-    drop table contact, sent_mail, waiting_entry;
+    drop table contact, sent_mail, waiting_entry, ocpi_party, ocpi_token, ocpi_pass, ocpi_session, ocpi_location;
+    alter table company drop party;
+    alter table partner drop is_outside;
+    alter table partner_bill drop cdr_location, drop updated_ms;
     alter table charging_point drop site_id, drop site_name, drop site_time_zone, drop is_restricted;
     alter table reservation drop entry_id;
     alter table driver_group drop points;

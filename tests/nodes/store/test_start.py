@@ -24,7 +24,7 @@ from tests.support.waiting import until
 STATE = {
     *("node", "charging_point", "company", "station", "card", "card_withdrawal", "site", "allotment", "bill_due"),
     *("alert", "webhook_message", "tariff", "driver_group", "driver_notice", "idempotency_key", "retention"),
-    *("erasure", "partner", "contract", "guest_card", "contact", "sent_mail"),
+    *("erasure", "partner", "contract", "guest_card", "contact", "sent_mail", "ocpi_party", "ocpi_location"),
 }
 """Tables that hold what is in force, or what operators have defined. A start may read them whole."""
 LOOKUPS = {
@@ -38,6 +38,7 @@ LOOKUPS = {
     "SCAN partner_bill USING INDEX partner_bill_disputed",
     "SEARCH partner_authorization USING INDEX partner_authorization_open (until_ms>?)",
     "SCAN waiting_entry USING INDEX waiting_entry_open",
+    "SCAN ocpi_session USING INDEX ocpi_session_unsettled",
     "SCAN trip USING INDEX trip_under_way",
     "SEARCH invitation USING INDEX invitation_expires (expires_ms>?)",
     "SEARCH session USING INDEX sqlite_autoindex_session_1 (id=?)",

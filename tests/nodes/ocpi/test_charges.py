@@ -1,0 +1,164 @@
+"""Commands, sessions and CDRs."""
+
+import asyncio
+
+import pytest
+
+from nodes.domain.partners.contract import contract_id
+from nodes.ports import WebResponse
+from tests.nodes.ocpi.party import envelope
+from tests.nodes.ocpi.quay import QUAY, at_quay
+from tests.nodes.stations.virtual_site import VERSIONS
+
+
+async def start(quay):
+    token = quay.north.token("app", "NEVER", type="APP_USER")
+    return await quay.command(quay.north, "START_SESSION", token=token, location_id="quay")
+
+
+async def with_card(quay):
+    await quay.push(quay.north, quay.north.token("CARD"))
+    return await quay.box()
+
+
+async def correct(quay, bill_id, **change):
+    await quay.do("POST", f"/v1/bills/{bill_id}/corrections", {"reason": "why", **change}, 201)
+    await asyncio.sleep(1)
+
+
+def totals(cdrs):
+    return [cdr["total_cost"]["incl_vat"] for cdr in cdrs]
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@at_quay
+async def test_a_charge_by_app_from_its_start_to_its_cdr(quay, version):
+    north = quay.north
+    box = await quay.box(version)
+    assert await start(quay) == "ACCEPTED"
+    assert [(session["status"], session["kwh"]) for session in north.sessions] == [("PENDING", 0)]
+    assert await start(quay) == "REJECTED"
+    assert await box.begin(box.last_tag()) == "Accepted"
+    await asyncio.sleep(600)
+    await box.meter(2_500)
+    [running] = north.sessions
+    assert (running["status"], running["kwh"], *totals([running])) == ("ACTIVE", 1.5, 15)
+    assert await quay.command(north, "STOP_SESSION", session_id=running["id"]) == "ACCEPTED"
+    assert north.sessions[0]["status"] == "ACTIVE"
+    await box.end(3_000)
+    await asyncio.sleep(1)
+    assert north.results == ["ACCEPTED", "ACCEPTED"]
+    assert [(session["status"], session["kwh"]) for session in north.sessions] == [("COMPLETED", 2)]
+    assert (totals(north.cdrs), await quay.owed(north)) == ([20], 2_000)
+    assert north.cdrs[0]["session_id"] == running["id"]
+    assert not quay.south.sessions + quay.south.cdrs
+
+
+@pytest.mark.parametrize(("reply", "result"), [("Rejected", "REJECTED"), (None, "TIMEOUT")])
+@at_quay
+async def test_a_start_that_the_station_does_not_take_costs_nothing_and_lets_no_later_car_charge(quay, reply, result):
+    box = await quay.box()
+    box.replies[box.start_action] = reply
+    await start(quay)
+    await asyncio.sleep(59)
+    assert quay.north.results == [result]
+    assert await box.begin(box.last_tag()) == "Invalid"
+    await asyncio.sleep(1_000)
+    assert [session["status"] for session in quay.north.sessions] == ["INVALID"]
+    assert await quay.owed(quay.north) == 0
+
+
+@pytest.mark.parametrize(
+    ("response", "is_refused"),
+    [
+        (envelope(code=2001), True),
+        (WebResponse(422), True),
+        (envelope(code=3000), False),
+        (envelope(code=2000, status=401), False),
+        (envelope(code=1000, status=500), False),
+        (WebResponse(200, b"<html>Welcome</html>"), False),
+    ],
+)
+@at_quay
+async def test_a_cdr_is_repeated_until_it_is_confirmed_or_refused(quay, response, is_refused):
+    quay.north.failures["cdrs"] = response
+    await quay.charge(await with_card(quay), "CARD")
+    state = await quay.state_of(quay.north)
+    assert (state["unconfirmed_cdrs"], state["refused_cdrs"]) == (not is_refused, is_refused)
+    await quay.node.stop()
+    quay.north.failures.clear()
+    await quay.start()
+    await asyncio.sleep(1)
+    assert len(quay.north.cdrs) == (not is_refused)
+    await quay.do("POST", "/v1/partners/north/ocpi/repetitions")
+    state = await quay.state_of(quay.north)
+    assert (totals(quay.north.cdrs), state["unconfirmed_cdrs"], state["refused_cdrs"]) == ([20], 0, 0)
+
+
+@at_quay
+async def test_a_conflict_confirms_a_cdr(quay):
+    quay.north.failures["cdrs"] = envelope(code=2000, status=409)
+    await quay.charge(await with_card(quay), "CARD")
+    state = await quay.state_of(quay.north)
+    assert (state["unconfirmed_cdrs"], state["refused_cdrs"]) == (0, 0)
+
+
+@at_quay
+async def test_the_correction_of_a_refused_cdr_is_sent_without_its_credit(quay):
+    quay.north.failures["cdrs"] = envelope(code=2001)
+    await quay.charge(await with_card(quay), "CARD")
+    quay.north.failures.clear()
+    await correct(quay, "server1.b1", energy_wh=1_000)
+    assert (totals(quay.north.cdrs), await quay.owed(quay.north)) == ([10], 1_000)
+    assert totals((await quay.call(quay.north, "GET", "cdrs")).data) == [20, -20, 10]
+    assert (await quay.state_of(quay.north))["refused_cdrs"] == 0
+
+
+@at_quay
+async def test_cdrs_never_change_and_their_times_never_go_back(quay):
+    await quay.charge(await with_card(quay), "CARD")
+    await quay.do("PUT", "/v1/locations/quay", QUAY | {"address": "Renamed 1"})
+    quay.clock.jump(-3_600_000)
+    await quay.restart()
+    await correct(quay, "server1.b1", energy_wh=1_000)
+    cdrs = quay.north.cdrs
+    assert [cdr["cdr_location"]["address"] for cdr in cdrs] == ["Wilgenkade 3", "Wilgenkade 3", "Renamed 1"]
+    assert cdrs[0]["last_updated"] < cdrs[1]["last_updated"] < cdrs[2]["last_updated"]
+    assert (await quay.call(quay.north, "GET", f"cdrs?date_from={cdrs[1]['last_updated']}")).data == cdrs[1:]
+    assert await quay.do("GET", "/v1/statements/bills?partner=north&month=2026-05&side=receivable&format=ocpi") == cdrs
+    assert quay.north.sessions[0]["kwh"] == 2
+
+
+@at_quay
+async def test_a_restored_node_uses_no_id_of_a_cdr_or_session_again(quay):
+    await with_card(quay)
+    quay.back_up()
+    await quay.restart()
+    await quay.charge(await quay.box(), "CARD")
+    await quay.restore()
+    await quay.charge(await quay.box(), "CARD", 3_000, 1_000)
+    assert [bill["id"] for bill in (await quay.do("GET", "/v1/bills"))["items"]] == ["server1.b1"]
+    assert len({cdr["id"] for cdr in quay.north.cdrs}) == 2
+    assert [session["kwh"] for session in quay.north.sessions] == [2, 1]
+
+
+@at_quay
+async def test_a_charge_that_outlasts_the_agreement_is_reported_and_nothing_else(quay):
+    box = await with_card(quay)
+    await box.begin("CARD")
+    await quay.do("DELETE", "/v1/partners/north")
+    await asyncio.sleep(600)
+    await box.end(3_000)
+    await asyncio.sleep(1)
+    assert (totals(quay.north.cdrs), quay.north.sessions[0]["status"]) == ([20], "COMPLETED")
+    assert quay.north.objects["locations"]["quay"]["evses"][0]["status"] == "CHARGING"
+    assert [(await quay.call(quay.north, "GET", module)).status for module in ("cdrs", "locations")] == [200, 401]
+
+
+@at_quay
+async def test_a_bill_cannot_be_moved_to_a_party_without_its_pass(quay):
+    await quay.charge(await quay.box(), "ANA1")
+    await correct(quay, "server1.b1", driver_id=contract_id(bytes(12), "north"))
+    await asyncio.sleep(60)
+    assert (await quay.state_of(quay.north))["problems"] == {}
+    assert (totals(quay.north.cdrs), quay.north.sessions) == ([20], [])
