@@ -10,12 +10,14 @@ from typing import Any
 
 from nodes.config import Limits
 from nodes.domain.drivers import DEVICE_S, LINK_S, DriverNotice, Invitation
+from nodes.domain.ocpi import Evse, PublishedLocation
 from nodes.domain.stations.station import Card, ConnectorPoint, Registration, Station
 from nodes.domain.tariffs.catalog import MAX_GROUP_DRIVERS
 from nodes.domain.waiting.entry import WaitingEntry
 from nodes.domain.waiting.line import MAX_ENTRIES
 from nodes.drivers.blocks import _NOTICES_MAX, driver_subject
 from nodes.drivers.invitations import _INVITATIONS_MAX
+from nodes.ocpi.schemas import EVSES_MAX
 from nodes.ports import Batch
 from nodes.stations.registry import CARDS_MAX, STATIONS_MAX
 from nodes.store.sql_store import SqlStore
@@ -24,8 +26,20 @@ ROOM = 50
 """Of each kind, so many are left for the requests to add."""
 YARD = "server1.yard"
 """The site that all entries wait for. It doesn't exist at first."""
+UNPUBLISHED = EVSES_MAX
+"""So many of the first points are left for one location. Each other has its own."""
 _HOUR_MS = 3_600_000
 _DAY_MS = 24 * _HOUR_MS
+_ADDRESS = json.dumps(
+    {
+        "address": "Hauptstraße 1",
+        "city": "Ulm",
+        "country": "DEU",
+        "coordinates": {"latitude": "48.000000", "longitude": "9.000000"},
+        "time_zone": "Europe/Berlin",
+        "publish": True,
+    }
+)
 _TERMS = {"min_window_s": 60, "max_window_s": 30 * 86_400, "horizon_s": 366 * 86_400}
 
 
@@ -81,6 +95,9 @@ def write(folder: Path, share: float) -> Path:
         window: dict[str, Any] = {"start_ms": start_ms, "end_ms": start_ms + 9 * _HOUR_MS, "wait_until_ms": start_ms}
         place: dict[str, Any] = {"id": f"server1.waiting.w0-{number}", "epoch": 0, "number": number, "first_ver": 0}
         batch.register(WaitingEntry(driver_id=f"driver-{number}", site_id=YARD, created_ms=now_ms, **window, **place))
+    for number in range(int(UNPUBLISHED * share), len(points)):
+        evse = Evse(point_id=f"server1.p{number}", uid=f"E{number}", members="{}")
+        batch.register(PublishedLocation(id=f"L{number}", number=number, members=_ADDRESS, evses=(evse,)))
     asyncio.run(_store(folder, batch, now_ms))
     return file
 

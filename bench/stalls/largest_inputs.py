@@ -11,6 +11,7 @@ from typing import Any, Protocol
 from paho.mqtt.publish import multiple
 from websockets.sync.client import ClientConnection, connect
 
+from bench.stalls import outside_party
 from bench.stalls.full_node import YARD, line_start_ms
 from nodes.api.examples import BODIES
 from nodes.cluster.gossip.messages import encode_event
@@ -57,6 +58,7 @@ def play(client: Client) -> None:
         _station_201,
         _bills,
         _partners,
+        outside_party.play,
         _drivers,
         _gossip,
         _node,
