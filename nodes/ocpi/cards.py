@@ -118,7 +118,7 @@ class PartyCards:
         is_withdrawn = consent is not None and consent.auth_method == "WHITELIST" and not _is_any_valid(claims)
         if consent is not None and showing.has_begun and not is_withdrawn:
             return consent
-        # An invalid token stands back, so that a party can't block another's cards.
+        # An invalid token stands back, so that a party can't block the tokens of another.
         claims = [claim for claim in claims if claim[1].valid] or claims[:1]
         if len({token.owner for _, token in claims}) > 1:
             return self._refuse_doubled(showing.id_tag, [party.id for party, _ in claims])

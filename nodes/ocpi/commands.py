@@ -2,8 +2,10 @@
 
 import asyncio
 from collections.abc import Callable, Coroutine
+from dataclasses import replace
 from typing import Any
 
+from nodes.auth.rate_limits import RateLimit, RateLimiter
 from nodes.core import Core
 from nodes.domain.commands import PlugIn, Stop
 from nodes.domain.ids import point_of
@@ -11,11 +13,12 @@ from nodes.domain.ocpi import Party, origin_of
 from nodes.domain.session import Session
 from nodes.ocpi import queries
 from nodes.ocpi.client import Client
-from nodes.ocpi.messages import StartSession, StopSession
+from nodes.ocpi.messages import Refused, StartSession, Status, StopSession
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
 from nodes.ocpp.connection import CALL_TIMEOUT_S
 from nodes.ocpp.messages import ACCEPTING
+from nodes.partners.agreements import PARTNERS_MAX
 from nodes.partners.books import Books
 from nodes.requests.request import Request
 from nodes.responses.record_json import Json
@@ -26,6 +29,8 @@ _STATION_S = CALL_TIMEOUT_S - 5
 """How long the node waits for a station. A start can be called off only until its call is given up."""
 _RESULT_PAUSES_S = (0, 2, 4, 8)
 """Before each attempt to send a result."""
+_STARTS = RateLimit(per_s=5, burst=200)
+"""Of one party. Each start is stored for good, also one that is stopped at once."""
 _NO_ORIGIN = "response_url isn't at one of the origins that the operator has named"
 
 
@@ -56,6 +61,7 @@ class Commands:
         self._client = client
         self._publication = publication
         self._spawn = spawn
+        self._rates = RateLimiter(core.clock, PARTNERS_MAX)
         self._answers: dict[tuple[str, str], asyncio.Future[str]] = {}
         """By command and session: the station's next answer."""
         stations.instructions.on_start_answered.add(lambda *answer: self._on_answer("start", *answer))
@@ -72,11 +78,16 @@ class Commands:
             return response("REJECTED", "expected a published location, and evse_uid if it has several EVSEs")
         if point_id not in self._registry.connectors:
             return response("NOT_SUPPORTED", "the EVSE can't be started from afar")
+        self._rates.take(party.id, _STARTS)
         consent = self._parties.new_pass(party.id, asked.token, "COMMAND", asked.authorization_reference)
-        self._core.actor.journal.register(consent)
+        journal = self._core.actor.journal
+        journal.register(consent)
         # Not through the dispatcher, which lets only a node book under a contract.
         answer = await self._core.actor.handle(Request(point_id, PlugIn(consent.id)))
+        if answer.status >= 500:
+            raise Refused(answer.json()["title"], Status.SERVER_ERROR, answer.status)
         if answer.status >= 300:
+            journal.register(replace(consent, is_deleted=True))
             return response("REJECTED", answer.json()["title"])
         session_id = answer.json()["id"]
         self._spawn(self._follow_start(party.id, asked, session_id, self._expect("start", session_id)))
@@ -94,8 +105,9 @@ class Commands:
         if answer.status >= 300:
             return response("REJECTED", answer.json()["title"])
         answered = self._expect("stop", session.id)
-        if answer.json()["station_id"] is None:  # no car has come, so the station has nothing to stop
-            answered.set_result(ACCEPTING[0])
+        stopped = answer.json()
+        if stopped["station_id"] is None or stopped["stop_reason"] is not None:  # the station has nothing to stop
+            self._on_answer("stop", session.id, ACCEPTING[0])
         self._spawn(self._follow_stop(party.id, asked, stored.consent.owner, session.id, answered))
         return response("ACCEPTED")
 

@@ -17,6 +17,7 @@ OWN_ROLES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "SENDER"
 }
 """The node's side of each module."""
 _NAME_CHARS_MAX = 100
+_ROLES_MAX = 200
 
 
 class Handshake:
@@ -107,6 +108,8 @@ class Handshake:
         return reply.data
 
     def _check_roles(self, party: Party) -> None:
+        if len(party.roles) > _ROLES_MAX:
+            raise Refused(f"expected at most {_ROLES_MAX} roles, or a hub")
         for owner in filter(None, (party.hub, *party.providers)):
             if self._parties.holder_of(owner) not in (None, party.id):
                 raise Refused(f"{owner} is connected already, as another partner")

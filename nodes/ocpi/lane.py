@@ -7,7 +7,7 @@ from collections.abc import Awaitable, Callable, Iterable
 
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.ocpi.client import Reply
-from nodes.ports import Clock
+from nodes.ports import Clock, Timer
 from nodes.util.backoff import backoff
 
 _RETRY_S = (2.0, 30.0)
@@ -36,6 +36,7 @@ class Lane:
         """Sent only while nothing is fresh."""
         self._wake = asyncio.Event()
         self._failures = 0
+        self._timer: Timer | None = None
 
     def add(self, key: str) -> None:
         """Send an object that has just changed."""
@@ -81,7 +82,7 @@ class Lane:
             self.refused.pop(key, None)
         else:
             self.refused[key] = reply.problem
-            self._clock.call_later_s(_REFUSED_S, lambda: self._retry_refused(key))
+            self._timer = self._timer or self._clock.call_later_s(_REFUSED_S, self._retry_refused)
         return 0
 
     def _note_failure(self, key: str, problem: str) -> float:
@@ -93,6 +94,6 @@ class Lane:
         self._failures += 1
         return backoff(*_RETRY_S, self._failures - 1)
 
-    def _retry_refused(self, key: str) -> None:
-        if key in self.refused:
-            self.catch_up([key])
+    def _retry_refused(self) -> None:
+        self._timer = None
+        self.catch_up(self.refused)

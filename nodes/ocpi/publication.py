@@ -98,10 +98,10 @@ class Publication:
 
     def review(self, point_id: str, *, is_changed: bool = False) -> None:
         """Note the present state of a point, if it is published."""
-        if point_id not in self.places:
+        if point_id not in self.places or (point := self._core.actor.point(point_id)) is None:
             return
         key, evse = self.places[point_id]
-        state = self._state_of(self._core.actor.actors[point_id].point, evse)
+        state = self._state_of(point, evse)
         former = self._states.get(point_id)
         if state == former and not is_changed:
             return

@@ -45,6 +45,8 @@ class Tokens:
 
     async def put(self, party: Party, owner: str, token_type: str, uid: str, members: Json, *, is_patch: bool) -> None:
         """Store a token, or some of its members."""
+        if not self._parties.sends_drivers(party.id):
+            raise Refused("the drivers of this platform aren't accepted", Status.CLIENT_ERROR, 403)
         key = self._key(party, owner, token_type, uid)
         async with self._locks[party.id]:
             former = await self._stored(party, key)

@@ -30,7 +30,7 @@ def note_trip(trip_id: str) -> None:
 
 def logged_path(path: str) -> str:
     """Return a request's path for logs and traces, without the card in it: whoever knows a card's id can charge with it."""
-    before, cards, _ = path.partition("/v1/cards/")
+    before, cards, _ = path.partition("/tokens/" if "/ocpi/" in path else "/v1/cards/")
     return f"{before}{cards}{{id}}" if cards else path
 
 

@@ -6,6 +6,7 @@ import pytest
 
 from nodes.ocpp.schemas import Version
 from nodes.ports import WebResponse
+from nodes.util.logs import logged_path
 from tests.nodes.ocpi.party import Platform
 from tests.nodes.ocpi.quay import at_quay
 from tests.nodes.stations.virtual_site import VERSIONS
@@ -182,3 +183,7 @@ async def test_a_hub_acts_for_all_that_are_not_connected_and_each_sees_only_its_
         lists = [await quay.call(hub, "GET", module, owner=owner) for owner in ("NL-HUB", "FR-ONE", "FR-TWO")]
         assert [len(reply.data) for reply in lists] == [1, 1, 0]
     assert await quay.command(hub, "STOP_SESSION", "FR-TWO", session_id=hub.sessions[0]["id"]) == "UNKNOWN_SESSION"
+
+
+def test_logs_do_not_have_the_id_of_a_card():
+    assert logged_path("/ocpi/2.2.1/tokens/DE/NOR/CARD") == "/ocpi/2.2.1/tokens/{id}"

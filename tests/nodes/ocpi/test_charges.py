@@ -162,3 +162,16 @@ async def test_a_bill_cannot_be_moved_to_a_party_without_its_pass(quay):
     await asyncio.sleep(60)
     assert (await quay.state_of(quay.north))["problems"] == {}
     assert (totals(quay.north.cdrs), quay.north.sessions) == ([20], [])
+
+
+@at_quay
+async def test_refused_starts_leave_no_pass_and_are_limited(quay):
+    await quay.box()
+    body = {"response_url": f"{quay.north.base}/results", "token": quay.north.token("app"), "location_id": "quay"}
+    starts = [quay.call(quay.north, "POST", "commands/START_SESSION", body) for _ in range(201)]
+    assert [reply.status for reply in await asyncio.gather(*starts)] == [200] * 200 + [429]
+
+    def count(connection):
+        return connection.exec_driver_sql("select count(*) from ocpi_pass").scalar()
+
+    assert await quay.node.partners.books.read(count) == 1

@@ -123,3 +123,10 @@ async def test_wrong_tokens_are_limited_and_do_not_lock_a_party_out(quay):
     tries = [quay.http("GET", "/ocpi/versions", headers=authorization("guess")) for _ in range(60)]
     assert {reply.status for reply in await asyncio.gather(*tries)} == {401, 429}
     assert (await quay.call(quay.north, "GET", "locations/")).data
+
+
+@at_quay
+async def test_a_party_whose_drivers_are_not_accepted_stores_no_token(quay):
+    way = {"versions_url": f"{quay.north.base}/versions", "token_a": "secret-of-north"}
+    await quay.do("POST", "/v1/partners/north/ocpi", {"origins": [quay.north.base], "accept_drivers": False, **way})
+    assert (await quay.push(quay.north, quay.north.token("CARD"))).status == 403

@@ -39,6 +39,7 @@ async def test_a_party_that_hangs_or_fails_at_one_location_delays_no_change(quay
 async def test_a_refused_location_is_shown_and_sent_again_later(quay):
     quay.north.failures["locations"] = envelope(code=2001, status_message="no\x1b[31m opening_times")
     await quay.ask(ReportFault("cable"))
+    await quay.ask(ChangePoint(price_per_kwh_minor=5))
     [problem] = (await quay.state_of(quay.north))["problems"].values()
     assert problem == "1 refused, such as QUAY: HTTP 200, status 2001: no [31m opening_times"
     quay.north.failures.clear()
