@@ -1,10 +1,10 @@
 // The address that is entered at a station, as it is reached from where this page was loaded.
 
 import { apiUrl, get, rootPath } from "../../core/api.js";
-import { caption, h, linkButton, setChildren, smallText } from "../../core/dom.js";
+import { h, setChildren, smallText } from "../../core/dom.js";
 import { t } from "../../core/i18n.js";
-import { toast } from "../../core/toast.js";
 import { nodes } from "../cluster.js";
+import { copyRow } from "../copy_row.js";
 
 const LOOPBACK = /^(localhost|127\..*|\[::1\]|0\.0\.0\.0)$/;
 const asWebSocket = (url) => String(url).replace(/^http/, "ws");
@@ -25,28 +25,6 @@ export function stationAddress() {
   let found = { node: null };
   let shown = null;
 
-  function row(label, text) {
-    const code = h("code", {}, text);
-    async function copy() {
-      getSelection().selectAllChildren(code);
-      await navigator.clipboard?.writeText(text).then(
-        () => toast(t("stations.copied")),
-        () => {},
-      ); // pages without TLS have none
-    }
-    return h(
-      "div",
-      {},
-      caption(label),
-      h(
-        "p",
-        { class: "line" },
-        code,
-        linkButton(t("stations.copy"), copy, { "aria-label": `${t("stations.copy")}: ${label}` }),
-      ),
-    );
-  }
-
   async function show(node, stationId) {
     const wanted = `${node} ${stationId}`;
     if (shown === wanted) return;
@@ -61,8 +39,8 @@ export function stationAddress() {
       address === null
         ? h("p", { class: "error" }, t("stations.no_address"))
         : [
-            row(t("stations.address"), url),
-            stationId !== "" && row(t("stations.address_whole"), `${url}/${encodeURIComponent(stationId)}`),
+            copyRow(t("stations.address"), url),
+            stationId !== "" && copyRow(t("stations.address_whole"), `${url}/${encodeURIComponent(stationId)}`),
             isOwn && smallText(t("stations.address_own", { node })),
             LOOPBACK.test(new URL(url).hostname) && smallText(t("stations.address_local")),
           ],

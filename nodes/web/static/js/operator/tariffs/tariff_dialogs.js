@@ -17,10 +17,11 @@ import { tariffLine } from "../../core/estimate.js";
 import { formField } from "../../core/form_field.js";
 import { compareTexts, joinFacts, rate } from "../../core/format.js";
 import { language, t } from "../../core/i18n.js";
-import { nameOfPoint, points, refreshPoints, storePoint } from "../../core/point_store.js";
+import { points, refreshPoints, storePoint } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
 import { explain } from "../../core/problems.js";
 import { OWN_ZONE } from "../../core/zones.js";
+import { pointsField } from "../points_field.js";
 import { readSites } from "../sites/sites.js";
 import { nameField } from "./tariff_form.js";
 
@@ -193,27 +194,10 @@ export function editGroup({ node, groups }, group) {
       autocapitalize: "none",
       value: group?.drivers.join("\n") ?? "",
     }),
-    points: pointsField(node, group?.points ?? []),
+    points: pointsField("group", t("groups.points"), node, group?.points ?? []),
   };
   return askForFields(group?.name ?? t("groups.new"), null, fields, t("save"), async ({ name, ...body }) => {
     const path = `/v1/groups/${node}.${group?.name ?? name}?if_version=${group?.version ?? 0}`;
     return (await call("PUT", path, { body })).data;
   });
-}
-
-/** Return a form field whose value is the ids of the node's points that are ticked. */
-function pointsField(node, chosen) {
-  const own = points.all().filter((point) => point.node === node);
-  const ids = [...new Set([...chosen, ...own.map(({ id }) => id)])];
-  const boxes = ids.map((id) =>
-    formField({ id: `group-${id}`, label: nameOfPoint(id), type: "checkbox", checked: chosen.includes(id) }),
-  );
-  const field = formField({
-    id: "group-points",
-    label: t("groups.points"),
-    type: "hidden",
-    check: () => ({ value: ids.filter((_, index) => boxes[index].input.checked) }),
-  });
-  field.element.append(h("div", { class: "choices" }, elementsOf(boxes)));
-  return field;
 }
