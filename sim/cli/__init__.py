@@ -127,6 +127,10 @@ _COMMANDS = {
         "nodes.clients.commands.partners:partner",
         "Partners: other companies whose points your drivers use, and the other way round. For operators.",
     ),
+    "location": (
+        "nodes.clients.commands.locations:location",
+        "Locations: the points that outside parties and access points see over OCPI. For operators.",
+    ),
     "statement": (
         "nodes.clients.commands.partners:statement",
         "What you and a partner owe each other for a month: its bills, and disputes. Also a driver's month.",
@@ -152,7 +156,9 @@ _GROUPS = {
     "For planners: simulate sites and networks": "init scenarios validate show run sweep compare report",
     "For testers: find limits and bugs": "capacity calibrate explore replay audit trace",
     "For everybody: try a network, and use it": "up charger client version",
-    "For operators: run a charging company": "station card driver tariff group price bills partner statement site alerts",
+    "For operators: run a charging company": (
+        "station card driver tariff group price bills partner location statement site alerts"
+    ),
     "For administrators: run servers": "node web broker backup restore check keys token invite access dev-ca",
 }
 GROUP_OF = {name: group for group, names in _GROUPS.items() for name in names.split()}

@@ -154,11 +154,18 @@ async def _company(
     context: CommandContext,
     server: Annotated[str, typer.Argument(metavar="NODE", help="The company's node, such as server1.")],
     name: Annotated[str | None, typer.Argument(metavar="NAME", help="The new name; '' for none.")] = None,
+    party: Annotated[
+        str | None, typer.Option(metavar="NL-REC", help="Its id in OCPI. It is fixed once a party is connected.")
+    ] = None,
 ) -> None:
-    """Show or change the name under which drivers see a node's company."""
-    method, body = ("GET", None) if name is None else ("PUT", {"name": name})
+    """Show or change the name under which drivers see a node's company, and its id in OCPI."""
+    changes = {member: text for member, text in (("name", name), ("party", party)) if text is not None}
+    method, body = ("PUT", changes) if changes else ("GET", None)
     company = (await context.network.client.ask(method, "/v1/company", query={"node": server}, body=body)).data
-    context.print_line(json_line(company) if context.json else plain(company["name"] or company["node"]))
+    text = company["name"] or company["node"]
+    if company.get("party"):
+        text += f" ({company['party']})"
+    context.print_line(json_line(company) if context.json else plain(text))
 
 
 async def maintenance(

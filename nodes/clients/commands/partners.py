@@ -1,5 +1,7 @@
 """``recarga partner`` and ``recarga statement``: agreements with other companies, and what is owed under them."""
 
+import os
+import sys
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated, Literal
 from urllib.parse import quote
@@ -11,7 +13,7 @@ from nodes.clients.commands.bills import _Bill, _bills, _locale, _write, check_e
 from nodes.clients.commands.command import CommandContext, add_command
 from nodes.clients.commands.station import _group
 from nodes.clients.commands.tables import _table
-from nodes.clients.errors import NotFound
+from nodes.clients.errors import BadInput, NotFound
 from nodes.clients.output import json_line, plain
 from nodes.clients.times import local_zone, parse_duration_s
 
@@ -19,7 +21,9 @@ if TYPE_CHECKING:
     from nodes.clients.objects import Json
     from nodes.clients.partner_api import Partner, Statement
 
-_Partner = Annotated[str, typer.Argument(metavar="PARTNER", help="The other company's node, such as server2.")]
+_Partner = Annotated[
+    str, typer.Argument(metavar="PARTNER", help="The other company's node, such as server2, or an outside party.")
+]
 _Month = Annotated[str | None, typer.Option(metavar="2026-12", help="Default: the running month.")]
 _Server = Annotated[str | None, typer.Option(metavar="ID", help="Your node. Default: the one that answers.")]
 _Servers = Annotated[
@@ -33,6 +37,10 @@ _IssuedMs = Annotated[
 ]
 _STATES = ("none", "sends"), ("accepts", "both")
 """By whether a partner's drivers are accepted, and whether ours are sent."""
+_CONNECT_S = 60.0
+"""A node that registers at a party makes three calls, and waits 15 s for each."""
+_REFUSED_MONTHS_MAX = 12
+"""How many monthly statements are searched for refused CDRs."""
 
 
 async def _list(context: CommandContext, server: _Server = None) -> None:
@@ -40,6 +48,33 @@ async def _list(context: CommandContext, server: _Server = None) -> None:
     from nodes.clients.partner_api import Partner
 
     _print(context, await context.network.items(Partner, "/v1/partners", node=server))
+
+
+async def _show_partner(context: CommandContext, partner: _Partner, server: _Server = None) -> None:
+    """Show an agreement. Of an outside party, also list the CDRs that it has refused, with its reasons."""
+    from nodes.clients.partner_api import Partner
+
+    found = await context.network.get(Partner, _path(partner), node=server)
+    _print(context, [found])
+    if found.ocpi is None or context.json:
+        return
+    missing = found.ocpi.refused_cdrs
+    month = (await _statement(context, partner, None, server)).month
+    for _ in range(_REFUSED_MONTHS_MAX):
+        if missing <= 0:
+            return
+        query = {"partner": partner, "month": month, "side": "receivable", "node": server}
+        async for page in context.network.pages("/v1/statements/bills", **query):
+            for bill in page["items"]:
+                if bill["dispute"] is not None:
+                    context.print_line(f"  {plain(bill['id'])}: {plain(bill['dispute'])}")
+                    missing -= 1
+        month = _month_before(month)
+
+
+def _month_before(month: str) -> str:
+    year, number = map(int, month.split("-"))
+    return f"{year - 1}-12" if number == 1 else f"{year}-{number - 1:02}"
 
 
 async def _agree(
@@ -82,6 +117,78 @@ async def _end(context: CommandContext, partner: _Partner, server: _Servers = No
         await _change(context, "DELETE", partner, node_id, None)
 
 
+async def _connect(
+    context: CommandContext,
+    name: Annotated[str, typer.Argument(metavar="NAME", help="Your name for the party, of a-z, 0-9 and dashes.")],
+    origin: Annotated[
+        list[str],
+        typer.Option(metavar="URL", help="Where the node may call it, such as https://ocpi.example. Repeatable."),
+    ],
+    no_drivers: Annotated[bool, typer.Option("--no-drivers", help="It only gets locations and tariffs.")] = False,
+    group: Annotated[
+        str | None, typer.Option(metavar="NAME", help="The group whose tariff it gets; '' for the public one.")
+    ] = None,
+    versions_url: Annotated[str | None, typer.Option(metavar="URL", help="Register there, with its token A.")] = None,
+    locations_url: Annotated[
+        str | None, typer.Option(metavar="URL", help="No handshake: push locations there, with its token.")
+    ] = None,
+    tariffs_url: Annotated[str | None, typer.Option(metavar="URL", help="No handshake: push tariffs there.")] = None,
+    pull_only: Annotated[bool, typer.Option("--pull-only", help="No handshake, and nothing is pushed.")] = False,
+    ocpi_version: Annotated[
+        Literal["2.2.1", "2.3.0"] | None, typer.Option(help="Without a handshake. Default: 2.2.1.")
+    ] = None,
+    party_token_file: Annotated[
+        Path | None, typer.Option(help="File with the party's token. Default: RECARGA_PARTY_TOKEN, or a prompt.")
+    ] = None,
+    server: _Server = None,
+) -> None:
+    """Connect an outside party over OCPI, and print what to pass on to it. By default it is invited, and registers later.
+
+    A party without a handshake sends no drivers. Repeating the command replaces a party's tokens, and keeps its bills.
+    """
+    from nodes.clients.http_client import query_text
+
+    endpoints = {module: url for module, url in (("locations", locations_url), ("tariffs", tariffs_url)) if url}
+    if sum(map(bool, (versions_url, endpoints, pull_only))) > 1:
+        raise BadInput("bad.party_ways")
+    body: Json = {"origins": origin, "accept_drivers": not no_drivers, "group": group, "version": ocpi_version}
+    if versions_url:
+        body |= {"versions_url": versions_url, "token_a": _party_token(context, party_token_file)}
+    elif endpoints or pull_only:
+        token = _party_token(context, party_token_file) if endpoints else None
+        body |= {"endpoints": endpoints, "token": token, "accept_drivers": False}
+
+    # Not retried: a party takes its token A only once.
+    path = f"{_path(name)}/ocpi{query_text({'node': server})}"
+    answer = (await context.network.client.ask_once("POST", path, body=body, timeout_s=_CONNECT_S)).data
+    way = "invited" if answer.get("token_a") else "may_pull" if answer.get("token") else "registered"
+    values = {"url": plain(answer["versions_url"]), "token": plain(answer.get("token_a") or answer.get("token"))}
+    context.print_line(json_line(answer) if context.json else context.localizer(f"connect.{way}", name=name, **values))
+
+
+def _party_token(context: CommandContext, file: Path | None) -> str:
+    """Read the token that a party has given. It is never an argument, which other users of the machine could see."""
+    try:
+        token = os.environ.get("RECARGA_PARTY_TOKEN", "") if file is None else file.read_text("utf-8-sig", "replace")
+    except OSError as error:
+        raise BadInput("bad.party_token_file", reason=error.strerror) from error
+    if not token and file is None and sys.stdin.isatty():
+        token = typer.prompt(context.localizer("party_token"), hide_input=True, err=True)
+    if not token.strip():
+        raise BadInput("bad.party_token")
+    return token.strip()
+
+
+async def _resend(context: CommandContext, partner: _Partner, server: _Server = None) -> None:
+    """Send an outside party the CDRs and locations that it has refused again, in the background."""
+    reply = await context.network.client.ask("POST", f"{_path(partner)}/ocpi/repetitions", query={"node": server})
+    context.print_line(json_line(reply.data) if context.json else context.localizer("party_resent", name=partner))
+
+
+def _path(partner: str) -> str:
+    return f"/v1/partners/{quote(partner, safe='')}"
+
+
 async def _own_nodes(context: CommandContext, server: str | None) -> list[str | None]:
     """Return the node that is named, or all that the token is limited to. None: the one that answers."""
     if server:
@@ -92,8 +199,7 @@ async def _own_nodes(context: CommandContext, server: str | None) -> list[str | 
 async def _change(context: CommandContext, method: str, partner: str, node_id: str | None, body: "Json | None") -> None:
     from nodes.clients.partner_api import Partner
 
-    path = f"/v1/partners/{quote(partner, safe='')}"
-    _print(context, [await context.network.read(Partner, method, path, body, {"node": node_id})])
+    _print(context, [await context.network.read(Partner, method, _path(partner), body, {"node": node_id})])
 
 
 def _print(context: CommandContext, partners: list["Partner"]) -> None:
@@ -104,10 +210,28 @@ def _print(context: CommandContext, partners: list["Partner"]) -> None:
         offline_s = (each.raw["own"] or {}).get("offline_cards_s")
         options = each.group and f"--group {plain(each.group)}", offline_s and f"--offline-cards {offline_s}s"
         context.print_object(each, "; ".join(filter(None, (f"{name}: {state}", *options))))
+        if each.ocpi is not None and not context.json:
+            _print_party(context, each.raw["ocpi"])
         for note in each.notes:
             context.warn(plain(note))
     if not partners and not context.json:
         context.print_line(localizer("no_partners"))
+
+
+def _print_party(context: CommandContext, party: "Json") -> None:
+    localizer = context.localizer
+    unconfirmed = party["unconfirmed_cdrs"]
+    refused = party["refused_cdrs"]
+    facts = (
+        localizer.named("party", party["state"]),
+        party["version"] and f"OCPI {party['version']}",
+        *party["roles"],
+        unconfirmed is not None and localizer("cdrs.unconfirmed", n=unconfirmed),
+        refused and localizer("cdrs.refused", n=refused),
+    )
+    context.print_line("  " + "; ".join(plain(fact) for fact in facts if fact))
+    for module, problem in party["problems"].items():
+        context.print_line(f"  {plain(module)}: {plain(problem)}")
 
 
 async def _statement(
@@ -230,8 +354,8 @@ async def _set_dispute(context: CommandContext, method: str, bill: str, body: "J
 
 
 partner = _group("Partners: other companies whose points your drivers use, and the other way round. For operators.")
-for _function in (_list, _agree, _end):
-    add_command(partner, _function, _function.__name__.lstrip("_"))
+for _function in (_list, _show_partner, _agree, _connect, _resend, _end):
+    add_command(partner, _function, _function.__name__.lstrip("_").removesuffix("_partner"))
 
 statement = _group("What you and a partner owe each other for a month: its bills, and disputes. Also a driver's month.")
 for _command in (_show, _bills_of, _export, _dispute, _withdraw):
