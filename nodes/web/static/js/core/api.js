@@ -82,6 +82,18 @@ export async function call(method, path, { body, key, headers = {}, timeoutMs = 
 /** Return the data of a GET request; `values` are those of its query. */
 export const get = async (path, values = {}, options = {}) => (await call("GET", path + query(values), options)).data;
 
+/** Return the items of all pages of a list. */
+export async function allItems(path, values) {
+  const items = [];
+  let cursor = null;
+  do {
+    const page = await get(path, { ...values, cursor });
+    items.push(...page.items);
+    cursor = page.next_cursor;
+  } while (cursor);
+  return items;
+}
+
 async function send(method, path, { body, key, headers, timeoutMs }) {
   const all = { Accept: "application/json", ...headers };
   if (method !== "GET") all["Recarga-Client"] = "web"; // CSRF protection: a form of another site cannot send headers

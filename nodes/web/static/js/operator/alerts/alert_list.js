@@ -24,6 +24,7 @@ const URGENCY = [
   "month_ahead",
   "totals_differ",
   "bill_disputed",
+  "party_failing",
   "fault",
   "site_problem",
   "power_limit_ignored",
@@ -41,7 +42,7 @@ const DOUBTS = ["doubtful_bill", "stop_missing"];
 function hrefOf({ kind, subject, node, details }) {
   if (DOUBTS.includes(kind) && subject !== details.station_id) return address("charges", subject);
   if (OF_STATEMENTS.includes(kind)) return address("partners", subject, { node });
-  if (kind === "card_claimed_twice") return address("partners");
+  if (["card_claimed_twice", "party_failing"].includes(kind)) return address("partners");
   if (details.bill_id) return `#/receipt/${details.bill_id}`;
   if (details.station_id) return address("stations", details.station_id, { node });
   return details.point_name ? address("points", subject) : address("servers");

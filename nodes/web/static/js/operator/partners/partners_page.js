@@ -1,6 +1,8 @@
-// Operator's page of partners: every node of another company, with the state of the agreement.
+// Operator's page of partners: every node of another company and every outside party, with its state; and the
+// published locations.
 
 import { get } from "../../core/api.js";
+import { choose, closingButton } from "../../core/dialog.js";
 import { caption, h, setChildren } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
 import { joinFacts } from "../../core/format.js";
@@ -21,7 +23,9 @@ import { companyOf } from "../../core/point_store.js";
 import { nodes } from "../cluster.js";
 import { companyFilter } from "../company_filter.js";
 import { editAgreement, endAgreement } from "./agreement_dialogs.js";
+import { locationsSection } from "./locations.js";
 import { notesOf } from "./notes.js";
+import { connectParty, partyButtons, partyCell } from "./parties.js";
 import { statementView } from "./statement_view.js";
 
 const REFRESH_MS = 5_000;
@@ -35,7 +39,7 @@ const isWilling = (terms) => Boolean(terms?.accept_drivers || terms?.send_driver
 /** Show the page; returns a function that ends it. */
 export function view(root, { id, query }) {
   if (id !== null) return statementView(root, id, query);
-  const company = companyFilter(read, { hasAll: false });
+  const company = companyFilter(() => Promise.all([read(), locations.read()]), { hasAll: false });
   // A limited token says which nodes are the company's, whatever their names.
   const ownNodes = () => identity.nodes ?? company.nodes();
   const status = statusNote();
@@ -45,7 +49,7 @@ export function view(root, { id, query }) {
       tableColumn("partners.partner", (pair) =>
         twoLines(pair.name, joinFacts([pair.node, ownNodes().length > 1 && t("partners.at", { node: pair.at })])),
       ),
-      tableColumn("charges.state", stateCell, { wide: true }),
+      tableColumn("charges.state", (pair) => (pair.ocpi ? partyCell(pair) : stateCell(pair)), { wide: true }),
       { label: "", wide: true, cell: actions },
     ],
     key: (pair) => `${pair.node} ${pair.at}`,
@@ -54,11 +58,27 @@ export function view(root, { id, query }) {
   const header = pageHeader({
     title: t("page.partners"),
     lead: t("partners.lead"),
-    actions: identity.nodes === null ? [company.element] : [],
+    actions: [
+      identity.nodes === null && company.element,
+      busyButton(t("party.connect"), () => atNode(connectParty).finally(read)),
+    ],
   });
-  setChildren(root, header, status.element, table.element);
+  const locations = locationsSection(ownNodes, atNode);
+  setChildren(root, header, status.element, table.element, locations.element);
+  locations.read();
+
+  /** Call `act` with the company's node. If it has several, ask which: each is a platform of its own in OCPI. */
+  async function atNode(act) {
+    const own = ownNodes();
+    const buttons = [...own.map((node) => closingButton(node, node)), closingButton(t("cancel"))];
+    const node = own.length === 1 ? own[0] : await choose(t("party.which_node"), buttons);
+    if (node) await act(node);
+  }
 
   function actions(pair) {
+    const href = address("partners", pair.node, { node: pair.at });
+    const statementLink = pair.own && h("a", { class: "button", href }, t("statement.title"));
+    if (pair.ocpi) return h("div", { class: "buttons" }, partyButtons(pair, read), statementLink);
     // The table keeps a button while it looks the same, so the dialogs read the present terms themselves.
     const button = (key, dialog) =>
       busyButton(t(key), () => dialog(pair.node, pair.name, ownNodes(), pair.at).finally(read), {
@@ -72,8 +92,7 @@ export function view(root, { id, query }) {
         editAgreement,
       ),
       isWilling(pair.own) && button("partners.end", endAgreement),
-      pair.own &&
-        h("a", { class: "button", href: address("partners", pair.node, { node: pair.at }) }, t("statement.title")),
+      statementLink,
     );
   }
 
@@ -100,7 +119,7 @@ function pairsOf(at, partners, own) {
     ...partner,
     at,
     name: partner.company ?? companyOf(partner.node),
-    state: stateOf(partner),
+    state: partner.ocpi ? "agreed" : stateOf(partner), // parties are listed among the agreements
   }));
 }
 
