@@ -72,6 +72,7 @@ nav:
           - guides/write_a_tariff.md
           - guides/manage_bills.md
           - guides/charge_at_partners.md
+          - guides/ocpi.md
           - guides/waiting.md
           - guides/import_drivers.md
           - guides/mail.md
