@@ -110,6 +110,7 @@ nav:
           - reference/meter_readings.md
           - reference/stations_and_cards.md
           - reference/partners.md
+          - reference/ocpi.md
           - reference/security.md
           - reference/settings.md
       - Laboratory:
