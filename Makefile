@@ -157,6 +157,7 @@ nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make expl
 	$(BIN)/recarga explore scenarios/waiting_exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/waiting_exploration.yaml $(SEED_OPTION) --set random_faults.takeover.per_hour=20
 	$(BIN)/recarga explore scenarios/ocpi_exploration.yaml $(SEED_OPTION)
+	$(BIN)/recarga explore scenarios/ocpi_exploration.yaml $(SEED_OPTION) --set network.nodes=2 --set time.duration_s=3600
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
