@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# What would a waiting list gain at six points?
+# What a waiting list would gain at six points.
 # 'recarga sweep waiting_list' compares them. Queueing theory gives the share of drivers who are served:
 #   one random point   54.5 %   Erlang B with one server
 #   the site           80.8 %   Erlang B with six servers
