@@ -161,9 +161,9 @@ class Agreements:
         return notes
 
     def _one_sided_notes(self, partner: Partner) -> Iterator[Note]:
-        """Yield a note for each direction that only one side allows, unless this node has ended the agreement."""
+        """Yield a note for each direction that only one side allows, unless the agreement has ended, or is with a party."""
         has_ended = partner.own is not None and not (partner.own.accept_drivers or partner.own.send_drivers)
-        if has_ended:
+        if has_ended or partner.is_outside:
             return
         ours = self._node_id, partner.own or Terms()
         theirs = partner.id, partner.theirs or Terms()

@@ -43,6 +43,7 @@ async def invited(quay, platform):
 async def test_an_invited_party_registers_once_and_may_repeat_a_renewal_whose_response_was_lost(quay):
     west = await invited(quay, Platform("west", "FR-WES"))
     assert (await quay.call(west, "GET", "locations")).status == 401
+    assert (await quay.do("GET", "/v1/partners/west"))["notes"] == []
     west.secret = (await quay.call(west, "POST", "credentials", west.credentials())).data["token"]
     assert list(west.objects["locations"]) == ["quay"]
     lost = (await quay.call(west, "PUT", "credentials", west.credentials())).data["token"]
