@@ -34,7 +34,7 @@ _MAX_SPAN_MS = 7 * 86_400_000
 _MAX_RESERVATIONS = 5_000
 """In one response about a site: a day of a thousand points."""
 _EntryPath = Annotated[str, Path(alias="id", pattern=ENTRY_ID_PATTERN, examples=["server1.waiting.w2-5"])]
-_SitePath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.yard"])]
+_SitePath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.depot"])]
 _Millis = Annotated[
     int, Query(ge=0, le=MS_MAX, description="milliseconds since the Unix epoch", examples=[1_793_602_800_000])
 ]

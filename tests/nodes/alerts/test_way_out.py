@@ -71,7 +71,9 @@ async def test_no_proxy_is_followed_and_errors_hide_the_password(
     failed = repr(await post(f"http://{server.address}/hook"))
     assert ("no connection to the proxy" in failed, "s3cret" in failed) == (True, False)
     monkeypatch.setenv("HTTP_PROXY", f"socks5://bia:s3cret@{refusing.ADDRESS}")
-    with pytest.raises(ConfigError, match=r"^HTTP_PROXY: expected http://\[user:password@\]host:port, for --webhook$"):
+    with pytest.raises(
+        ConfigError, match=r"^HTTP_PROXY: expected http://\[user:password@\]host:port, for --webhook and OCPI$"
+    ):
         await post(f"http://{server.address}/hook")
     monkeypatch.setenv("NO_PROXY", "example.org, 127.0.0.1")
     assert await post(f"http://{server.address}/hook") == Outcome(204)

@@ -18,7 +18,8 @@ listNodes ping removeNode getAttested searchHeldPoints getJournal getSnapshot
 putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration
 getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
 listAlerts dismissAlert testWebhooks putCompany getCompany
-putSite getSite getSitePower getSiteCheck checkSite listSites pushSiteMeter putGridLimit deleteGridLimit deleteSite
+putSite getSite getSitePower getSiteCheck checkSite listSites pushSiteMeter putGridLimit deleteGridLimit
+reserveWeekly listWaiting getEntry leaveLine listSiteReservations deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
@@ -38,10 +39,11 @@ REFUSED = {
     "openInvitation": 404,
     "signOutDevice": 404,
     "takePartnerMessage": 403,
+    **dict.fromkeys(("getEntry", "leaveLine"), 404),
     **dict.fromkeys(("putPartner", "getPartner", "getStatement", "listStatementBills", "endPartner"), 404),
     **dict.fromkeys(("disputeBill", "withdrawDispute"), 422),
 }
-"""No example can know an invitation's secret. A node that is alone has no partners.
+"""No example can know an invitation's secret. A node that is alone has no partners, and nobody waits.
 The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 
