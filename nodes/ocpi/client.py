@@ -17,6 +17,8 @@ from nodes.tariffs.catalog import TariffCatalog
 _RESPONSE_BYTES_MAX = 262_144
 _TIMEOUT_S = 15.0
 _MESSAGE_CHARS_MAX = 200
+_OF_RECEIVER = (4001, 4002, 4003)
+"""A hub's statuses: the receiver is unknown, doesn't respond, or isn't connected."""
 REQUEST_IDS = ("X-Request-ID", "X-Correlation-ID")
 
 
@@ -30,10 +32,15 @@ class Reply(NamedTuple):
     data: Any = None
 
     @property
+    def is_of_receiver(self) -> bool:
+        """Whether a hub hasn't reached the one client that the call is for."""
+        return self.status in _OF_RECEIVER
+
+    @property
     def is_refusal(self) -> bool:
-        """Whether the party has understood the call and objects to its content, so that repeating it is of no use."""
-        is_client_error = Status.CLIENT_ERROR <= self.status < Status.SERVER_ERROR
-        return self.http_status in (400, 422) or (200 <= self.http_status < 300 and is_client_error)
+        """Whether the party works and hasn't taken this one object, so that others needn't wait for it."""
+        is_client_error = 200 <= self.http_status < 300 and Status.CLIENT_ERROR <= self.status < Status.SERVER_ERROR
+        return self.http_status in (400, 422) or is_client_error or self.is_of_receiver
 
 
 def url_of(endpoint: str, *ids: str) -> str:

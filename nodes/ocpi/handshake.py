@@ -51,6 +51,7 @@ class Handshake:
         secret = self._parties.new_secret()
         party = replace(party, digests=(digest_of(secret),), endpoints=endpoints)
         _check_origins(party)
+        self._check_roles(party)
         return party, secret
 
     async def register_at(self, party: Party, versions_url: str) -> tuple[Party, str]:
@@ -113,6 +114,9 @@ class Handshake:
         for owner in filter(None, (party.hub, *party.providers)):
             if self._parties.holder_of(owner) not in (None, party.id):
                 raise Refused(f"{owner} is connected already, as another partner")
+        former = self._parties.by_name.get(party.id)
+        if former is not None and former.updated_ms and not set(former.roles) & set(party.roles):
+            raise Refused(f"{party.id} has the charges of another company; the operator must choose a new name")
 
 
 def _check_origins(party: Party) -> None:

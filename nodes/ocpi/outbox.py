@@ -98,35 +98,35 @@ class Outbox:
             return DONE
         session = await self._sessions.json(stored, party.version)
         reply = await self._put(party, "sessions", session, stored.consent.owner)
-        if reply.problem is not None and not reply.is_refusal:
-            return reply
-        if session["status"] not in LAST_STATES:
+        is_decided = reply.problem is None or (reply.is_refusal and not reply.is_of_receiver)
+        if not is_decided or session["status"] not in LAST_STATES:
             return reply
         self._sessions.settle(stored.shown)  # also a refused one: its CDR counts, and it can be pulled
         return DONE
 
     async def _send_cdr(self, key: str) -> Reply:
-        """Send the next CDR, or a refused one again. A refusal becomes the dispute of its bill, and holds up no other."""
+        """Send the next CDR, or a refused one again. A refusal becomes the dispute of its bill, and holds up no other.
+
+        The credit of a refused CDR is sent too: the party may have stored that CDR, and refused only its repetition.
+        """
         if self._party.url("cdrs") is None:
             return DONE
         stored = await self._find_cdr(key)
         if stored is None:
             return DONE
-        entry, _, _, credited = stored
-        if credited is not None and credited.dispute is not None:
-            disputes: dict[str, str | None] = {
-                credited.id: None
-            }  # the party has neither, and the two add up to nothing
-        else:
-            reply = await self._post_cdr(stored)
-            if reply.problem is not None and not reply.is_refusal:
-                return reply
-            reason = reply.problem and f"the CDR is refused: {reply.problem}"[:REASON_CHARS_MAX]
-            disputes = {} if reason == entry.dispute else {entry.id: reason}
-        await self._books.note_disputes(self._name, disputes, is_payable=False)
-        if key == NEXT_CDR:
-            self._parties.change(self._name, confirmed=entry.sequence)
-            self.lanes["cdrs"].add(NEXT_CDR)
+        entry = stored.entry
+        reply = await self._post_cdr(stored)
+        if reply.problem is not None and not reply.is_refusal:
+            return reply._replace(problem=f"{entry.bill_id}: {reply.problem}")
+        reason = reply.problem and f"the CDR is refused: {reply.problem}"[:REASON_CHARS_MAX]
+        if reason != entry.dispute:
+            await self._books.note_disputes(self._name, {entry.id: reason}, is_payable=False)
+        if key != NEXT_CDR:
+            return reply if reply.is_of_receiver else DONE  # the lane tries a hub's client again later
+        self._parties.change(self._name, confirmed=entry.sequence)
+        self.lanes["cdrs"].add(NEXT_CDR)
+        if reply.is_of_receiver:
+            self.lanes["cdrs"].catch_up([entry.bill_id])
         return DONE
 
     async def _find_cdr(self, key: str) -> StoredCdr | None:

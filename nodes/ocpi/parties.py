@@ -54,7 +54,7 @@ class Parties:
 
     def disconnect(self, name: str, state: PartyState, digests: tuple[str, ...] = ()) -> None:
         """Forget a party's credentials. It may still call with ``digests``."""
-        self.change(name, state=state, digests=digests, secret="", endpoints=(), roles=(), tokens=0)
+        self.change(name, state=state, digests=digests, secret="", endpoints=(), tokens=0)
         self.show_terms(name)
 
     def show_terms(self, name: str) -> None:

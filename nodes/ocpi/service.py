@@ -93,8 +93,14 @@ class Ocpi:
                 outbox.catch_up()
 
     def conditions(self, now_ms: int) -> Iterator[Condition]:
-        """Yield the parties at which a module has failed for long."""
+        """Yield the parties at which a module has failed for long, and those that have left without all their CDRs."""
         for name, outbox in self.outboxes.items():
+            party = self.parties.by_name[name]
+            lacks_cdrs = self.partners.agreements.get(name).sent > party.confirmed
+            if party.state is PartyState.UNREGISTERED and lacks_cdrs and now_ms - party.updated_ms >= _FAILING_MS:
+                details = AlertDetails(fault="it has unregistered, and hasn't confirmed all its CDRs")
+                yield Condition(AlertKind.PARTY_FAILING, name, party.updated_ms, details)
+                continue
             for module, lane in outbox.lanes.items():
                 if lane.failing_since_ms is not None and now_ms - lane.failing_since_ms >= _FAILING_MS:
                     details = AlertDetails(fault=f"{module}: {lane.problem}")

@@ -147,6 +147,16 @@ class Books:
         self.on_change(copy.partner)
         return copy
 
+    async def end_refusal(self, bill_id: str) -> PartnerBill | None:
+        """End the dispute of a bill whose CDR an outside party has refused, and return its entry; None: there is none."""
+        for name, partner in self._agreements.partners.items():
+            keys = [key for key in self.disputes.of(name) if key.partition(" ")[0] == bill_id]
+            if partner.is_outside and keys:
+                await self.note_disputes(name, dict.fromkeys(keys), is_payable=False)
+                [entry] = await self.read(queries.find_entries, keys)
+                return entry
+        return None
+
     async def note_disputes(self, partner: str, disputes: Mapping[str, str | None], *, is_payable: bool) -> None:
         """Store disputes that a partner has sent about this node's bills; or, ``is_payable``, that it has heard of this node's."""
         if not disputes:

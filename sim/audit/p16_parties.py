@@ -2,7 +2,6 @@
 
 - ``cdr-changed``, ``cdr-invented``, ``cdr-amount``: an id has two contents, has no bill, or hasn't its bill's total.
 - ``cdr-not-sent``: the node has given up before it was told that the CDR is taken or refused.
-- ``credit-without-cdr``: the credit of a refused CDR was pushed. The two add up to nothing, and can only be pulled.
 - ``cdr-not-pulled``, ``page-skipped``: the last pull lacks a CDR; a pull lacks what the party had seen before it began.
 - ``statement-differs``: the pulled CDRs don't add up to the statements.
 - ``pass-lost``, ``no-consent``: a session's pass isn't stored, or its party hasn't allowed it.
@@ -76,19 +75,13 @@ def _check_contents(connection: Connection, bills: dict[str, BillRow], findings:
 def _check_delivery(connection: Connection, bills: dict[str, BillRow], findings: Findings) -> None:
     pushes = connection.of("received", "cdrs")
     decided = [line for line in pushes if line["is_answered"] and line["outcome"] != "failed"]
-    told = {line["body"]["id"]: line["outcome"] for line in decided}
-    taken = {line["body"]["id"] for line in pushes if line["outcome"] == "taken"}
+    told = {line["body"]["id"] for line in decided}
     pulled = connection.last_pull("cdrs")
-    cdr_ids = {bill.id: cdr_id for cdr_id, bill in bills.items()}
     for cdr_id, bill in bills.items():
         findings.checked += 1
         what = f"CDR {cdr_id} of {connection}"
-        credited = cdr_ids.get(bill.credits or "")
-        cancels_refused = credited is not None and told.get(credited) == "refused"
-        if cdr_id not in told and not cancels_refused:
+        if cdr_id not in told:
             findings.violated("cdr-not-sent", bill.point_id, f"{what} was neither confirmed nor refused")
-        if cdr_id in taken and cancels_refused and credited not in taken:
-            findings.violated("credit-without-cdr", bill.point_id, f"{what} cancels {credited}, which was refused")
         if cdr_id not in pulled:
             findings.violated("cdr-not-pulled", bill.point_id, f"{what} is missing from the last pull")
 

@@ -140,17 +140,27 @@ async def _connect(
     party_token_file: Annotated[
         Path | None, typer.Option(help="File with the party's token. Default: RECARGA_PARTY_TOKEN, or a prompt.")
     ] = None,
+    replace: Annotated[
+        bool,
+        typer.Option(
+            "--replace", help="Also if it is connected. Its drivers can't charge until it has registered again."
+        ),
+    ] = False,
     server: _Server = None,
 ) -> None:
     """Connect an outside party over OCPI, and print what to pass on to it. By default it is invited, and registers later.
 
-    A party without a handshake sends no drivers. Repeating the command replaces a party's tokens, and keeps its bills.
+    A party without a handshake sends no drivers. A party that is connected again gets new tokens, and keeps its bills.
     """
     from nodes.clients.http_client import query_text
 
     endpoints = {module: url for module, url in (("locations", locations_url), ("tariffs", tariffs_url)) if url}
     if sum(map(bool, (versions_url, endpoints, pull_only))) > 1:
         raise BadInput("bad.party_ways")
+    partners = (await context.network.client.ask("GET", "/v1/partners", query={"node": server})).data["items"]
+    states = {item["node"]: (item.get("ocpi") or {}).get("state") for item in partners}
+    if states.get(name) == "connected" and not replace:
+        raise BadInput("bad.party_connected", name=name)
     body: Json = {"origins": origin, "accept_drivers": not no_drivers, "group": group, "version": ocpi_version}
     if versions_url:
         body |= {"versions_url": versions_url, "token_a": _party_token(context, party_token_file)}
@@ -226,6 +236,7 @@ def _print_party(context: CommandContext, party: "Json") -> None:
         localizer.named("party", party["state"]),
         party["version"] and f"OCPI {party['version']}",
         *party["roles"],
+        party["state"] == "invited" and ", ".join(party["origins"]),
         unconfirmed is not None and localizer("cdrs.unconfirmed", n=unconfirmed),
         refused and localizer("cdrs.refused", n=refused),
     )

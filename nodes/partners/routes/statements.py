@@ -94,7 +94,10 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
         return Response(response.body, 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
 
     async def set_dispute(bill_id: str, reason: str | None, issued_ms: int | None, _: str) -> Answer:
-        if (copy := await partners.books.dispute(bill_id, reason, issued_ms)) is None:
+        copy = await partners.books.dispute(bill_id, reason, issued_ms)
+        if copy is None and reason is None:
+            copy = await partners.books.end_refusal(bill_id)
+        if copy is None:
             return await _not_disputable(node, partners, bill_id, issued_ms)
         await partners.exchange.catch_up(copy.partner)
         return ok((await partners.statements.shown([copy]))[0][0])

@@ -66,6 +66,7 @@ def test_a_refused_cdr_is_shown_with_its_reason_and_sent_again(
     with outside_party() as party:
         way = ("--origin", party.origin, "--versions-url", f"{party.origin}/versions")
         assert "north is connected" in partner.run("connect", "north", *way).stdout
+        assert "With --replace" in partner.run("connect", "north", *way, code=2).stderr
         party.refuses = True
         party.charge(node.url, "server1.a")
         wait_until(lambda: partner.one("show", "north")["ocpi"]["refused_cdrs"])

@@ -104,14 +104,45 @@ async def test_a_conflict_confirms_a_cdr(quay):
 
 
 @at_quay
-async def test_the_correction_of_a_refused_cdr_is_sent_without_its_credit(quay):
-    quay.north.failures["cdrs"] = envelope(code=2001)
+async def test_a_refused_cdr_is_credited_too_and_stays_disputed_until_the_operator_ends_that(quay):
+    quay.north.failures["cdrs"] = envelope(code=2001, status_message="duplicate")
     await quay.charge(await with_card(quay), "CARD")
     quay.north.failures.clear()
     await correct(quay, "server1.b1", energy_wh=1_000)
-    assert (totals(quay.north.cdrs), await quay.owed(quay.north)) == ([10], 1_000)
-    assert totals((await quay.call(quay.north, "GET", "cdrs")).data) == [20, -20, 10]
+    assert (totals(quay.north.cdrs), await quay.owed(quay.north)) == ([-20, 10], 1_000)
+    assert (await quay.state_of(quay.north))["refused_cdrs"] == 1
+    assert (await quay.do("DELETE", "/v1/statements/disputes/server1.b1"))["dispute"] is None
     assert (await quay.state_of(quay.north))["refused_cdrs"] == 0
+
+
+@at_quay
+async def test_a_client_that_its_hub_cannot_reach_holds_up_no_other_and_is_tried_again(quay):
+    north = quay.north
+    box = await with_card(quay)
+    north.failures = dict.fromkeys(("cdrs", "sessions"), envelope(code=4003))
+    await quay.charge(box, "CARD")
+    north.failures.clear()
+    await box.begin("CARD", 3_000)
+    await box.end(3_100)
+    await asyncio.sleep(5)
+    assert totals(north.cdrs) == [1]
+    await asyncio.sleep(600)
+    assert (totals(north.cdrs), [each["status"] for each in north.sessions]) == ([1, 20], ["COMPLETED"] * 2)
+    assert (await quay.state_of(north))["refused_cdrs"] == 0
+
+
+@at_quay
+async def test_a_party_that_leaves_without_its_cdr_opens_an_alert_and_its_name_passes_to_no_other(quay):
+    north = quay.north
+    north.failures["cdrs"] = WebResponse(503)
+    await quay.charge(await with_card(quay), "CARD")
+    await quay.call(north, "DELETE", "credentials")
+    await asyncio.sleep(3_700)
+    assert "it has unregistered" in str(await quay.do("GET", "/v1/alerts"))
+    north.owner = "ES-OTH"
+    assert "charges of another company" in (await quay.connect(north, 422))["detail"]
+    pull_only = {"origins": [north.base], "accept_drivers": False, "endpoints": {}}
+    await quay.do("POST", "/v1/partners/north/ocpi", pull_only, 422)
 
 
 @at_quay

@@ -74,10 +74,6 @@ def test_the_same_seed_gives_the_same_record(played, tmp_path):
     assert read_lines(tmp_path / "again") == read_lines(played)
 
 
-def refuse_unless_credit(line):
-    line["outcome"] = "taken" if line["body"].get("credit") else "refused"
-
-
 @pytest.mark.parametrize(
     ("line_type", "module", "change", "check"),
     [
@@ -85,7 +81,6 @@ def refuse_unless_credit(line):
         ("received", "cdrs", lambda line: line["body"].update(id="B9-1"), "cdr-invented"),
         ("received", "cdrs", lambda line: line["body"].update(total_cost={"incl_vat": 99}), "cdr-amount"),
         ("received", "cdrs", lambda line: line.update(is_answered=False), "cdr-not-sent"),
-        ("received", "cdrs", refuse_unless_credit, "credit-without-cdr"),
         ("pulled", "cdrs", lambda line: line.update(items=line["items"][1:]), "cdr-not-pulled"),
         ("pulled", "sessions", lambda line: line.update(items=line["items"][1:]), "page-skipped"),
         ("statement", None, lambda line: line.update(owed=[]), "statement-differs"),
