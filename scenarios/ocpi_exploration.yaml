@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Outside parties of OCPI under all faults, for recarga explore.
+# OCPI parties under all faults, for recarga explore.
 # Meant for many short runs: recarga explore ocpi_exploration --seeds 1..100
 # Each seed draws the faults of nodes, stations and parties, and an operator who corrects bills (sim/faults/swarm.py).
 # Restores from a backup are drawn only with --set network.nodes=2 --set time.duration_s=3600.

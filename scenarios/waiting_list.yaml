@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 # What a waiting list would gain at six points.
-# 'recarga sweep waiting_list' compares them. Queueing theory gives the share of drivers who are served:
+# 'recarga sweep waiting_list' compares three ways to ask. In theory these are served:
 #   one random point   54.5 %   Erlang B with one server
 #   the site           80.8 %   Erlang B with six servers
 #   a place in line    91.6 %   M/M/6 with a fixed patience
