@@ -13,7 +13,7 @@ from tests.deploy.remote_run import remote_run
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
 PROMISES = ("P1", "P2", "P3", "P4", "P5", "P6", "P8", "P9")
-"""P7 and P10 to P14 have no data in remote runs (docs/guides/load_test_running_nodes.md)."""
+"""P7 and P10 to P16 have no data in remote runs (docs/guides/load_test_running_nodes.md)."""
 VIOLATION = 99
 _IDLE_START_S = 20
 """How long the trio takes to become healthy on an idle machine."""

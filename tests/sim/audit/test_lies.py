@@ -52,7 +52,7 @@ def execute_everywhere(run: Path, script: str) -> None:
 
 def test_lies_break_no_promise_and_the_verdict_counts_them(run: Path) -> None:
     report = audit_and_report(run)
-    assert {name for name, promise in report.promises.items() if promise.verdict != "PASS"} == {"P13"}
+    assert {name for name, promise in report.promises.items() if promise.verdict != "PASS"} == {"P13", "P15", "P16"}
     figures = report.run.figures
     assert f"untrue bills {figures['untrue_bill']}, " in (run / "report.html").read_text()
     challenge = report.promises["P14"].challenge

@@ -53,7 +53,7 @@ def doubled(which: str) -> str:
 
 def test_drivers_charge_at_their_partners_and_the_report_has_the_homes_debts(run: Path) -> None:
     report = audit_and_report(run)
-    assert {name for name, promise in report.promises.items() if promise.verdict != "PASS"} == {"P13"}
+    assert {name for name, promise in report.promises.items() if promise.verdict != "PASS"} == {"P13", "P15", "P16"}
     assert "vouched" not in (report.promises["P11"].note or "")
     assert report.operations["meter"].total.accepted
     pairs = {(each.home, each.owner): each for each in report.companies}
@@ -136,7 +136,7 @@ def test_a_sample_of_seeds_breaks_nothing(seed: int) -> None:
     """
     honest = load_scenario(SCENARIO, ["network.companies.0.lies=[]"])
     outcome = play(Task(seed=seed, data=honest.resolved, swarm=True))
-    assert (outcome.verdict, outcome.unchecked) == ("PASS", ["P13"]), outcome.first_failure
+    assert (outcome.verdict, outcome.unchecked) == ("PASS", ["P13", "P15", "P16"]), outcome.first_failure
 
 
 @pytest.mark.long
