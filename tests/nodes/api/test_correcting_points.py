@@ -100,6 +100,7 @@ async def test_another_node_forwards_changes_and_learns_of_retirement_and_compan
             "name": "Sol",
             "address": None,
             "tax_number": None,
+            "party": None,
         }
         await seen(company="Sol", retired_ms=point["retired_ms"], status="INOPERATIVE", maintenance=True)
         assert (await listed(other), await listed(other, "?with_retired=true")) == ([], [point["id"]])
