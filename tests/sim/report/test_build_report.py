@@ -124,7 +124,7 @@ def test_a_killed_run_whose_last_line_is_cut_is_reported_as_invalid(tmp_path: Pa
 def test_promises_without_data_do_not_fail_a_run_but_say_why(tmp_path: Path) -> None:
     promises = _report(one_second(), tmp_path, KEPT | {"P8": BROKEN["P8"]}).promises
     assert {name for name, promise in promises.items() if promise.verdict == "NO DATA"} == {
-        "P3", "P6", "P7", "P8", "P10", "P11", "P12", "P13", "P14",
+        "P3", "P6", "P7", "P8", "P10", "P11", "P12", "P13", "P14", "P15", "P16",
     }  # fmt: skip
     assert promises["P8"].note == "the scenario has no no-shows"
     assert promises["P3"].note == "not checked"

@@ -196,5 +196,5 @@ def test_trips_have_rows_and_reasons_of_their_own(tmp_path: Path) -> None:
     assert '<span class="name">cancel trip</span>' in text
     assert "cancel_trip" not in text
     assert "Outcomes of requested trips, by reason" in text
-    assert "No point nearby is available" in text
+    assert "No suitable point is available" in text
     assert "Outcomes of requested reservations" not in text
