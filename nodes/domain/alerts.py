@@ -40,7 +40,7 @@ class AlertKind(StrEnum):
     MONTH_AHEAD = "month_ahead"
     TOTALS_DIFFER = "totals_differ"
     PARTY_FAILING = "party_failing"
-    """Its subject is an outside party that has taken nothing of some kind for an hour. `fault` says why."""
+    """Its subject is an outside party at which the calls of one module have failed for an hour. `fault` says why."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING)

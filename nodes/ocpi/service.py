@@ -15,10 +15,12 @@ from nodes.ocpi.cdrs import Cdrs
 from nodes.ocpi.client import Client
 from nodes.ocpi.commands import Commands
 from nodes.ocpi.handshake import Handshake
+from nodes.ocpi.lane import Lane
 from nodes.ocpi.outbox import NEXT_CDR, Outbox
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.sessions import Sessions
+from nodes.ocpi.token_pull import TokenPull
 from nodes.ocpi.tokens import Tokens
 from nodes.partners.service import Partners
 from nodes.ports import Web
@@ -58,6 +60,8 @@ class Ocpi:
         self.commands = Commands(core, stations, partners.books, parties, client, publication, self._spawn)
         self.outboxes: dict[str, Outbox] = {}
         self.tasks: set[asyncio.Task[None]] = set()
+        self._lanes: dict[str, dict[str, Lane]] = {}
+        """By party and module: those of its outbox, and the one that pulls its tokens."""
         self._is_running = False
         self._groups: list[tuple[str, str]] = []
         parties.on_connected.add(self._push_all)
@@ -94,14 +98,14 @@ class Ocpi:
 
     def conditions(self, now_ms: int) -> Iterator[Condition]:
         """Yield the parties at which a module has failed for long, and those that have left without all their CDRs."""
-        for name, outbox in self.outboxes.items():
+        for name, lanes in self._lanes.items():
             party = self.parties.by_name[name]
             lacks_cdrs = self.partners.agreements.get(name).sent > party.confirmed
             if party.state is PartyState.UNREGISTERED and lacks_cdrs and now_ms - party.updated_ms >= _FAILING_MS:
                 details = AlertDetails(fault="it has unregistered, and hasn't confirmed all its CDRs")
                 yield Condition(AlertKind.PARTY_FAILING, name, party.updated_ms, details)
                 continue
-            for module, lane in outbox.lanes.items():
+            for module, lane in lanes.items():
                 if lane.failing_since_ms is not None and now_ms - lane.failing_since_ms >= _FAILING_MS:
                     details = AlertDetails(fault=f"{module}: {lane.problem}")
                     yield Condition(AlertKind.PARTY_FAILING, name, lane.failing_since_ms, details)
@@ -137,7 +141,7 @@ class Ocpi:
         return cdrs
 
     def _problems(self, name: str) -> Iterator[tuple[str, str]]:
-        for module, lane in self.outboxes[name].lanes.items() if name in self.outboxes else ():
+        for module, lane in self._lanes.get(name, {}).items():
             if lane.problem is not None:
                 yield module, lane.problem
             elif lane.refused:
@@ -156,7 +160,10 @@ class Ocpi:
         if name not in self.outboxes:
             parts = self.partners.books, self.parties, self.client, self.publication, self.sessions, self.cdrs
             self.outboxes[name] = Outbox(name, self.core, *parts)
-            for lane in self.outboxes[name].lanes.values():
+            pull = TokenPull(name, self.core.clock, self.parties, self.client, self.tokens)
+            self._lanes[name] = self.outboxes[name].lanes | {"tokens": pull.lane}
+            self._spawn(pull.run())
+            for lane in self._lanes[name].values():
                 self._spawn(lane.run())
         self.outboxes[name].catch_up()
 

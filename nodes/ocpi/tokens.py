@@ -9,7 +9,7 @@ from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ocpi import Party, PartyState, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpi import queries
-from nodes.ocpi.messages import Refused, Status, Token, read
+from nodes.ocpi.messages import Refused, Status, Token, read, time_ms
 from nodes.ocpi.parties import Parties
 from nodes.partners.books import Books
 from nodes.responses.record_json import Json
@@ -25,7 +25,7 @@ _SWEPT_AT_ONCE = 500
 
 
 class Tokens:
-    """Its methods raise ``Refused``. The last token that arrives counts, because a party's clock may be wrong."""
+    """Its methods raise ``Refused``. The last token that is pushed counts, because a party's clock may be wrong."""
 
     def __init__(self, core: Core, parties: Parties, books: Books, stations: StationGateway) -> None:
         self._core = core
@@ -58,17 +58,22 @@ class Tokens:
                 raise Refused("the token's country_code, party_id, uid and type must be those of its address")
             if former is None:
                 self._count_one_more(party.id)
-            row = PushedToken(
-                id=key,
-                partner=party.id,
-                registration=party.registration,
-                uid=uid.upper(),
-                type=token.type.upper(),
-                document=token.model_dump_json(exclude_none=True),
-            )
-            self._journal.register(row)
-        if token.type.upper() in CARD_TYPES and (former is None or former.valid) != token.valid:
-            await self._tell_stations(row.uid, is_valid=token.valid)
+            self._save(party, key, token)
+        await self._tell_stations(token, former)
+
+    async def refresh(self, party: Party, token: Token) -> None:
+        """Store a pulled token in place of a pushed one. A push may have overtaken it, so it must be later, or block."""
+        key = self._key(party, token.owner, token.type, token.uid)
+        async with self._locks[party.id]:
+            former = await self._stored(party, key)
+            if former is None:
+                return
+            is_later = time_ms(token.last_updated) > time_ms(former.last_updated)
+            is_blocking = former.valid and not token.valid
+            if not (is_later or is_blocking):
+                return
+            self._save(party, key, token)
+        await self._tell_stations(token, former)
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
         """Return the tokens for a card of the parties that may send drivers."""
@@ -115,9 +120,24 @@ class Tokens:
             raise Refused(f"the node keeps at most {TOKENS_MAX} tokens of one platform", Status.CLIENT_ERROR)
         self._parties.change(name, tokens=count + 1)
 
-    async def _tell_stations(self, id_tag: str, *, is_valid: bool) -> None:
-        """Take an invalid card out of the stations' caches, unless none has ever accepted it as a party's."""
+    def _save(self, party: Party, key: str, token: Token) -> None:
+        row = PushedToken(
+            id=key,
+            partner=party.id,
+            registration=party.registration,
+            uid=token.uid.upper(),
+            type=token.type.upper(),
+            document=token.model_dump_json(exclude_none=True),
+        )
+        self._journal.register(row)
+
+    async def _tell_stations(self, token: Token, former: Token | None) -> None:
+        """Take a card that has become invalid out of the stations' caches, unless none has ever accepted it as a party's."""
+        was_valid = former is None or former.valid
+        if token.type.upper() not in CARD_TYPES or token.valid == was_valid:
+            return
+        id_tag = token.uid.upper()
         if await self._books.read(queries.has_pass, id_tag) and id_tag not in self._stations.registry.cards:
-            status = CardStatus.ACCEPTED if is_valid else CardStatus.BLOCKED
+            status = CardStatus.ACCEPTED if token.valid else CardStatus.BLOCKED
             card = Card(id_tag=id_tag, driver_id=UNKNOWN_DRIVER + id_tag, status=status, created_ms=0)
             self._stations.withdrawals.on_card(card, True)

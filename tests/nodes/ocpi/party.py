@@ -2,7 +2,7 @@
 
 import asyncio
 from base64 import b64encode
-from urllib.parse import unquote, urlsplit
+from urllib.parse import parse_qsl, unquote, urlsplit
 
 import orjson
 
@@ -38,6 +38,10 @@ class Platform:
         self.results = []
         self.asked = []
         self.answers = {}
+        self.listed = []
+        """Its list of tokens, in pages of two."""
+        self.pulls = []
+        """The query of each request for that."""
         self.failures = {}
         self.takes_s = 0
 
@@ -59,8 +63,10 @@ class Platform:
 
     async def serve(self, asked):
         _, module, *ids = map(unquote, urlsplit(asked.url).path.split("/"))
-        if module == "tokens":
+        if module == "tokens" and ids:
             self.asked.append(ids[0])
+        elif module == "tokens":
+            self.pulls.append(dict(parse_qsl(urlsplit(asked.url).query)))
         await asyncio.sleep(min(self.takes_s, asked.timeout_s))
         if self.takes_s >= asked.timeout_s:
             return WebResponse(error="no response")
@@ -79,6 +85,8 @@ class Platform:
             case "credentials":
                 self.secret = body["token"]
                 return envelope(self.credentials())
+            case "tokens" if not ids:
+                return envelope(self.listed[int(self.pulls[-1]["offset"]) :][:2])
             case "tokens" if ids[0] not in self.answers:
                 return envelope(code=2004, status=404)
             case "tokens":

@@ -101,6 +101,19 @@ async def test_odd_addresses_and_bodies(quay):
 
 
 @at_quay
+async def test_odd_lists_of_tokens(quay, caplog):
+    rng = Random(3)
+    north = quay.north
+    await quay.push(north, north.token("CARD"))
+    for _ in range(100):
+        page = mutated({"status_code": 1000, "data": [north.token("CARD", valid=False)]}, rng)
+        north.failures["tokens"] = WebResponse(200, orjson.dumps(page))
+        await asyncio.sleep(900)
+    assert len(north.pulls) > 100
+    assert not [record for record in caplog.records if record.exc_info]
+
+
+@at_quay
 async def test_odd_responses(quay, caplog):
     rng = Random(2)
     north = quay.north

@@ -28,7 +28,7 @@ async def test_a_party_that_hangs_or_fails_at_one_location_delays_no_change(quay
     await quay.ask(ReportFault("cable"))
     assert statuses(quay.north) == ["OUTOFORDER"]
     await asyncio.sleep(3_700)
-    assert "south has taken nothing for an hour; locations: " in str(await quay.do("GET", "/v1/alerts"))
+    assert "south have failed for an hour; locations: " in str(await quay.do("GET", "/v1/alerts"))
     quay.south.takes_s = 0
     await asyncio.sleep(59)
     assert statuses(quay.south) == ["OUTOFORDER"]

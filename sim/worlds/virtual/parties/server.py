@@ -4,7 +4,7 @@ import asyncio
 from base64 import b64encode
 from collections.abc import Callable
 from random import Random
-from urllib.parse import unquote, urlsplit
+from urllib.parse import parse_qsl, unquote, urlsplit
 
 import orjson
 
@@ -71,15 +71,16 @@ class PartyServer:
             return _response(2000, http_status=401)
         delay_s = self._rng.uniform(*(_SLOW_S if fault == "slow" else _LATENCY_S))
         is_answered = fault != "loses_responses" and delay_s < asked.timeout_s
-        _, module, *ids = map(unquote, urlsplit(asked.url).path.split("/"))
-        body = orjson.loads(asked.body or b"null")
+        url = urlsplit(asked.url)
+        _, module, *ids = map(unquote, url.path.split("/"))
+        body = dict(parse_qsl(url.query)) if asked.body is None else orjson.loads(asked.body)
         outcome, response = ("failed", _response(3000)) if fault == "fails" else self._handle(module, ids, body)
         self._note("received", module=module, ids=ids, body=body, outcome=outcome, is_answered=is_answered)
         await asyncio.sleep(delay_s if is_answered else asked.timeout_s)
         return response if is_answered else WebResponse(error="no response in time")
 
     def _handle(self, module: str, ids: list[str], body: Json) -> tuple[str, WebResponse]:
-        """Return the outcome for the record, and the response."""
+        """Return the outcome for the record, and the response. The ``body`` of a GET is its query."""
         data: object = None
         match module:
             case "versions":
@@ -87,6 +88,8 @@ class PartyServer:
             case "details":
                 urls = {name: f"{self.origin}/{name}" for name in _MODULES}
                 data = {"endpoints": [{"identifier": name, "role": _MODULES[name], "url": urls[name]} for name in urls]}
+            case "tokens" if not ids:
+                data = list(self.tokens.values())[int(body["offset"]) :][: int(body["limit"])]
             case "tokens":
                 return "taken", self._authorize(ids[0])
             case "sessions":
