@@ -5,6 +5,7 @@ import shutil
 from collections.abc import Callable, Container, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from itertools import chain
 from pathlib import Path
 from typing import NamedTuple
 
@@ -14,6 +15,7 @@ from nodes.domain.alerts import DOUBTS, Alert, AlertDetails, AlertKind, Conditio
 from nodes.domain.billing.bill import Bill
 from nodes.domain.billing.rules import unpriced_wh
 from nodes.domain.ids import point_of
+from nodes.domain.point import Point
 from nodes.domain.stations.station import Registration, Station
 from nodes.domain.tariffs.catalog import name_in
 from nodes.domain.tariffs.pricing import gap
@@ -63,6 +65,8 @@ Key = tuple[AlertKind, str]
 """Kind and subject: each has at most one alert."""
 _RECOVERED = 1.2
 """A disk's alert closes at this multiple of the free space at which it opens, so that it doesn't flap."""
+_CHECKED_AT_ONCE = 1_000
+"""Stations or points. They take about 5 ms."""
 
 
 class Conditions:
@@ -92,15 +96,32 @@ class Conditions:
         self._started_ms = started_ms
         self._archiver = archiver
 
-    def present(self, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
-        """Yield all problems. Those that have an alert (``known``) last until they are certainly over."""
+    async def suspects(self, known: Mapping[Key, Alert], now_ms: int) -> set[str]:
+        """Return the ids of the stations and points that have a problem or an alert. Requests are served meanwhile."""
+        of_stations = (
+            self._of_station(each, known, now_ms) for each in list(self._stations.registry.stations.values())
+        )
+        of_points = (self._of_point(each, known, now_ms) for each in self._node_actor.points())
+        found: set[str] = set()
+        for number, conditions in enumerate(chain(of_stations, of_points), 1):
+            found.update(condition.subject for condition in conditions)
+            if number % _CHECKED_AT_ONCE == 0:
+                await asyncio.sleep(0)
+        return found.union(subject for _, subject in known)
+
+    def present(
+        self, known: Mapping[Key, Alert], now_ms: int, only: Container[str] | None = None
+    ) -> Iterator[Condition]:
+        """Yield all problems; of stations and points, ``only`` those of these.
+
+        Those that have an alert (``known``) last until they are certainly over.
+        """
         for station in self._stations.registry.stations.values():
-            yield from self._offline(station, known, now_ms)
-            if reports := [each for each in station.unassigned if each.bill_id is None]:
-                energy_wh = sum(each.energy_wh or 0 for each in reports)
-                details = AlertDetails(station_id=station.id, reports=len(reports), energy_wh=energy_wh)
-                yield Condition(AlertKind.UNBILLED_ENERGY, station.id, now_ms, details)
-        yield from self._of_points(known, now_ms)
+            if only is None or station.id in only:
+                yield from self._of_station(station, known, now_ms)
+        for point in self._node_actor.points():
+            if only is None or point.id in only:
+                yield from self._of_point(point, known, now_ms)
         state = self._archiver.state
         failure = self._archiver.failure
         if failure is not None:
@@ -165,6 +186,13 @@ class Conditions:
                 details = AlertDetails(free_bytes=free_bytes, total_bytes=total_bytes)
                 yield Condition(AlertKind.DISK_FILLING, subject, now_ms, details)
 
+    def _of_station(self, station: Station, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        yield from self._offline(station, known, now_ms)
+        if reports := [each for each in station.unassigned if each.bill_id is None]:
+            energy_wh = sum(each.energy_wh or 0 for each in reports)
+            details = AlertDetails(station_id=station.id, reports=len(reports), energy_wh=energy_wh)
+            yield Condition(AlertKind.UNBILLED_ENERGY, station.id, now_ms, details)
+
     def _offline(self, station: Station, known: Container[Key], now_ms: int) -> Iterator[Condition]:
         actor = self._stations.actors.get(station.id)
         if station.registration is not Registration.ACCEPTED or (actor is not None and actor.connection is not None):
@@ -179,28 +207,27 @@ class Conditions:
             details = AlertDetails(station_id=station.id, last_seen_ms=station.last_seen_ms)
             yield Condition(AlertKind.STATION_OFFLINE, station.id, since_ms, details)
 
-    def _of_points(self, known: Container[Key], now_ms: int) -> Iterator[Condition]:
-        for point in self._node_actor.points():
-            if point.spec.retired_ms is not None:
-                continue
-            station_id, connector = self._stations.registry.connectors.get(point.id, (None, 0))
-            fault = public_fault(point.fault)
-            if fault is None and station_id is not None and point.session is not None:
-                # A point gets its station's fault only after the charge. After a restart, states are unknown at first.
-                status = self._stations.actor(station_id).status
-                is_unknown = connector not in status and (AlertKind.FAULT, point.id) in known
-                if is_unknown or "Faulted" in (status.get(connector), status.get(0)):
-                    fault = "station: Faulted"
-            if fault is not None:
-                details = AlertDetails(station_id=station_id, point_name=point.spec.name, fault=fault)
-                yield Condition(AlertKind.FAULT, point.id, now_ms, details)
-            if (slot := self._power.slot(point.id)) is not None and (slot.allotment.disobeys or slot.problem):
-                site_id = self._power.by_point[point.id].limits.site.id
-                details = AlertDetails(station_id=station_id, point_name=point.spec.name, site_id=site_id)
-                if slot.allotment.disobeys:
-                    yield Condition(AlertKind.POWER_LIMIT_IGNORED, point.id, now_ms, details)
-                else:
-                    yield Condition(AlertKind.SITE_PROBLEM, point.id, now_ms, replace(details, fault=slot.problem))
+    def _of_point(self, point: Point, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        if point.spec.retired_ms is not None:
+            return
+        station_id, connector = self._stations.registry.connectors.get(point.id, (None, 0))
+        fault = public_fault(point.fault)
+        if fault is None and station_id is not None and point.session is not None:
+            # A point gets its station's fault only after the charge. After a restart, states are unknown at first.
+            status = self._stations.actor(station_id).status
+            is_unknown = connector not in status and (AlertKind.FAULT, point.id) in known
+            if is_unknown or "Faulted" in (status.get(connector), status.get(0)):
+                fault = "station: Faulted"
+        if fault is not None:
+            details = AlertDetails(station_id=station_id, point_name=point.spec.name, fault=fault)
+            yield Condition(AlertKind.FAULT, point.id, now_ms, details)
+        if (slot := self._power.slot(point.id)) is not None and (slot.allotment.disobeys or slot.problem):
+            site_id = self._power.by_point[point.id].limits.site.id
+            details = AlertDetails(station_id=station_id, point_name=point.spec.name, site_id=site_id)
+            if slot.allotment.disobeys:
+                yield Condition(AlertKind.POWER_LIMIT_IGNORED, point.id, now_ms, details)
+            else:
+                yield Condition(AlertKind.SITE_PROBLEM, point.id, now_ms, replace(details, fault=slot.problem))
 
 
 _OF_PARTNERS = {
@@ -209,7 +236,7 @@ _OF_PARTNERS = {
     AlertKind.CARD_CLAIMED_TWICE: "{subject} and another company claim the same card, which is refused",
     AlertKind.MONTH_AHEAD: "The {details.fault}",
     AlertKind.TOTALS_DIFFER: "The totals with {subject} differ: {details.fault}",
-    AlertKind.PARTY_FAILING: "The outside party {subject} has taken nothing for an hour; {details.fault}",
+    AlertKind.PARTY_FAILING: "Calls to the outside party {subject} have failed for an hour; {details.fault}",
 }
 
 

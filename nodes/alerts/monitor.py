@@ -115,7 +115,7 @@ class AlertMonitor:
 
     async def read(self) -> list[Json]:
         """Check now, and return the open alerts when they are durable. Raises ``StoreError``."""
-        self._check()
+        await self._check()
         items = [self._json(each) for each in self.open_alerts()]
         await self._journal.flushed()
         return items
@@ -124,16 +124,17 @@ class AlertMonitor:
         while True:
             if measure is not None:
                 await measure()
-            self._check()
+            await self._check()
             self._announce()
             await self._clock.sleep_s(self._limits.alert_check_s)
 
-    def _check(self) -> None:
+    async def _check(self) -> None:
+        suspects = await self.conditions.suspects(self._alerts, self._clock.now_ms())
         if self._is_stopped:
             return
         now_ms = self._clock.now_ms()
         gone = dict(self._alerts)
-        for kind, subject, since_ms, details in self.conditions.present(self._alerts, now_ms):
+        for kind, subject, since_ms, details in self.conditions.present(self._alerts, now_ms, suspects):
             gone.pop((kind, subject), None)
             self._open(kind, subject, since_ms, details)
         for alert in gone.values():

@@ -8,6 +8,7 @@ from typing import Any
 import orjson
 import pytest
 
+from nodes.alerts import conditions
 from nodes.alerts.conditions import Disk
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.stations.station import Registration, Station
@@ -43,6 +44,20 @@ class _Receiver:
 
 async def _open(place: VirtualSite, kind: str) -> dict[str, Any]:
     return {each["subject"]: each for each in await place.node.alerts.read() if each["kind"] == kind}
+
+
+def test_a_long_check_lets_requests_in_and_reports_nothing_that_they_have_mended(tmp_path, monkeypatch):
+    async def story(place):
+        monkeypatch.setattr(conditions, "_CHECKED_AT_ONCE", 1)
+        for point_id in (POINT, ELSEWHERE):
+            await place.ask(ReportFault("broken"), point_id)
+        reading = asyncio.create_task(_open(place, "fault"))
+        for _ in range(5):  # two stations and three points
+            await asyncio.sleep(0)
+        place.node.actor.point(POINT).fault = None
+        assert set(await reading) == {ELSEWHERE}
+
+    play(tmp_path, story)
 
 
 def test_a_station_is_offline_after_five_minutes_and_until_it_connects(tmp_path: Path) -> None:
