@@ -79,8 +79,6 @@ def check_energy(audit_input: AuditInput, findings: Findings) -> None:
 
 def _is_unvouched(audit_input: AuditInput, row: SessionRow) -> bool:
     """Whether a partner's card has charged although its home was down or the agreement had ended, so that no driver is known."""
-    if row.driver_id == f"card:{row.id_tag}" and row.id_tag in audit_input.parties.drivers:
-        return True  # an outside party may also have refused it
     companies = audit_input.companies
     stations = audit_input.stations
     if (
@@ -91,6 +89,15 @@ def _is_unvouched(audit_input: AuditInput, row: SessionRow) -> bool:
     ):
         return False
     return companies.homes[stations.cards[row.id_tag]] != companies.nodes[companies.cards[row.id_tag]]
+
+
+def _may_be_refused(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
+    """Whether no driver pays because an outside party may have refused its card, or wasn't reached about it."""
+    if row.driver_id != f"card:{row.id_tag}" or row.id_tag not in audit_input.parties.drivers:
+        return False
+    listed_s = audit_input.parties.whitelisted_s(row.id_tag)
+    listed_ms = None if listed_s is None else audit_input.history.metadata.civil_ms(round(listed_s * 1e9))
+    return listed_ms is None or transaction.start_ms - transaction.clock_skew_ms <= listed_ms
 
 
 def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
@@ -169,7 +176,8 @@ def _check(
         violated("billed-less" if rows else "not-billed", f"but {billed_wh or 'no'} Wh are billed")
     driver = stations.driver_of(transaction)
     for row in paying:
-        is_unknown = _is_unvouched(audit_input, row) or _may_be_next_car(audit_input, transaction, row)
+        is_unvouched = _is_unvouched(audit_input, row) or _may_be_refused(audit_input, transaction, row)
+        is_unknown = is_unvouched or _may_be_next_car(audit_input, transaction, row)
         if driver is not None and audit_input.parties.name_of(row.driver_id) != driver and not is_unknown:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
 

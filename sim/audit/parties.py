@@ -4,6 +4,7 @@ Each line has ``type``, ``party``, ``node`` and ``at_s``. The types, with their 
 
 - ``driver``: ``id``, the ``uid`` of the token, and its ``whitelist``, which is ``NEVER`` if it isn't pushed.
 - ``consent``: the party has allowed a charge of ``uid`` under a ``reference``.
+- ``listed``: the node has confirmed the valid token ``uid``.
 - ``blocked``: the node has confirmed that ``uid`` is invalid, at ``node_ms`` by its clock.
 - ``received``: a call with ``module``, ``ids`` and ``body``. Its ``outcome`` is ``taken``, ``refused`` or ``failed``.
   Unless it ``is_answered``, the node hasn't learnt that.
@@ -64,6 +65,14 @@ class Parties:
         """Return the driver behind a pass; any other id as it is."""
         row = self.passes.get(driver_id)
         return driver_id if row is None else self.drivers.get(row.uid, driver_id)
+
+    def whitelisted_s(self, uid: str) -> float | None:
+        """Return from when a node had to accept a card without asking; None: not without a break until the run's end."""
+        lines = [line for connection in self.connections for line in connection.lines if line.get("uid") == uid]
+        listed_s: list[float] = [line["at_s"] for line in lines if line["type"] == "listed"]
+        is_blocked = any(line["type"] == "blocked" for line in lines)
+        needs_no_question = any(line.get("whitelist") in ("ALWAYS", "ALLOWED") for line in lines)
+        return listed_s[0] if len(listed_s) == 1 and needs_no_question and not is_blocked else None
 
 
 def read_parties(folder: Path, databases: dict[str, Database]) -> Parties:

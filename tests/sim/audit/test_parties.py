@@ -86,7 +86,7 @@ def test_the_same_seed_gives_the_same_record(played, tmp_path):
         ("statement", None, lambda line: line.update(owed=[]), "statement-differs"),
         ("consent", None, lambda line: line.update(reference="other"), "no-consent"),
         ("driver", None, lambda line: line.update(whitelist="NEVER"), "no-consent"),
-        ("blocked", None, lambda line: line.update(node_ms=0), "no-consent"),
+        ("listed", None, lambda line: line.update(type="blocked", node_ms=0), "no-consent"),
         ("received", "sessions", lambda line: line["body"].update(status="ACTIVE"), "state-not-sent"),
         ("received", "locations", lambda line: line.update(outcome="failed"), "state-not-sent"),
     ],
@@ -109,6 +109,19 @@ def test_a_session_that_reaches_another_party_is_found(run):
 def test_a_charge_under_another_drivers_pass_is_found(run):
     execute(run, "server1", "update ocpi_pass set uid = (select min(uid) from ocpi_pass)")
     assert violations(run, "P11") == {"wrong-driver"}
+
+
+@pytest.mark.parametrize(("whitelist", "expected"), [("ALWAYS", {"wrong-driver"}), ("NEVER", set())])
+def test_a_card_that_needs_no_question_must_be_billed_to_its_party(run, whitelist, expected):
+    execute(
+        run,
+        "server1",
+        "update session set driver_id = 'card:' || id_tag where driver_id like '%@%' and id_tag in (select uid from ocpi_pass)",
+    )
+    drivers = [line | {"whitelist": whitelist} for line in read_lines(run) if line["type"] == "driver"]
+    listed = [line | {"type": "listed", "at_s": 0} for line in drivers]
+    (run / "parties.jsonl").write_text("\n".join(map(json.dumps, drivers + listed)))
+    assert violations(run, "P11") == expected
 
 
 @pytest.mark.long

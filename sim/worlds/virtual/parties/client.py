@@ -169,7 +169,9 @@ class PartyClient:
         if await self._call("PUT", path, token, self._secret) is None:
             return False
         del self._due[0]
-        if not token["valid"]:
+        if token["valid"]:
+            self.note("listed", uid=token["uid"])
+        else:
             self.note("blocked", uid=token["uid"], node_ms=self._hosts[self.node_id].clock.now_ms())
         return True
 
