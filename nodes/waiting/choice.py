@@ -147,10 +147,8 @@ class Chooser:
         if booked or not taken:
             return refusal_answer([*booked, *reasons, NoPointFits()][0], None)
         until_ms = _wait_until_ms(wish, window, now_ms)
-        if until_ms <= now_ms and wish.point_id is not None:
-            return refusal_answer(taken[0], None)
         if until_ms <= now_ms:
-            return problem(PROBLEM_TYPES["site-full"], f"no point of {wish.site_id} is free for all of that time")
+            return _not_free(wish, taken[0])
         line = self._entries.line
         if len(line.entries) >= MAX_ENTRIES or len(line.of_driver(wish.driver_id)) >= MAX_DRIVER_ENTRIES:
             detail = f"a driver has at most {MAX_DRIVER_ENTRIES} waiting entries, and a node {MAX_ENTRIES:,}"
@@ -160,6 +158,16 @@ class Chooser:
             if not isinstance(refusal, TAKEN):  # it may fit later without a change of the point, which needs a timer
                 self._node_actor.actors[point.id].reprice()
         return Answer(202, json_bytes(self._entries.shown(entry)), location=f"/v1/waiting/{entry.id}")
+
+
+def _not_free(wish: ReserveAny, refusal: Refusal) -> Answer:
+    """Return the refusal of a driver who doesn't wait, or can't any more."""
+    if wish.point_id is not None:
+        return refusal_answer(refusal, None)
+    detail = f"no point of {wish.site_id} is free for all of that time"
+    if wish.wait:
+        detail += ", and wait_until_ms has passed; its default is the window's middle"
+    return problem(PROBLEM_TYPES["site-full"], detail)
 
 
 def _wait_until_ms(wish: ReserveAny, window: Window, now_ms: int) -> int:

@@ -106,7 +106,8 @@ async def test_an_entry_expires_in_the_middle_of_its_window_or_after_four_hours(
     await yard.fill()
     assert (await yard.wait("ana"))["wait_until_ms"] == hours(4.5, 9)["start_ms"]
     assert (await yard.wait("bia", wait_until_ms=DAY["end_ms"] + HOUR))["wait_until_ms"] == DAY["end_ms"]
-    assert (await yard.ask("caio", wait=True, wait_until_ms=1))["problem"] == "site-full"
+    too_late = await yard.ask("caio", wait=True, wait_until_ms=1)
+    assert (too_late["problem"], "wait_until_ms has passed" in too_late["detail"]) == ("site-full", True)
     for point_id in (POINT, SECOND):
         await yard.send(point_id, PlugIn(f"parked-{point_id}", duration_s=6 * 3_600))
     entry = await yard.wait("dora", duration_s=600)
