@@ -46,7 +46,7 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.transaction_rules import transaction_of
-from nodes.domain.waiting.rules import bookings
+from nodes.domain.waiting.rules import LookAgain, bookings
 from nodes.errors import DeadlineExceeded, StoreError, StoreFailed
 from nodes.ports import Buggify, Clock
 from nodes.requests.request import is_command, is_query
@@ -204,10 +204,10 @@ class PointActor:
         """Book the oldest entries that fit."""
         retries_ms = []
         for booking in bookings(self.point, now_ms) if self.point.line.entries else ():
-            if not isinstance(booking, int):
+            if isinstance(booking, LookAgain):
+                retries_ms.append(booking.at_ms)
+            else:
                 self._change([booking], now_ms, None)
-            elif booking > now_ms:
-                retries_ms.append(booking)
         self._line_ms = min(retries_ms, default=None)
 
     def _answer(self, envelope: Envelope, now_ms: int) -> None:

@@ -1,6 +1,5 @@
 """Bodies and responses of the operators' routes. A location has the members and values of OCPI 2.2.1, unless noted."""
 
-from ipaddress import ip_address
 from typing import Annotated, Any, Literal, Self
 from urllib.parse import urlsplit
 
@@ -10,6 +9,7 @@ from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.ocpi import origin_of
 from nodes.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime
+from nodes.util.process import is_this_machine
 
 EVSES_MAX = 500
 """Of one location, removed ones included."""
@@ -19,16 +19,9 @@ def _origin(text: str) -> str:
     origin = origin_of(text)
     if origin is None or urlsplit(text).path.strip("/") or "?" in text:
         raise ValueError("expected https://host or https://host:port, without a path")
-    if origin.startswith("http:") and not _is_loopback(urlsplit(origin).hostname or ""):
+    if origin.startswith("http:") and not is_this_machine(urlsplit(origin).hostname or ""):
         raise ValueError("expected https; plain HTTP would show the tokens, and is for this machine only")
     return origin
-
-
-def _is_loopback(host: str) -> bool:
-    try:
-        return ip_address(host).is_loopback
-    except ValueError:
-        return host == "localhost"
 
 
 def _text(chars_max: int) -> Any:

@@ -16,7 +16,7 @@ import aiosmtplib
 from nodes.domain.mail import ADDRESS_PATTERN
 from nodes.errors import ConfigError
 from nodes.ports import Letter, MailFailure
-from nodes.util.process import is_loopback
+from nodes.util.process import is_this_machine
 
 _PORTS = {"smtp": 587, "smtps": 465}
 _REPLY_CHARS_MAX = 200
@@ -123,7 +123,7 @@ def read_mailer(url: str | None, sender: str | None, password: str | None) -> Sm
         host=host,
         port=port,
         has_implicit_tls=scheme == "smtps",
-        needs_starttls=scheme == "smtp" and not _is_local(host),
+        needs_starttls=scheme == "smtp" and not is_this_machine(host),
         user=user,
         password=password,
         sender_name=name,
@@ -142,10 +142,3 @@ def _parse_url(url: str) -> tuple[str, str | None, str, int]:
         if parts.scheme in _PORTS and re.fullmatch(r"[\w.:-]+", host) and parts.port != 0 and not has_more:
             return parts.scheme, unquote(parts.username or "") or None, host, parts.port or _PORTS[parts.scheme]
     raise ConfigError("--mail-url: expected smtp://[user@]host[:port] or smtps://[user@]host[:port]")
-
-
-def _is_local(host: str) -> bool:
-    try:
-        return is_loopback(host)
-    except ConfigError:  # a name
-        return False

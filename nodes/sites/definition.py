@@ -248,7 +248,9 @@ def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = No
         findings.append(Finding(("id",), f"expected {site_id!r} or no id, found {found(definition.id)}"))
     if schedulers is not None:
         findings += scheduler_findings(site, schedulers)
-    return findings or (site.has_limit and list(_share_findings(site))) or site
+    if site.has_limit and not findings:
+        findings += _share_findings(site)
+    return findings or site
 
 
 def scheduler_findings(site: Site, own: Collection[str]) -> list[Finding]:

@@ -47,6 +47,14 @@ def is_loopback(host: str) -> bool:
         raise ConfigError(f"host: expected an IP address, got {host!r}") from error
 
 
+def is_this_machine(host: str) -> bool:
+    """As ``is_loopback``, for a host that may be any name."""
+    try:
+        return is_loopback(host)
+    except ConfigError:
+        return False
+
+
 def check_exposure(host: str, advice: str, *, is_guarded: bool = False) -> None:
     """Raise ``ConfigError`` for an invalid address, and for any but a loopback one unless ``is_guarded``.
 

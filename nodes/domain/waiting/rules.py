@@ -2,6 +2,7 @@
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
+from typing import NamedTuple
 
 from nodes.domain.calendar import Window
 from nodes.domain.commands import Reserve, ReserveAny
@@ -30,6 +31,12 @@ TAKEN = (WindowTaken, PointOccupied)
 """The refusals of a point that could serve a request if it were free."""
 
 
+class LookAgain(NamedTuple):
+    """An entry finds its time free, and may fit at that time without a change of the point."""
+
+    at_ms: int
+
+
 def suits(point: Point, wish: ReserveAny | WaitingEntry) -> bool:
     """Whether a point is among those that were asked for."""
     if wish.point_id is not None:
@@ -51,19 +58,16 @@ def reserve_any(point: Point, command: ReserveAny, now_ms: int) -> ReservationRe
     return reserved
 
 
-def bookings(point: Point, now_ms: int) -> Iterator[ReservationReserved | int]:
-    """Yield a reservation for each entry that fits, oldest first. The caller applies each before it takes the next.
-
-    For an entry that finds its time free, and may fit later without a change of the point, yield when to look again.
-    """
+def bookings(point: Point, now_ms: int) -> Iterator[ReservationReserved | LookAgain]:
+    """Yield a reservation for each entry that fits, oldest first. The caller applies each before it takes the next."""
     for entry, window in _with_free_time(point, now_ms):
         if _is_held_back(point, window.start_ms, now_ms):
             continue
         reserved = _reserve(point, entry, window, now_ms)
         if isinstance(reserved, ReservationReserved):
             yield replace(reserved, entry_id=entry.id)
-        elif (later_ms := _retry_ms(point, reserved, window, now_ms)) is not None:
-            yield later_ms
+        elif (later_ms := _retry_ms(point, reserved, window, now_ms)) is not None and later_ms > now_ms:
+            yield LookAgain(later_ms)
 
 
 def _retry_ms(point: Point, refusal: Refusal, window: Window, now_ms: int) -> int | None:

@@ -25,7 +25,7 @@ TODAY = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
 class NoSuchUser:
     """A mail server's handler that refuses every recipient."""
 
-    async def handle_RCPT(self, *_: object) -> str:  # noqa: N802
+    async def handle_RCPT(self, *_: object) -> str:  # noqa: N802 - aiosmtpd's name
         return "550 no such <b>user</b>"
 
 
