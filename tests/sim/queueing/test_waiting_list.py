@@ -42,7 +42,8 @@ def test_the_formulas_give_the_documented_values():
 @pytest.mark.long
 @pytest.mark.parametrize("asks_for", SERVED)
 @pytest.mark.parametrize(
-    ("vehicles", "tolerance"), [(600, 0.05), pytest.param(20_000, 0.015, marks=pytest.mark.nightly)]
+    ("vehicles", "tolerance"),
+    [(600, 0.05), pytest.param(20_000, 0.015, marks=[pytest.mark.nightly, pytest.mark.timeout(3_600)])],
 )
 def test_as_many_are_served_as_theory_says(tmp_path, asks_for, vehicles, tolerance):
     changes = [f"fleet.classes.0.asks_for={asks_for}", f"time.duration_s={round(vehicles / PER_HOUR * 3_600)}"]
