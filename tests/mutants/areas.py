@@ -124,6 +124,27 @@ AREAS = [
         tests=["tests/nodes/partners/test_*.py"],
     ),
     Area(
+        "ocpi",
+        sources=[
+            "nodes/ocpi/cards.py",
+            "nodes/ocpi/client.py",
+            "nodes/ocpi/commands.py",
+            "nodes/ocpi/handshake.py",
+            "nodes/ocpi/outbox.py",
+            "nodes/ocpi/parties.py",
+            "nodes/ocpi/sessions.py",
+            "nodes/ocpi/token*.py",
+            "nodes/ocpi/routes/transport.py",
+        ],
+        tests=["tests/nodes/ocpi/test_*.py"],
+    ),
+    Area(
+        "waiting",
+        sources=["nodes/waiting/choice.py", "nodes/waiting/entries.py", "nodes/domain/waiting/*.py"],
+        tests=["tests/nodes/waiting/test_*.py"],
+    ),
+    Area("mail", sources=["nodes/mail/*.py", "nodes/domain/mail.py"], tests=["tests/nodes/mail/test_*.py"]),
+    Area(
         "series",
         sources=["nodes/series/*.py"],
         tests=[

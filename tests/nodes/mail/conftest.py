@@ -8,8 +8,10 @@ from tests.nodes.stations.virtual_site import VirtualSite
 
 
 @pytest.fixture
-def mailer(monkeypatch: pytest.MonkeyPatch) -> FakeMailer:
+def mailer(monkeypatch, caplog):
+    """The sender only logs its own errors, so they are looked for afterwards."""
     fake = FakeMailer()
     monkeypatch.setattr(VirtualSite, "mailer", fake)
     monkeypatch.setattr(Garage, "mailer", fake)
-    return fake
+    yield fake
+    assert not [record.exc_info for record in caplog.get_records("call") if record.exc_info]

@@ -1,9 +1,12 @@
 """Who may read and change a contact, and what it may hold."""
 
+import asyncio
+
 import pytest
 
 from nodes.requests.principal import Role
 from tests.nodes.attacks.network import network
+from tests.nodes.ocpi.quay import at_quay
 from tests.nodes.running import ok, running_node
 
 ANA = "/v1/contacts/ana"
@@ -37,3 +40,12 @@ async def test_drivers_change_only_their_own_language_and_kinds_at_any_node(tmp_
             assert (await ana.send("PATCH", ANA + query, {"language": "pt"})).status == 200
             contact = (await ana.get(ANA + query)).body
             assert (contact["email"], contact["language"]) == ("ana@works.example", "pt")
+
+
+@at_quay
+async def test_a_change_is_confirmed_only_when_it_is_on_disk(quay):
+    with quay.stalled_disk():
+        changing = asyncio.create_task(quay.do("PATCH", "/v1/contacts/ana", {"language": "pt"}))
+        await asyncio.sleep(1)
+        assert not changing.done()
+    assert (await changing)["language"] == "pt"

@@ -6,7 +6,7 @@ from types import SimpleNamespace
 
 import pytest
 
-from nodes.domain.commands import Cancel, Reserve, ReserveAny, ReserveNow
+from nodes.domain.commands import Cancel, ChangePoint, Meter, PlugIn, Reserve, ReserveAny, ReserveNow
 from nodes.errors import DriverBlocked
 from nodes.history.personal_data import export_driver
 from nodes.mail import sender
@@ -15,6 +15,7 @@ from tests.nodes.alerts.alerting import alerts
 from tests.nodes.history.erasures import columns_with, erase, progress
 from tests.nodes.mail.mailing import HOUR_MS, booked_from_line, give_address, play
 from tests.nodes.sites import garage as sites
+from tests.nodes.stations import virtual_site
 from tests.nodes.stations.virtual_site import POINT, START_MS
 
 DOWN = MailFailure("no usable connection")
@@ -109,6 +110,56 @@ def test_mails_about_later_days_leave_half_of_the_hourly_limit_to_urgent_ones(tm
     play(tmp_path, story)
 
 
+@pytest.mark.parametrize(("failure", "receivers"), [(GONE, ["ana@home.example"]), (None, ["ana@works.example"])])
+def test_an_address_that_changes_during_a_mail_gets_it_only_if_the_old_one_fails(tmp_path, mailer, failure, receivers):
+    async def story(place):
+        mailer.failures[give_address(place)] = failure
+        mailer.takes_s = 10
+        await booked_from_line(place)
+        place.node.mail.change_contact("ana", email="ana@home.example")
+        await asyncio.sleep(60)
+        assert ([letter.to for letter in mailer.letters], last_error(place)) == (receivers, None)
+
+    play(tmp_path, story)
+
+
+def test_final_refusals_open_no_alert(tmp_path, mailer):
+    async def story(place):
+        mailer.failures[give_address(place)] = GONE
+        for in_h in (24, 30):
+            await booked_from_line(place, in_h=in_h)
+            await asyncio.sleep(1_000)
+        assert (len(mailer.attempts), await alerts(place, "mail_failing")) == (2, [])
+
+    play(tmp_path, story)
+
+
+def test_a_mail_that_is_cancelled_during_the_wait_for_the_disk_does_not_leave_in_place_of_the_next(tmp_path, mailer):
+    async def story(place):
+        first, second = [await booked_from_line(place, in_h=in_h) for in_h in (24, 30)]
+        with place.stalled_disk():
+            give_address(place)
+            await asyncio.sleep(1)
+            cancelling = asyncio.create_task(place.ask(Cancel(first)))
+            await asyncio.sleep(1)
+        await asyncio.gather(cancelling, asyncio.sleep(1))
+        assert [letter.key for letter in mailer.letters] == [f"{second}/booked"]
+
+    play(tmp_path, story)
+
+
+def test_a_process_whose_lease_is_valid_sends(tmp_path, mailer):
+    async def story(place):
+        await booked_from_line(place)
+        place.node.lease = SimpleNamespace(is_valid=True)
+        give_address(place)
+        await asyncio.sleep(1)
+        place.node.lease = None
+        assert mailer.kinds == ["booked"]
+
+    play(tmp_path, story)
+
+
 def test_a_hanging_server_delays_no_booking(tmp_path, mailer):
     async def story(place):
         give_address(place)
@@ -163,6 +214,7 @@ def test_a_mail_that_cannot_be_made_stops_no_other(tmp_path, mailer, monkeypatch
             await booked_from_line(place)
         await booked_from_line(place, in_h=30)
         assert "could not be made" in caplog.text and mailer.kinds == ["booked"] * 2
+        caplog.clear()
 
     play(tmp_path, story)
 
@@ -176,8 +228,7 @@ def test_a_node_without_a_mailer_keeps_contacts_and_observes_nothing(tmp_path):
     play(tmp_path, story)
 
 
-@pytest.mark.usefixtures("mailer")
-def test_old_rows_are_deleted_unless_their_booking_lasts(tmp_path):
+def test_old_rows_are_deleted_unless_their_booking_lasts(tmp_path, mailer):
     async def story(place):
         give_address(place)
         lasting = await booked_from_line(place, in_h=30 * 24)
@@ -187,8 +238,38 @@ def test_old_rows_are_deleted_unless_their_booking_lasts(tmp_path):
         await place.ask(Cancel(recent))
         last = await booked_from_line(place)
         assert {row["booking_id"] for row in await exported(place, "sent_mail")} == {lasting, recent, last}
+        assert mailer.kinds == ["booked"] * 4
 
     play(tmp_path, story)
+
+
+def test_a_car_that_stays_for_over_a_week_is_told_once(tmp_path, mailer):
+    async def story(place):
+        give_address(place)
+        await place.ask(ChangePoint(terms=(("max_window_s", 30 * 86_400),)))
+        await place.ask(Cancel(await booked_from_line(place)))
+        session = await place.ask(PlugIn("ana", duration_s=10 * 86_400))
+        await asyncio.sleep(600)
+        await place.ask(Meter(session["id"], 1_000, state="idle"))
+        await asyncio.sleep(8 * 86_400)
+        await booked_from_line(place, in_h=5 * 24)
+        await asyncio.sleep(1)
+        assert mailer.kinds == ["booked", "full", "booked"]
+        assert len(await exported(place, "sent_mail")) == 2
+
+    play(tmp_path, story)
+
+
+def test_a_no_show_is_not_announced_while_the_station_is_offline(tmp_path, mailer):
+    async def story(place):
+        give_address(place)
+        box = await place.box()
+        await place.ask(ReserveNow("ana", 3_600))
+        box.disconnect()
+        await asyncio.sleep(1_000)
+        assert mailer.attempts == []
+
+    virtual_site.play(tmp_path, story)
 
 
 @pytest.mark.parametrize("table", ["contact", "waiting_entry", "sent_mail"])

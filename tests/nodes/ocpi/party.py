@@ -31,11 +31,15 @@ class Platform:
         self.owner = owner
         self.role = role
         self.version = version
+        self.modules = dict(MODULES)
+        """Its side of each."""
         self.secret = None
         """With which it calls the node."""
         self.objects = {"locations": {}, "tariffs": {}, "sessions": {}}
         self.cdrs = []
         self.results = []
+        self.called = []
+        """The module of each call."""
         self.asked = []
         self.answers = {}
         self.listed = []
@@ -63,6 +67,7 @@ class Platform:
 
     async def serve(self, asked):
         _, module, *ids = map(unquote, urlsplit(asked.url).path.split("/"))
+        self.called.append(module)
         if module == "tokens" and ids:
             self.asked.append(ids[0])
         elif module == "tokens":
@@ -79,7 +84,7 @@ class Platform:
             case "versions":
                 return envelope([{"version": self.version, "url": f"{self.base}/details"}])
             case "details":
-                sides = MODULES.items()
+                sides = self.modules.items()
                 endpoints = [{"identifier": name, "role": role, "url": f"{self.base}/{name}"} for name, role in sides]
                 return envelope({"version": self.version, "endpoints": endpoints})
             case "credentials":

@@ -60,11 +60,11 @@ class Quay(VirtualSite):
         for platform in list(self.platforms):
             await self.connect(platform)
 
-    async def connect(self, platform, status=200):
+    async def connect(self, platform, status=200, *, accept_drivers=True):
         if platform not in self.platforms:
             self.platforms.append(platform)
         way = {"versions_url": f"{platform.base}/versions", "token_a": f"secret-of-{platform.name}"}
-        body = {"origins": [platform.base], "accept_drivers": True, **way}
+        body = {"origins": [platform.base], "accept_drivers": accept_drivers, **way}
         return await self.do("POST", f"/v1/partners/{platform.name}/ocpi", body, status)
 
     async def request(self, asked):

@@ -59,6 +59,16 @@ async def test_only_a_later_token_ends_a_block(quay, members, expected):
     assert await is_accepted(quay) is expected
 
 
+@pytest.mark.parametrize("valid", [True, False])
+@at_quay
+async def test_a_listed_token_that_is_no_later_changes_nothing_else(quay, valid):
+    await quay.push(quay.north, quay.north.token("CARD", "NEVER", valid=valid))
+    quay.north.listed = [quay.north.token("CARD", "ALWAYS", valid=valid)]
+    await asyncio.sleep(900)
+    assert (await quay.call(quay.north, "GET", "tokens/DE/NOR/CARD")).data["whitelist"] == "NEVER"
+    assert not quay.south.pulls
+
+
 @at_quay
 async def test_a_hub_is_asked_for_the_tokens_of_all_its_clients(quay):
     hub = Platform("hub", "NL-HUB", "HUB")

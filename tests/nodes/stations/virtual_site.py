@@ -1,12 +1,14 @@
 """A real node and scripted stations in virtual time, for what takes minutes or hours."""
 
 import asyncio
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
+from contextlib import contextmanager
 from contextvars import copy_context
 from itertools import count
 from pathlib import Path
 from random import Random
 from typing import Any
+from unittest.mock import patch
 
 import orjson
 from simpy import Environment
@@ -83,6 +85,23 @@ class VirtualSite:
     async def stop(self) -> None:
         await self.node.stop()
         self._disk.close()
+
+    @contextmanager
+    def stalled_disk(self) -> Iterator[None]:
+        """No commit ends within the context."""
+        store = self.node.store
+        append = store.append
+        is_free = asyncio.Event()
+
+        async def append_later(batch: Any) -> None:
+            await is_free.wait()
+            await append(batch)
+
+        with patch.object(store, "append", append_later):
+            try:
+                yield
+            finally:
+                is_free.set()
 
     async def restart(self) -> None:
         await self.node.stop()
