@@ -14,6 +14,7 @@ from zoneinfo import ZoneInfo
 import orjson
 
 from nodes.cluster.peers.http_encoding import HttpRequest
+from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ids import owner_of
 from nodes.node import Node
 from nodes.responses.answer import Answer
@@ -138,7 +139,8 @@ class BillingOperator:
 
     async def _read_as_driver(self, node_id: str) -> None:
         """Read a driver's bills and a quote, in which P12 then searches for others' data."""
-        driver_id = self._rng.choice([*self._drivers_at(node_id), "stranger"])
+        people = [each for each in self._drivers_at(node_id) if not each.startswith(UNKNOWN_DRIVER)]
+        driver_id = self._rng.choice([*people, "stranger"])
         point = self._rng.choice(self._city.points)
         query = urlencode({"driver_id": driver_id})
         paths = [f"/v1/bills?{query}", f"/v1/points/{point.id}/quote?{query}"]
