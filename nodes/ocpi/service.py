@@ -59,7 +59,8 @@ class Ocpi:
         self.cdrs = Cdrs(tariffs, parties, publication)
         self.commands = Commands(core, stations, partners.books, parties, client, publication, self._spawn)
         self.outboxes: dict[str, Outbox] = {}
-        self.tasks: set[asyncio.Task[None]] = set()
+        self.tasks: dict[asyncio.Task[None], None] = {}
+        """In order, so that a simulated crash ends them alike in every run."""
         self._lanes: dict[str, dict[str, Lane]] = {}
         """By party and module: those of its outbox, and the one that pulls its tokens."""
         self._is_running = False
@@ -190,11 +191,11 @@ class Ocpi:
             work.close()
             return
         task = asyncio.create_task(work)
-        self.tasks.add(task)
+        self.tasks[task] = None
         task.add_done_callback(self._on_done)
 
     def _on_done(self, task: asyncio.Task[None]) -> None:
-        self.tasks.discard(task)
+        del self.tasks[task]
         with suppress(asyncio.CancelledError):
             try:
                 task.result()
