@@ -104,16 +104,31 @@ def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: Ses
     """Whether no driver pays because the node can't tell if the charge began before its driver called the start off: it
     heard of the charge only afterwards, from a station whose clock is ahead.
     """
-    if row.driver_id != f"card:{row.id_tag}" or transaction.clock_skew_ms <= 0:
-        return False
-    name_of = audit_input.parties.name_of
     began_ms = transaction.start_ms - transaction.clock_skew_ms
-    return any(
-        (each.point_id, name_of(each.driver_id), each.reason) == (row.point_id, transaction.visitor, "driver")
-        and each.station_id is None
-        and began_ms <= (each.ended_ms or 0) <= row.started_ms
+    starts = _called_off_starts(audit_input, transaction, row)
+    return transaction.clock_skew_ms > 0 and any(began_ms <= (each.ended_ms or 0) for each in starts)
+
+
+def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
+    """Whether no driver pays because the station has begun an outside party's start after the node had called it off."""
+    parties = audit_input.parties
+    starts = _called_off_starts(audit_input, transaction, row)
+    is_by_app = row.id_tag not in parties.drivers
+    return is_by_app and any(each.driver_id in parties.passes for each in starts)
+
+
+def _called_off_starts(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> list[SessionRow]:
+    """If no driver pays for a charge, return its driver's earlier starts at its point that no station had begun."""
+    if row.driver_id != f"card:{row.id_tag}":
+        return []
+    name_of = audit_input.parties.name_of
+    return [
+        each
         for each in audit_input.sessions.values()
-    )
+        if (each.point_id, name_of(each.driver_id), each.reason) == (row.point_id, transaction.visitor, "driver")
+        and each.station_id is None
+        and (each.ended_ms or 0) <= row.started_ms
+    ]
 
 
 def sessions_by_transaction(audit_input: AuditInput) -> dict[Transaction, list[SessionRow]]:
@@ -176,8 +191,8 @@ def _check(
         violated("billed-less" if rows else "not-billed", f"but {billed_wh or 'no'} Wh are billed")
     driver = stations.driver_of(transaction)
     for row in paying:
-        is_unvouched = _is_unvouched(audit_input, row) or _may_be_refused(audit_input, transaction, row)
-        is_unknown = is_unvouched or _may_be_next_car(audit_input, transaction, row)
+        excuses = _may_be_refused, _may_be_next_car, _follows_timeout
+        is_unknown = _is_unvouched(audit_input, row) or any(holds(audit_input, transaction, row) for holds in excuses)
         if driver is not None and audit_input.parties.name_of(row.driver_id) != driver and not is_unknown:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
 

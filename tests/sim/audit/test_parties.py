@@ -28,8 +28,8 @@ _SETTINGS = [
 ]
 
 
-def play(path):
-    return VirtualRun(load_scenario(SCENARIO, _SETTINGS), RunFolder(path), "test", lambda _: None).play()
+def play(path, *changes):
+    return VirtualRun(load_scenario(SCENARIO, [*_SETTINGS, *changes]), RunFolder(path), "test", lambda _: None).play()
 
 
 @pytest.fixture(scope="module")
@@ -69,9 +69,11 @@ def test_parties_that_fail_get_every_cdr(run):
     assert any(cdr.get("credit") for cdr in cdrs)
 
 
-def test_the_same_seed_gives_the_same_record(played, tmp_path):
-    play(tmp_path / "again")
-    assert read_lines(tmp_path / "again") == read_lines(played)
+def test_the_same_seed_gives_the_same_run_also_with_crashes(tmp_path):
+    changes = "time.duration_s=900", "random_faults={crash: {per_hour: 20, for_s: 5}}"
+    first, second = (play(tmp_path / name, *changes) for name in ("first", "second"))
+    assert first.trace_hash == second.trace_hash
+    assert read_lines(tmp_path / "first") == read_lines(tmp_path / "second")
 
 
 @pytest.mark.parametrize(
@@ -122,6 +124,12 @@ def test_a_card_that_needs_no_question_must_be_billed_to_its_party(run, whitelis
     listed = [line | {"type": "listed", "at_s": 0} for line in drivers]
     (run / "parties.jsonl").write_text("\n".join(map(json.dumps, drivers + listed)))
     assert violations(run, "P11") == expected
+
+
+def test_a_start_by_app_that_was_not_called_off_must_be_billed_to_its_party(run):
+    by_app = "driver_id in (select id from ocpi_pass where auth_method = 'COMMAND') and id_tag is not null"
+    execute(run, "server1", f"update session set driver_id = 'card:' || id_tag where {by_app}")
+    assert violations(run, "P11") == {"wrong-driver"}
 
 
 @pytest.mark.long
