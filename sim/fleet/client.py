@@ -168,6 +168,8 @@ class FleetClient:
     power_log: PowerLog = field(default_factory=PowerLog, kw_only=True)
     stations: "dict[str, tuple[Station, dict[str, str]]]" = field(default_factory=dict, kw_only=True)
     """By point, the simulated station at which vehicles plug in, and the driver of each of its transactions."""
+    behind_bays: list[str] = field(default_factory=list, kw_only=True)
+    """The point of each driver who has started by app, and will plug in when the car before theirs has left."""
     watch: "Callable[[str, list[str]], AbstractContextManager[None]] | None" = field(default=None, kw_only=True)
     """Lets a node receive some points' events for a tab, within the context. Only in virtual time."""
 

@@ -18,14 +18,18 @@ _DELIVERY_S = (1.0, 2.0, 4.0, 8.0)
 
 
 def wait_for_bay(driver: Driver, point_id: str) -> Generator[Event, Any, None]:
-    """Wait while another car is plugged in and waits for a start. A start by app would charge that one at this driver's cost."""
+    """Wait while another car is plugged in without a charge, or is the next to plug in.
+
+    A start by app would charge that one at this driver's cost.
+    """
     if point_id not in driver.client.stations:
         return
     station, _ = driver.client.stations[point_id]
     connector = station.connectors[_CONNECTOR]
 
     def has_waiting_car() -> bool:
-        return connector.vehicle is not None and connector.transaction is None and not connector.is_finishing
+        is_plugged = connector.vehicle is not None and connector.transaction is None and not connector.is_finishing
+        return is_plugged or point_id in driver.client.behind_bays
 
     while has_waiting_car() and not driver.client.closing.triggered:
         yield from driver.wait(_LOOK_S)
@@ -40,6 +44,7 @@ class StationStay:
         self._station, self._visitors = driver.client.stations[point_id]
         self._connector = self._station.connectors[_CONNECTOR]
         self._driver = driver
+        self._point_id = point_id
         self._wanted_wh = int(visit.wanted_wh)
         wanted_wh = max(1, self._wanted_wh)
         self._curve = _cut(battery, wanted_wh)
@@ -68,10 +73,12 @@ class StationStay:
         def stays() -> bool:
             return driver.now_s < leaves_s and not driver.client.closing.triggered
 
-        while self._connector.vehicle is not None:  # its session has ended, and its driver isn't back yet
-            if not stays():
-                return
+        driver.client.behind_bays.append(self._point_id)
+        while self._connector.vehicle is not None and stays():  # its session has ended, and its driver isn't back yet
             yield from driver.wait(min(_LOOK_S, leaves_s - driver.now_s))
+        driver.client.behind_bays.remove(self._point_id)
+        if self._connector.vehicle is not None:
+            return
         before = len(station.charges)
         driver.has_charged = True
         station.plug_in(_CONNECTOR, vehicle)

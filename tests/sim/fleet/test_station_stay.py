@@ -88,8 +88,10 @@ def test_other_modes_say_that_they_have_no_such_stations() -> None:
         yard(2.0, {})
 
 
-@pytest.mark.parametrize(("is_finishing", "waits_s"), [(False, [10.0]), (True, [])])
-def test_a_driver_does_not_start_for_another_car_that_waits_at_the_connector(is_finishing, waits_s):
+@pytest.mark.parametrize(
+    ("is_finishing", "behind", "waits_s"), [(False, "b", [10.0]), (True, "b", []), (True, "a", [10.0])]
+)
+def test_a_driver_does_not_start_for_another_car_that_waits_at_the_connector(is_finishing, behind, waits_s):
     connector = Connector(1, 11_000, 0, 0)
     connector.vehicle = Vehicle(1_000, 0, 11_000)
     connector.is_finishing = is_finishing
@@ -97,7 +99,8 @@ def test_a_driver_does_not_start_for_another_car_that_waits_at_the_connector(is_
     def wait(seconds):
         yield seconds
         connector.vehicle = None
+        client.behind_bays.clear()
 
     stations = {"a": (SimpleNamespace(connectors={1: connector}), {})}
-    client = SimpleNamespace(stations=stations, closing=SimpleNamespace(triggered=False))
+    client = SimpleNamespace(stations=stations, behind_bays=[behind], closing=SimpleNamespace(triggered=False))
     assert list(wait_for_bay(SimpleNamespace(client=client, wait=wait), "a")) == waits_s
