@@ -44,6 +44,9 @@ class Client(Protocol):
     def measure(self, label: str, work: Callable[[], Any]) -> Any:
         """Measure something else."""
 
+    def wait_until_idle(self) -> None:
+        """Wait for the end of what earlier requests have caused."""
+
 
 def play(client: Client) -> None:
     """Send everything, in an order in which each request finds what it needs."""

@@ -57,6 +57,7 @@ def play(client: Client) -> None:
     """Publish the largest location, and connect an access point."""
     evses = [{"point_id": f"server1.p{number}"} for number in range(int(UNPUBLISHED * client.share))]
     client.send("PUT", "/v1/company", BODIES["putCompany"])
+    client.wait_until_idle()  # all points get the company's name, and are published again
     client.ask("putLocation", "PUT", "/v1/locations/large", BODIES["putLocation"] | {"evses": evses})
     client.ask("getLocation", "GET", "/v1/locations/large")
     client.ask("listLocations", "GET", "/v1/locations")
