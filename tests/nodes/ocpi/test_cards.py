@@ -5,17 +5,11 @@ import asyncio
 import pytest
 
 from nodes.ocpp.schemas import Version
-from nodes.ports import WebResponse
 from nodes.util.logs import logged_path
 from tests.nodes.ocpi.party import Platform
 from tests.nodes.ocpi.quay import at_quay
+from tests.nodes.ocpi.steps import DOWN, is_accepted
 from tests.nodes.stations.virtual_site import VERSIONS
-
-DOWN = WebResponse(error="no connection")
-
-
-async def is_accepted(box, tag="CARD"):
-    return (await box.authorize(tag))["status"] == "Accepted"
 
 
 @pytest.mark.parametrize(

@@ -8,17 +8,8 @@ from nodes.domain.partners.contract import contract_id
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
+from tests.nodes.ocpi.steps import start, with_card
 from tests.nodes.stations.virtual_site import VERSIONS
-
-
-async def start(quay):
-    token = quay.north.token("app", "NEVER", type="APP_USER")
-    return await quay.command(quay.north, "START_SESSION", token=token, location_id="quay")
-
-
-async def with_card(quay):
-    await quay.push(quay.north, quay.north.token("CARD"))
-    return await quay.box()
 
 
 async def correct(quay, bill_id, **change):

@@ -12,6 +12,7 @@ from nodes.ports import WebResponse
 from nodes.requests.request import AskPartner, Request
 from tests.nodes.ocpi.party import Platform, authorization, envelope
 from tests.nodes.ocpi.quay import at_quay
+from tests.nodes.ocpi.steps import invited
 from tests.nodes.stations.virtual_site import POINT, START_MS
 
 
@@ -30,13 +31,6 @@ from tests.nodes.stations.virtual_site import POINT, START_MS
 )
 def test_the_origin_of_an_address(url, origin):
     assert origin_of(url) == origin
-
-
-async def invited(quay, platform):
-    quay.platforms.append(platform)
-    body = {"origins": [platform.base], "accept_drivers": True}
-    platform.secret = (await quay.do("POST", f"/v1/partners/{platform.name}/ocpi", body))["token_a"]
-    return platform
 
 
 @at_quay

@@ -10,10 +10,7 @@ from nodes.ocpi import tokens
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import Platform, authorization, envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.test_cards import DOWN, is_accepted
-from tests.nodes.ocpi.test_charges import start, with_card
-from tests.nodes.ocpi.test_connecting import invited
-from tests.nodes.ocpi.test_locations import statuses
+from tests.nodes.ocpi.steps import DOWN, invited, is_accepted, start, statuses, with_card
 from tests.nodes.stations.virtual_site import POINT
 
 STRANGER = "https://else.example/results"

@@ -6,13 +6,10 @@ from nodes.domain.commands import ChangePoint, ReportFault
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
+from tests.nodes.ocpi.steps import statuses
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
 
 IDLE = {"currency": "BRL", "energy": 0.5, "idle": {"per_min": 0.1, "after_min": 10}, "vat": 10, "tax_included": True}
-
-
-def statuses(platform, location_id="quay"):
-    return [evse["status"] for evse in platform.objects["locations"][location_id]["evses"]]
 
 
 def tariff_of(platform):
