@@ -24,6 +24,15 @@ while true; do {sleep} 0.01; done
 _COUNTING_SLEEP = "#!/bin/sh\necho >> {folder}/turns\nexec {sleep} 0.01\n"
 
 
+@pytest.fixture
+def heeded_sighup():
+    """A shell can't trap a signal that is ignored when it starts, as under nohup."""
+    before = signal.signal(signal.SIGHUP, signal.SIG_DFL)
+    yield
+    signal.signal(signal.SIGHUP, before)
+
+
+@pytest.mark.usefixtures("heeded_sighup")
 @pytest.mark.skipif(sys.platform != "linux", reason="the script reads /proc")
 async def test_a_list_that_changes_during_the_start_is_loaded_and_does_not_end_the_broker(tmp_path):
     for name in ("bin", "kept"):
