@@ -64,12 +64,14 @@ class TokenPull:
         if progress.offset == 0:
             progress.begun_ms = self._clock.now_ms()
         reply = await self._client.call(party, "GET", _page_url(endpoint, progress), None, receiver)
-        if reply.http_status in _NO_LIST:  # as a refusal, this is shown and opens no alert
-            return Reply(f"its list can't be read: {reply.problem}", HTTPStatus.BAD_REQUEST)
+        if reply.http_status in _NO_LIST:
+            return _unreadable(reply.problem)
         if reply.problem is not None:
             return reply
 
-        page = reply.data if isinstance(reply.data, list) else []
+        page = reply.data or []
+        if not isinstance(page, list):
+            return _unreadable("its data is no list")
         is_repeated = page == progress.last_page  # some platforms ignore the offset
         if not page or is_repeated or progress.offset >= TOKENS_MAX:
             self._progress[receiver] = _Progress(from_ms=progress.begun_ms - _CLOCK_ERROR_MS)
@@ -84,6 +86,11 @@ class TokenPull:
         for members in page:
             with suppress(Refused):  # one that is invalid, or another party's, must not hide the others
                 await self._tokens.refresh(party, read(Token, members))
+
+
+def _unreadable(reason: str | None) -> Reply:
+    """Return a refusal, which is shown among the party's problems and opens no alert."""
+    return Reply(f"its list can't be read: {reason}", HTTPStatus.BAD_REQUEST)
 
 
 def _page_url(endpoint: str, progress: _Progress) -> str:

@@ -80,7 +80,12 @@ async def test_a_hub_is_asked_for_the_tokens_of_all_its_clients(quay):
 
 
 @pytest.mark.parametrize(
-    ("response", "has_alert"), [(WebResponse(error="no connection"), True), (envelope(code=2000, status=405), False)]
+    ("response", "has_alert"),
+    [
+        (WebResponse(error="no connection"), True),
+        (envelope(code=2000, status=405), False),
+        (envelope({"tokens": []}), False),
+    ],
 )
 @at_quay
 async def test_a_list_that_cannot_be_read_is_shown_and_tried_again(quay, response, has_alert):
