@@ -114,7 +114,12 @@ def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: Ses
     parties = audit_input.parties
     starts = _called_off_starts(audit_input, transaction, row)
     is_by_app = row.id_tag not in parties.drivers
-    return is_by_app and any(each.driver_id in parties.passes for each in starts)
+    called_off_ms = [each.ended_ms or 0 for each in starts if each.driver_id in parties.passes]
+    if not is_by_app or not called_off_ms:
+        return False
+    # A later start at the point has an identifier of its own, and is no part of this excuse.
+    others = (each for each in audit_input.sessions.values() if each.point_id == row.point_id and each.id != row.id)
+    return not any(max(called_off_ms) < each.started_ms <= row.started_ms for each in others)
 
 
 def _called_off_starts(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> list[SessionRow]:
