@@ -66,7 +66,7 @@ Key = tuple[AlertKind, str]
 _RECOVERED = 1.2
 """A disk's alert closes at this multiple of the free space at which it opens, so that it doesn't flap."""
 _CHECKED_AT_ONCE = 1_000
-"""Stations or points. They take about 5 ms."""
+"""How many stations and points are checked before other tasks get a turn."""
 
 
 class Conditions:
@@ -112,9 +112,9 @@ class Conditions:
     def present(
         self, known: Mapping[Key, Alert], now_ms: int, only: Container[str] | None = None
     ) -> Iterator[Condition]:
-        """Yield all problems; of stations and points, ``only`` those of these.
+        """Yield all problems. If ``only`` is given, stations and points whose ids aren't in it are skipped.
 
-        Those that have an alert (``known``) last until they are certainly over.
+        Problems that have an alert (``known``) last until they are certainly over.
         """
         for station in self._stations.registry.stations.values():
             if only is None or station.id in only:

@@ -62,7 +62,10 @@ class Tokens:
         await self._tell_stations(token, former)
 
     async def refresh(self, party: Party, token: Token) -> None:
-        """Store a pulled token in place of a pushed one. A push may have overtaken it, so it must be later, or block."""
+        """Replace a stored token by a pulled one that has a later ``last_updated``, or that blocks it.
+
+        Any other is ignored, because a push may have arrived while the page was on its way.
+        """
         key = self._key(party, token.owner, token.type, token.uid)
         async with self._locks[party.id]:
             former = await self._stored(party, key)

@@ -67,7 +67,7 @@ class Parties:
         return driver_id if row is None else self.drivers.get(row.uid, driver_id)
 
     def whitelisted_s(self, uid: str) -> float | None:
-        """Return from when a node had to accept a card without asking; None: not without a break until the run's end."""
+        """Return when a card came on its node's whitelist; None: it never did, was blocked, or had to be pushed again."""
         lines = [line for connection in self.connections for line in connection.lines if line.get("uid") == uid]
         listed_s: list[float] = [line["at_s"] for line in lines if line["type"] == "listed"]
         is_blocked = any(line["type"] == "blocked" for line in lines)
