@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "7b90d9b5"
+RELEASE = "d02b74d3"
 CONNECTIONS = (32, 256)
 
 

@@ -15,7 +15,10 @@ from nodes.store.schema_version import SCHEMA_VERSION
 
 Place = Path | URL
 """The folder of ``server1.db``, or the database with the schema ``recarga_server1``."""
-DUMPS = {int(path.stem.removeprefix("schema_")): path for path in sorted(Path(__file__).parent.glob("schema_*.sql"))}
+_FOLDER = Path(__file__).parent
+_NAMES = [path.stem.removeprefix("schema_") for path in sorted(_FOLDER.glob("schema_*.sql"))]
+DUMPS = {int(name): _FOLDER / f"schema_{name}.sql" for name in _NAMES if name.isdigit()}
+"""The main dump of each schema version. ``schema_<version>_<subject>.sql`` is a further one, with other tables filled."""
 
 
 @contextmanager
@@ -37,9 +40,10 @@ def clear(place: Place) -> None:
         connection.exec_driver_sql("drop schema if exists recarga_server1 cascade")
 
 
-def write_older(place: Place, version: int) -> None:
-    """Write the database of ``schema_<version>.sql``."""
-    dump = DUMPS[version].read_text(encoding="utf-8")
+def write_older(place: Place, version: int, subject: str = "") -> None:
+    """Write the database of ``schema_<version>.sql``, or of ``schema_<version>_<subject>.sql``."""
+    path = _FOLDER / f"schema_{version}_{subject}.sql" if subject else DUMPS[version]
+    dump = path.read_text(encoding="utf-8")
     if isinstance(place, Path):
         place.mkdir(exist_ok=True)
         with closing(sqlite3.connect(place / "server1.db")) as file:

@@ -69,9 +69,9 @@ async def start(place: Place) -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("version", DUMPS)
-async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, new, version: int) -> None:
-    write_older(place, version)
+@pytest.mark.parametrize(("version", "subject"), [*((version, "") for version in DUMPS), (18, "ocpi")])
+async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, new, version: int, subject: str) -> None:
+    write_older(place, version, subject)
     before = all_rows(place)
     try:
         await start(place)
