@@ -307,7 +307,9 @@ def _no_collections() -> Generator[None, None, None]:
 
 
 def _freeze_gc() -> None:
-    """Exclude present objects from garbage collection."""
-    gc.collect()
+    """Exclude present objects from garbage collection.
+
+    No collection comes first: searching all modules would take a tenth of the start, to free about a megabyte.
+    """
     gc.freeze()
     gc.set_threshold(*_GC_THRESHOLDS)
