@@ -4,6 +4,7 @@ import os
 import random
 import secrets
 from dataclasses import dataclass, field, replace
+from importlib import import_module
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -13,7 +14,6 @@ from nodes.api.middleware import request_log
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.key_file import FixedKeys, KeyFile, KeySource
 from nodes.auth.permissions import LegacyApi
-from nodes.cluster.gossip.mqtt import BrokerAddress, MqttBus
 from nodes.cluster.lease import Lease
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.config import NodeConfig
@@ -21,7 +21,7 @@ from nodes.errors import ConfigError
 from nodes.extras import install_command
 from nodes.http_server.uvicorn_server import url_of
 from nodes.node import Node
-from nodes.ports import Mailer
+from nodes.ports import Bus, Mailer
 from nodes.requests.principal import Role
 from nodes.runtime.http_web import HttpWeb
 from nodes.store.sql_store import SqlStore
@@ -29,6 +29,7 @@ from nodes.util.clocks import LaboratoryTime, LiveClock
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 if TYPE_CHECKING:
+    from nodes.cluster.gossip.mqtt import BrokerAddress
     from nodes.runtime.traces import Traces  # needs an extra
 
 
@@ -93,14 +94,13 @@ class Settings:
 
 def assemble(
     settings: Settings,
-    address: BrokerAddress | None,
+    address: "BrokerAddress | None",
     port: int,
     traces: "Traces | None",
     store: SqlStore | None = None,
     lease: Lease | None = None,
 ) -> tuple[Node, Authenticator | None]:
     """Return the node, not started, and its authenticator. A standby brings its ``store``. Raises ``RecargaError``."""
-    rng = random.Random()  # noqa: S311 - jitter
     config = replace(settings.config, hears_addresses=not settings.has_keys)
     clock = clock_of(settings)
     authenticator = _authenticator(settings, clock)
@@ -108,7 +108,9 @@ def assemble(
     holder = holder_of(settings, port)
     place = settings.data if settings.database is None else settings.database
     store = store or SqlStore(place, config.node_id, answer_retention_s=config.limits.answer_retention_s, holder=holder)
-    bus = None if address is None else MqttBus(address, _client_id(config.node_id), clock, rng, config.limits)
+    bus = None if address is None else _mqtt_bus(address, config, clock)
+    if bus is not None or settings.peers:
+        import_module("aiohttp")  # now, so that the first call to a peer doesn't hold up the event loop
     own_token = None if authenticator is None else authenticator.own_token
     carry = [request_log.carry] if settings.logs_requests else []
     if traces is not None:
@@ -152,6 +154,13 @@ def holder_of(settings: Settings, port: int) -> str:
     return f"pid {os.getpid()}, node {settings.config.node_id} at {_url_of(settings, port)}"
 
 
+def _mqtt_bus(address: "BrokerAddress", config: NodeConfig, clock: LiveClock) -> Bus:
+    from nodes.cluster.gossip.mqtt import MqttBus  # a node without a broker needs no MQTT client
+
+    jitter = random.Random()  # noqa: S311 - no secret
+    return MqttBus(address, _client_id(config.node_id), clock, jitter, config.limits)
+
+
 def _client_id(node_id: str) -> str:
     """Return a random MQTT client id. A broker disconnects a client when another one uses its id, so it must not be
     guessable.
@@ -190,10 +199,12 @@ def _authenticator(settings: Settings, clock: LiveClock) -> Authenticator | None
     )
 
 
-def broker_address(settings: Settings) -> BrokerAddress | None:
+def broker_address(settings: Settings) -> "BrokerAddress | None":
     """Return the broker's address, if there is one. Raises ``ConfigError``."""
     if settings.broker is None:
         return None
+    from nodes.cluster.gossip.mqtt import BrokerAddress
+
     address = BrokerAddress.parse(settings.broker)
     file = settings.broker_password_file
     return address if file is None else address.with_password_of(file)

@@ -1,16 +1,19 @@
-"""Requests to other companies' servers, by aiohttp."""
+"""Requests to other companies' servers, by aiohttp, which is imported at the first request."""
 
 from collections.abc import Mapping
 from contextlib import suppress
+from typing import TYPE_CHECKING
 from urllib import request
 
-import aiohttp
 from yarl import URL
 
 from nodes.errors import ConfigError
 from nodes.ports import WebRequest, WebResponse
 from nodes.util.http_headers import retry_after_s
 from nodes.version import VERSION
+
+if TYPE_CHECKING:
+    import aiohttp
 
 _KEEP_ALIVE_S = 2
 """Shorter than that of common servers, so that no request meets a connection that is being closed."""
@@ -25,6 +28,8 @@ class HttpWeb:
 
     async def request(self, asked: WebRequest) -> WebResponse:
         """See ``Web.request``."""
+        import aiohttp
+
         try:
             return await self._send(asked)
         except TimeoutError:
@@ -48,6 +53,8 @@ class HttpWeb:
             await self._session.close()
 
     async def _send(self, asked: WebRequest) -> WebResponse:
+        import aiohttp
+
         if self._session is None:
             # No limit of connections: a slow server must not take those of the others.
             connector = aiohttp.TCPConnector(limit=0, keepalive_timeout=_KEEP_ALIVE_S)

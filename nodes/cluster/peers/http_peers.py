@@ -1,13 +1,15 @@
-"""The ``Peers`` port over HTTP, with persistent connections and a limit of requests in flight."""
+"""The ``Peers`` port over HTTP, with persistent connections and a limit of requests in flight.
+
+aiohttp is imported at the first request. Its import loads all trusted certificates, which a node without peers never needs.
+"""
 
 import re
 import zlib
 from base64 import b64encode
 from collections.abc import Callable, Iterable, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 from urllib.parse import unquote_to_bytes, urlsplit
 
-import aiohttp
 import orjson
 from yarl import URL
 
@@ -18,14 +20,19 @@ from nodes.requests.request import Ping, Request
 from nodes.responses.answer import Answer
 from nodes.responses.problems import UNTRUSTED_NODE, is_problem
 
+if TYPE_CHECKING:
+    import aiohttp
 
-def open_session(connections_max: int, **options: Any) -> aiohttp.ClientSession:
+
+def open_session(connections_max: int, **options: Any) -> "aiohttp.ClientSession":
     """Return an HTTP session with up to ``connections_max`` connections to each host; 0: any number. The caller closes
     it. ``options``: further arguments of ``ClientSession``.
 
     It has no automatic retries: aiohttp would repeat a DELETE whose connection broke, and if the peer is down by
     then, the error would say that the request was never sent.
     """
+    import aiohttp
+
     connector = aiohttp.TCPConnector(limit=0, limit_per_host=connections_max)
     session = aiohttp.ClientSession(connector=connector, cookie_jar=aiohttp.DummyCookieJar(), **options)
     session._retry_connection = False  # noqa: SLF001 - aiohttp has no public option for this
@@ -95,6 +102,8 @@ class HttpPeers:
             await self._session.close()
 
     async def _ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
+        import aiohttp
+
         http = http_request(request, deadline_ms(timeout_ms), self._node_id)
         timeout = aiohttp.ClientTimeout(total=timeout_ms / 1000, sock_connect=_CONNECT_S)
         target = _target(node_id, url, http.path)
@@ -127,7 +136,7 @@ class HttpPeers:
             )
         return answer
 
-    def _open(self) -> aiohttp.ClientSession:
+    def _open(self) -> "aiohttp.ClientSession":
         if self._session is None:
             self._session = open_session(
                 self._requests_max + _PINGS_MAX, auto_decompress=False, headers={"Accept-Encoding": "gzip"}
@@ -135,7 +144,7 @@ class HttpPeers:
         return self._session
 
 
-async def _read_body(node_id: str, response: aiohttp.ClientResponse) -> bytes:
+async def _read_body(node_id: str, response: "aiohttp.ClientResponse") -> bytes:
     """Return a response's body. Raises ``PeerTimeout`` if it is too large, before or after decompression."""
     too_long = f"the response is longer than {_ANSWER_BYTES_MAX} bytes"
     received = bytearray()
