@@ -161,8 +161,13 @@ def problems(*slugs: str, command: bool = False, forwarded: bool = True) -> Resp
     request.
     """
     every = (*slugs, *_ALWAYS, *(_COMMAND if command else ()), *(_FORWARDED if forwarded else ()))
+    return dict(_problem_responses(every))
+
+
+@cache  # for processes that create many applications, such as simulations through the API
+def _problem_responses(slugs: tuple[str, ...]) -> Responses:
     by_status: dict[int, list[str]] = {}
-    for slug in dict.fromkeys(every):
+    for slug in dict.fromkeys(slugs):
         by_status.setdefault(_BY_SLUG[slug].status, []).append(slug)
     return {status: _problem_response(*alike) for status, alike in sorted(by_status.items())}
 

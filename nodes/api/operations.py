@@ -11,7 +11,7 @@ That drivers see only their own bookings and bills is checked where those are re
 """
 
 from collections.abc import Callable
-from functools import cached_property, partial
+from functools import cache, cached_property, partial
 from typing import Any, TypeVar
 
 from fastapi import APIRouter
@@ -33,6 +33,9 @@ AT_CHARGER = DRIVERS | {Role.CHARGER}
 ANY_TOKEN = frozenset(SIGNED_IN)
 EVERYBODY = ANY_TOKEN | {Role.GUEST}
 
+_compile_path = cache(compile_path)
+"""Several methods share a path, and all nodes of a simulation share all paths."""
+
 
 class Operation(APIRoute):
     """A route with its roles. FastAPI analyses its endpoint when that is first needed.
@@ -50,7 +53,7 @@ class Operation(APIRoute):
         self.path = path
         self.endpoint = endpoint
         self.operation_id = options["operation_id"]
-        self.path_regex, self.path_format, self.param_convertors = compile_path(path)
+        self.path_regex, self.path_format, self.param_convertors = _compile_path(path)
         self._options = options
 
     @cached_property

@@ -40,7 +40,7 @@ CHAIN_CHARS_MAX = 2_000
 class Signed(BaseModel):
     """The payload of a JWS. Unknown members are an error, so that one kind can't pass for another."""
 
-    model_config = ConfigDict(extra="forbid", frozen=True, strict=True)
+    model_config = ConfigDict(extra="forbid", frozen=True, strict=True, defer_build=True)
 
 
 S = TypeVar("S", bound=Signed)

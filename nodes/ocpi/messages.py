@@ -4,7 +4,7 @@ from datetime import UTC, datetime, timedelta
 from enum import IntEnum
 from typing import Annotated, Literal, TypeVar
 
-from pydantic import AfterValidator, BaseModel, Field, StrictBool, ValidationError
+from pydantic import AfterValidator, BaseModel, ConfigDict, Field, StrictBool, ValidationError
 
 from nodes.domain.ocpi import EMSP, HUB
 from nodes.util.iso_time import iso_time
@@ -73,7 +73,13 @@ def read(model: type[M], data: object) -> M:
         raise Refused(f"{place}: {first['msg']}") from None
 
 
-class Owned(BaseModel):
+class _Message(BaseModel):
+    """Base of the OCPI objects. A validator is built at its first use, so a node without OCPI parties builds none."""
+
+    model_config = ConfigDict(defer_build=True)
+
+
+class Owned(_Message):
     """What names a party."""
 
     country_code: Annotated[str, Field(pattern=r"^[A-Za-z]{2}$")]
@@ -85,7 +91,7 @@ class Owned(BaseModel):
         return f"{self.country_code}-{self.party_id}".upper()
 
 
-class BusinessDetails(BaseModel):
+class BusinessDetails(_Message):
     """A company."""
 
     name: _Text
@@ -98,7 +104,7 @@ class CredentialsRole(Owned):
     business_details: BusinessDetails
 
 
-class Credentials(BaseModel):
+class Credentials(_Message):
     """How a platform is called."""
 
     token: Annotated[str, Field(pattern=SECRET_PATTERN)]
@@ -119,20 +125,20 @@ class Credentials(BaseModel):
         return min(self.roles, key=lambda role: role.role not in (EMSP, HUB)).business_details.name
 
 
-class Version(BaseModel):
+class Version(_Message):
     """A version that a platform offers."""
 
     version: _Text
     url: _Url
 
 
-class Versions(BaseModel):
+class Versions(_Message):
     """The list of them."""
 
     versions: list[Version]
 
 
-class Endpoint(BaseModel):
+class Endpoint(_Message):
     """Where a platform has one side of a module."""
 
     identifier: _Text
@@ -140,7 +146,7 @@ class Endpoint(BaseModel):
     url: _Url
 
 
-class VersionDetails(BaseModel):
+class VersionDetails(_Message):
     """The endpoints of a version."""
 
     endpoints: list[Endpoint]
@@ -163,7 +169,7 @@ class Token(Owned):
     last_updated: DateTime
 
 
-class AuthorizationInfo(BaseModel):
+class AuthorizationInfo(_Message):
     """A party's answer about a card."""
 
     allowed: _Code
@@ -171,7 +177,7 @@ class AuthorizationInfo(BaseModel):
     authorization_reference: _Reference | None = None
 
 
-class StartSession(BaseModel):
+class StartSession(_Message):
     """A start by app."""
 
     response_url: _Url
@@ -181,7 +187,7 @@ class StartSession(BaseModel):
     authorization_reference: _Reference | None = None
 
 
-class StopSession(BaseModel):
+class StopSession(_Message):
     """A stop by app."""
 
     response_url: _Url

@@ -50,7 +50,7 @@ class ClockRate(BaseModel):
     there. Before W, and while F is 0, it stands still at C.
     """
 
-    model_config = ConfigDict(extra="forbid", frozen=True, strict=True)
+    model_config = ConfigDict(extra="forbid", frozen=True, strict=True, defer_build=True)
 
     wall_ms: int = Field(ge=0)
     civil_ms: int = Field(ge=0)

@@ -16,7 +16,7 @@ _MECHANISMS = {"mailbox": "the mailbox", "row_lock": "the row lock", "optimistic
 class Control(BaseModel):
     """The result of ``recarga run --control``, and the content of ``control.json``."""
 
-    model_config = ConfigDict(frozen=True)
+    model_config = ConfigDict(frozen=True, defer_build=True)
 
     schema_version: int = SCHEMA_VERSION
     strategy: str

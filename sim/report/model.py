@@ -39,7 +39,7 @@ SCHEMA_VERSION = 3
 class Run(BaseModel):
     """Identification of the run, and how to repeat it."""
 
-    model_config = ConfigDict(frozen=True)
+    model_config = ConfigDict(frozen=True, defer_build=True)
 
     name: str
     description: str
@@ -122,7 +122,7 @@ class Run(BaseModel):
 class Note(BaseModel):
     """What to know before reading the figures: a limit or a default changed them."""
 
-    model_config = ConfigDict(frozen=True)
+    model_config = ConfigDict(frozen=True, defer_build=True)
 
     key: str
     """The key of the scenario that changes it."""
@@ -149,7 +149,7 @@ class Note(BaseModel):
 class Report(BaseModel):
     """A report."""
 
-    model_config = ConfigDict(frozen=True)
+    model_config = ConfigDict(frozen=True, defer_build=True)
 
     schema_version: int
     """Rises when a member is removed or changes its meaning; not for new members."""

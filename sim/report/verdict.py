@@ -190,7 +190,7 @@ class Challenge:
 class Promise(BaseModel):
     """The audit's result for one promise. ``verdict``: ``PASS``, ``FAIL`` or ``NO DATA``."""
 
-    model_config = ConfigDict(frozen=True)
+    model_config = ConfigDict(frozen=True, defer_build=True)
 
     verdict: str
     checked: int
