@@ -10,7 +10,7 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from sqlalchemy import Connection, Executable, Row, literal_column
+from sqlalchemy import Connection, Executable, Row, bindparam, literal_column
 from sqlmodel import col, func, select, tuple_
 
 from nodes.domain.calendar import Calendar, Entry
@@ -51,20 +51,36 @@ _reader_of: Callable[[type], Callable[[Any], Any]] = cache(row_reader)
 _IN_FORCE = tuple(sorted(status.value for status in IN_FORCE))
 _ACTIVE = SessionStatus.ACTIVE.value
 
+# Frequent queries are built once. Building a query and its cache key takes longer than SQLite needs to run it.
+_RESERVATION = select(ReservationRow).where(ReservationRow.id == bindparam("id"))
+_SESSION = select(SessionRow).where(SessionRow.id == bindparam("id"))
+_ANSWER = select(AnswerRow).where(AnswerRow.key == bindparam("key"))
+_POINT_SEQ = select(PointRow.seq).where(PointRow.id == bindparam("point_id"))
+_RESERVATIONS_IN_FORCE = (
+    select(ReservationRow)
+    .where(ReservationRow.point_id == bindparam("point_id"), col(ReservationRow.status).in_(_IN_FORCE))
+    .order_by(col(ReservationRow.start_ms))
+)
 
-def records(connection: Connection, record: type[T], query: Executable) -> list[T]:
-    """Return the records of a query's rows."""
-    return list(map(_reader_of(record), connection.execute(query)))
+
+def records(connection: Connection, record: type[T], query: Executable, **parameters: object) -> list[T]:
+    """Return the records of a query's rows. ``parameters`` are the values of the query's ``bindparam`` objects."""
+    return list(map(_reader_of(record), connection.execute(query, parameters)))
 
 
-def first_record(connection: Connection, record: type[T], query: Executable) -> T | None:
+def first_record(connection: Connection, record: type[T], query: Executable, **parameters: object) -> T | None:
     """Return the record of a query's first row, if there is one."""
-    return next(iter(records(connection, record, query)), None)
+    return next(iter(records(connection, record, query, **parameters)), None)
 
 
 def all_records(connection: Connection, record: type[T], model: type[models.Row]) -> list[T]:
     """Return the records of a whole table, sorted by id."""
-    return records(connection, record, select(model).order_by(model.__table__.c.id))
+    return records(connection, record, _whole_table(model))
+
+
+@cache
+def _whole_table(model: type[models.Row]) -> Executable:
+    return model.__table__.select().order_by(model.__table__.c.id)
 
 
 def load_points(connection: Connection, epoch: int, now_ms: int = 0) -> dict[str, Point]:
@@ -115,12 +131,12 @@ def _load_sessions(connection: Connection, points: dict[str, Point], now_ms: int
 
 def find_reservation(connection: Connection, reservation_id: str) -> Reservation | None:
     """Return a reservation."""
-    return first_record(connection, Reservation, select(ReservationRow).where(ReservationRow.id == reservation_id))
+    return first_record(connection, Reservation, _RESERVATION, id=reservation_id)
 
 
 def find_session(connection: Connection, session_id: str) -> Session | None:
     """Return a session."""
-    return first_record(connection, Session, select(SessionRow).where(SessionRow.id == session_id))
+    return first_record(connection, Session, _SESSION, id=session_id)
 
 
 def find_readings(connection: Connection, session_id: str) -> list[Reading]:
@@ -140,14 +156,9 @@ def find_signed_values(connection: Connection, session_id: str) -> list[SignedVa
 
 def in_force(connection: Connection, point_id: str) -> tuple[int, list[Reservation]]:
     """Return a point's ``seq`` and its reservations in force, sorted by time; 0 and none if there is no such point."""
-    query = (
-        select(ReservationRow)
-        .where(ReservationRow.point_id == point_id, col(ReservationRow.status).in_(_IN_FORCE))
-        .order_by(col(ReservationRow.start_ms))
-    )
     with connection.begin():  # one state of the database
-        seq = connection.scalar(select(PointRow.seq).where(PointRow.id == point_id)) or 0
-        return seq, records(connection, Reservation, query)
+        seq = connection.scalar(_POINT_SEQ, {"point_id": point_id}) or 0
+        return seq, records(connection, Reservation, _RESERVATIONS_IN_FORCE, point_id=point_id)
 
 
 def price_at(connection: Connection, point_id: str, at_ms: int) -> tuple[int, str] | None:
@@ -174,7 +185,7 @@ def load_keys(connection: Connection, created_after_ms: int) -> list[str]:
 
 def find_answer(connection: Connection, key: str) -> CachedResponse | None:
     """Return the response under an idempotency key."""
-    row = connection.execute(select(AnswerRow).where(AnswerRow.key == key)).first()
+    row = connection.execute(_ANSWER, {"key": key}).first()
     return None if row is None else cached_response_from(row)
 
 
