@@ -54,8 +54,13 @@ class Claim:
 
     @property
     def order(self) -> tuple[int, int, int]:
-        """The precedence of a claim: epoch, incarnation, then the worse state."""
-        return self.epoch, self.incarnation, _RANKS[self.state]
+        """The precedence of this claim among all claims about its node."""
+        return claim_order(self.state, self.epoch, self.incarnation)
+
+
+def claim_order(state: NodeState, epoch: int, incarnation: int) -> tuple[int, int, int]:
+    """Return the precedence of a claim: epoch, incarnation, then the worse state."""
+    return epoch, incarnation, _RANKS[state]
 
 
 @statically_frozen

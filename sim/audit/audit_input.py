@@ -7,7 +7,7 @@ from pathlib import Path
 
 from sim.audit.bill_rows import Books
 from sim.audit.companies import Companies, read_companies, without_searches
-from sim.audit.databases import Database, read_databases
+from sim.audit.databases import Database, node_of, read_databases
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
 from sim.audit.parties import Parties, read_parties
@@ -43,6 +43,7 @@ class AuditInput:
     trips: dict[str, TripRow] = field(init=False)
     sessions_of: dict[str, list[SessionRow]] = field(init=False)
     """By reservation."""
+    _logs_by_node: dict[str, list[PointLog]] = field(init=False)
     _acknowledged: dict[str, Operation] = field(init=False)
     _callers_of: dict[tuple[str, int], list[Request]] = field(default_factory=dict, init=False)
     """Results of ``callers_of``, by the event's point and ``ver``: several checks need them."""
@@ -51,6 +52,9 @@ class AuditInput:
         self.requests = requests_of(self.history.operations, self.history.metadata.copied)
         databases = self.databases.values()
         self.logs = {name: log for found in databases for name, log in point_logs(found.own_events()).items()}
+        self._logs_by_node = defaultdict(list)
+        for log in self.logs.values():
+            self._logs_by_node[node_of(log.point_id)].append(log)
         self.reservations = {name: row for found in databases for name, row in found.reservations.items()}
         self.sessions = {name: row for found in databases for name, row in found.sessions.items()}
         drivers = {name: row.driver_id for name, row in self.reservations.items()}
@@ -65,6 +69,10 @@ class AuditInput:
         self._acknowledged = {}
         for operation in self.acknowledged("reserve", "start"):
             self._acknowledged.setdefault(operation.told["id"], operation)
+
+    def logs_of(self, database: Database) -> list[PointLog]:
+        """Return the logs of the points that a database's node owns."""
+        return self._logs_by_node[database.node.id]
 
     def acknowledged(self, *functions: str) -> Iterator[Operation]:
         """Yield the successful operations of these kinds, each with the id in its response."""

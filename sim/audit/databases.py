@@ -202,6 +202,11 @@ T = TypeVar(
 )
 
 
+def node_of(point_id: str) -> str:
+    """Return the id of the node that owns a point."""
+    return point_id.partition(".")[0]
+
+
 @dataclass(frozen=True, slots=True)
 class Database:
     """The content of one node's database."""
@@ -225,7 +230,7 @@ class Database:
 
     def owns(self, point_id: str) -> bool:
         """Whether the point is this node's."""
-        return point_id.partition(".")[0] == self.node.id
+        return node_of(point_id) == self.node.id
 
     def own_events(self) -> Iterator[Event]:
         """Yield the events of the node's own points; none if the first ones are missing, so that they can't be replayed."""

@@ -74,7 +74,7 @@ def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
     for database in audit_input.databases.values():
         if database.archive.first_ver > 1:
             continue
-        states = [log.final for name, log in audit_input.logs.items() if database.owns(name)]
+        states = [log.final for log in audit_input.logs_of(database)]
         _compare(audit_input, findings, "charging_point", _points(states), _with_plain_terms(database))
         _compare(audit_input, findings, "reservation", _reservations(states), database.reservations)
         _compare(audit_input, findings, "session", _sessions(states), database.sessions)
@@ -86,12 +86,12 @@ def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
 
 def _check_anomalies(audit_input: AuditInput, database: Database, findings: Findings) -> None:
     """Report events about something that was never created, or twice: others must be missing."""
-    for name, log in audit_input.logs.items():
+    for log in audit_input.logs_of(database):
         for anomaly in log.anomalies:
-            if database.owns(name) and anomaly.kind in {"unknown", "twice"}:
+            if anomaly.kind in {"unknown", "twice"}:
                 asked = audit_input.askers(*anomaly.subjects)
                 findings.violated(
-                    f"{anomaly.kind}-in-journal", name, anomaly.text, operations=asked, events=[anomaly.event]
+                    f"{anomaly.kind}-in-journal", log.point_id, anomaly.text, operations=asked, events=[anomaly.event]
                 )
 
 

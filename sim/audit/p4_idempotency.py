@@ -13,7 +13,7 @@ from typing import Any
 import orjson
 
 from sim.audit.audit_input import AuditInput
-from sim.audit.databases import Database
+from sim.audit.databases import Database, node_of
 from sim.audit.history import Operation
 from sim.audit.moves import check_moves
 from sim.audit.p3_trips import CONFIRMED
@@ -79,6 +79,14 @@ _CLOCKS_MS = 60_000
 
 def check_kept_answers(audit_input: AuditInput, made: Mapping[str, list[ReservationRow]], findings: Findings) -> None:
     """Check every cached response, and that none is missing. ``made`` are the reservations of each key."""
+    made_by_node: defaultdict[str, dict[str, ReservationRow]] = defaultdict(dict)
+    for key, rows in made.items():
+        made_by_node[node_of(rows[0].point_id)][key] = rows[0]
+    decided_by_node: defaultdict[str, dict[str, Request]] = defaultdict(dict)
+    for key, decided in audit_input.callers.by_key.items():
+        if key not in made and decided.decisions and decided.decisions[0].point is not None:
+            decided_by_node[node_of(decided.decisions[0].point)][key] = decided
+
     for database in audit_input.databases.values():
         for kept in database.answers:
             findings.checked += 1
@@ -91,7 +99,9 @@ def check_kept_answers(audit_input: AuditInput, made: Mapping[str, list[Reservat
                 )
                 asked = [] if request is None else telling(request)
                 findings.violated("refused-and-done", row.point_id, message, operations=asked, rows=[kept, row])
-        _check_missing(audit_input, database, made, findings)
+        _check_missing(
+            audit_input, database, made_by_node[database.node.id], decided_by_node[database.node.id], findings
+        )
 
 
 def telling(request: Request) -> list[Operation]:
@@ -126,34 +136,36 @@ def _check_kept(
 
 
 def _check_missing(
-    audit_input: AuditInput, database: Database, made: Mapping[str, list[ReservationRow]], findings: Findings
+    audit_input: AuditInput,
+    database: Database,
+    made: Mapping[str, ReservationRow],
+    decided: Mapping[str, Request],
+    findings: Findings,
 ) -> None:
     """Check that every effect with a key has a cached response, or else a retry would repeat the effect.
 
+    ``made`` has the first reservation of each key at the node's points, and ``decided`` the requests that made none there.
     Responses expire, the oldest first. An older one that is still there shows that this one hasn't.
     """
     if not database.answers or database.node.id in audit_input.history.metadata.bent_clocks():
         return
     oldest_ms = min(kept.created_ms for kept in database.answers)
     keys = {kept.key for kept in database.answers}
-    for key, rows in made.items():
+    for key, row in made.items():
         request = audit_input.callers.by_key.get(key)
-        row = rows[0]
-        if request is None or key in keys or not database.owns(row.point_id) or row.created_ms <= oldest_ms:
+        if request is None or key in keys or row.created_ms <= oldest_ms:
             continue
         message = f"key {key} made {row.id}, but no response is stored for it"
         findings.violated("answer-lost", row.point_id, message, operations=request.attempts[:1], rows=[row])
-    for key, request in audit_input.callers.by_key.items():
-        if key not in keys and key not in made and request.decisions:
-            _check_decision_is_kept(audit_input, database, request, oldest_ms, findings)
+    for key, request in decided.items():
+        if key not in keys:
+            _check_decision_is_kept(audit_input, request, oldest_ms, findings)
 
 
-def _check_decision_is_kept(
-    audit_input: AuditInput, database: Database, request: Request, oldest_ms: int, findings: Findings
-) -> None:
+def _check_decision_is_kept(audit_input: AuditInput, request: Request, oldest_ms: int, findings: Findings) -> None:
     """Check that decisions without an effect, refusals above all, are cached too, or else a retry would decide anew."""
     decision = request.decisions[0]
-    if decision.witness is None or decision.point is None or not database.owns(decision.point):
+    if decision.witness is None:
         return
     asked_ms = audit_input.history.metadata.civil_ms(request.attempts[0].time_ns)
     if asked_ms is not None and asked_ms > oldest_ms + _CLOCKS_MS:

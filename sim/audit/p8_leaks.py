@@ -33,12 +33,11 @@ def check_no_shows(audit_input: AuditInput, findings: Findings) -> None:
     bent = audit_input.history.metadata.bent_clocks()
     for database in audit_input.databases.values():
         lived = _Lived(database)
-        for log in audit_input.logs.values():
-            if database.owns(log.point_id):
-                _check_grants(audit_input, log, findings)
-                _check_terms(audit_input, log, findings, is_bent=database.node.id in bent)
-                if database.node.id not in bent:  # otherwise the journal's times may be wrong
-                    _check_end(audit_input, database, log, lived, findings)
+        for log in audit_input.logs_of(database):
+            _check_grants(audit_input, log, findings)
+            _check_terms(audit_input, log, findings, is_bent=database.node.id in bent)
+            if database.node.id not in bent:  # otherwise the journal's times may be wrong
+                _check_end(audit_input, database, log, lived, findings)
 
 
 def _check_grants(audit_input: AuditInput, log: PointLog, findings: Findings) -> None:
@@ -168,9 +167,8 @@ def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
         _check_doubts(audit_input, database, until_ms, findings)
         _check_undecided(audit_input, database, until_ms, findings)
         _check_late(audit_input, database, healed_ms, findings)
-        for log in audit_input.logs.values():
-            if database.owns(log.point_id):
-                _check_point(audit_input, database, log, until_ms, findings)
+        for log in audit_input.logs_of(database):
+            _check_point(audit_input, database, log, until_ms, findings)
 
 
 def _check_doubts(audit_input: AuditInput, database: Database, until_ms: int, findings: Findings) -> None:

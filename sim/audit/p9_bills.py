@@ -256,8 +256,8 @@ class _Node:
 
     def _check_moves(self) -> None:
         """A start that has passed moves only if a cancellation at that time would have been free."""
-        for log in self._audit_input.logs.values() if self._books.tariffs else ():
-            for event, before in new_starts(log.events) if self._database.owns(log.point_id) else ():
+        for log in self._audit_input.logs_of(self._database) if self._books.tariffs else ():
+            for event, before in new_starts(log.events):
                 held = self._database.reservations.get(event.data["reservation_id"])
                 from_ms = before.data["start_ms"]
                 if held is None or event.at_ms <= from_ms or before.data.get("tariff_id") is None:

@@ -17,7 +17,7 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
     """Check the tariff of every booking, and that the versions in ``published`` were in force once acknowledged."""
     for database in audit_input.databases.values():
         books = database.books
-        logs = [log for name, log in audit_input.logs.items() if database.owns(name)]
+        logs = audit_input.logs_of(database)
         is_bent = database.node.id in audit_input.history.metadata.bent_clocks()
         for log in logs if books.tariffs else ():
             for event, message in _wrong_bookings(books, log, findings, is_bent=is_bent):

@@ -22,7 +22,7 @@ from nodes.cluster.membership.reason import Reason, ReasonCode
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
 from nodes.errors import StaleEpoch
-from nodes.requests.request import Claim
+from nodes.requests.request import Claim, claim_order
 
 
 def confirmations_wanted(nodes: int, limits: Limits) -> int:
@@ -349,7 +349,7 @@ def _claim(node: NodeView) -> Claim:
 
 
 def _order(node: NodeView) -> tuple[int, int, int]:
-    return _claim(node).order
+    return claim_order(node.state, node.epoch, node.incarnation)
 
 
 def _unanswered(status: PeerStatus) -> Reason:

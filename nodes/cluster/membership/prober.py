@@ -191,10 +191,12 @@ class Prober:
 
     def _go_on(self) -> None:
         """Begin pings that waited for a free slot."""
-        waiting = self._doubted
-        self._doubted = {}
-        for node_id in waiting:
-            self.doubt(node_id)
+        for node_id in list(self._doubted):
+            if len(self._in_flight) >= self._limits.probes_at_once:
+                break
+            if node_id not in self._in_flight:
+                del self._doubted[node_id]
+                self.doubt(node_id)
 
     def _others(self, node_id: str) -> list[str]:
         """Return some nodes that may reach this one, others each time."""
