@@ -14,6 +14,7 @@ from typing import Generic, Protocol, TypeVar, TypeVarTuple, Unpack
 from zlib import crc32
 
 from sim.engine.loop import VirtualLoop
+from sim.scenario.distribution import Distribution
 from sim.scenario.faults import Delay, Duplicate, Loss, OneWay, Partition, Reorder
 from sim.scenario.virtual import Link, Virtual
 
@@ -108,9 +109,9 @@ class Network:
         self.is_healed = False
         """Set after the safety phase: links keep their latency, but lose and duplicate nothing."""
         self._latency = virtual.latency_ms
-        drawing = chance.of("usual latencies")
-        self._latencies_s = array("d", [max(0.0, self._latency.draw(drawing)) / 1000 for _ in range(1 << _TABLE_BITS)])
-        """Latencies drawn in advance. Picking one per message is four times as fast as drawing."""
+        self._latencies_s = _draw_latencies_s(self._latency, chance.of("usual latencies"))
+        self._link_latencies_s: dict[tuple[str, str], Sequence[float]] = {}
+        """The latencies between two nodes that have a link of their own, drawn at the link's first message."""
         self._pairs: dict[tuple[str, str], int] = {}
         self._links: dict[tuple[str, str], Link] = {
             (sender, receiver): link
@@ -118,6 +119,7 @@ class Network:
             for sender in link.from_
             for receiver in link.to
         }
+        self._has_lossy_links = any(link.loss_share or link.duplicate_share for link in virtual.links)
         self.chance = chance
 
     def carry(
@@ -140,8 +142,9 @@ class Network:
         self.messages += 1
         if sender == receiver:
             self.loop.schedule(after_s + _LOOPBACK_S, arrive, *arguments)
-        elif self.is_undisturbed:
-            latency_s = self.latency_s(self.pair(sender, receiver), number_of(label))
+        elif not (self.faults or self.cuts or self._has_lossy_links):
+            latencies_s = self._latencies_between(node_on(sender), node_on(receiver))
+            latency_s = latencies_s[self._table_index(self.pair(sender, receiver), number_of(label))]
             self.loop.schedule(after_s + latency_s, arrive, *arguments)
         else:
             now_s: float = self.loop.environment._now  # noqa: SLF001 - hot path: the property is slower
@@ -173,16 +176,32 @@ class Network:
         """Return the latency of a message sent now without disturbances. ``which`` (below 2**32) distinguishes
         messages of one instant.
         """
-        now_s: float = self.loop.environment._now  # noqa: SLF001 - hot path: the property is slower
-        mixed = crc32(_pack_time_and_number(now_s, which), pair) * _MIXING
-        return self._latencies_s[mixed >> _TABLE_SHIFT & _TABLE_MASK]
+        return self._latencies_s[self._table_index(pair, which)]
 
     def is_cut(self, sender: str, receiver: str) -> bool:
         """Whether a partition blocks messages from one machine to the other."""
+        if not self.cuts and not self.faults:
+            return False
         if any(cut.cuts(sender, receiver) for cut in self.cuts):
             return True
         nodes = node_on(sender), node_on(receiver)
         return any(isinstance(fault, Partition | OneWay) and fault.cuts(*nodes) for fault in self.faults)
+
+    def _table_index(self, pair: int, which: int) -> int:
+        """Return the position in a table of latencies that belongs to a message sent now."""
+        now_s: float = self.loop.environment._now  # noqa: SLF001 - hot path: the property is slower
+        mixed = crc32(_pack_time_and_number(now_s, which), pair) * _MIXING
+        return mixed >> _TABLE_SHIFT & _TABLE_MASK
+
+    def _latencies_between(self, sender: str, receiver: str) -> Sequence[float]:
+        """Return the table of latencies from one node to another."""
+        link = self._links.get((sender, receiver))
+        if link is None or link.latency_ms is None:
+            return self._latencies_s
+        if (sender, receiver) not in self._link_latencies_s:
+            rng = self.chance.of(f"latencies {sender}>{receiver}")
+            self._link_latencies_s[sender, receiver] = _draw_latencies_s(link.latency_ms, rng)
+        return self._link_latencies_s[sender, receiver]
 
     def _carry_with_faults(
         self,
@@ -234,6 +253,11 @@ class Network:
             if isinstance(fault, kind) and _affects(fault.hosts, sender, receiver):
                 share = 1 - (1 - share) * (1 - fault.share)
         return share
+
+
+def _draw_latencies_s(latency_ms: Distribution, rng: Random) -> Sequence[float]:
+    """Return a table of latencies. Picking one for each message is four times as fast as drawing it."""
+    return array("d", [max(0.0, latency_ms.draw(rng)) / 1000 for _ in range(1 << _TABLE_BITS)])
 
 
 def _affects(hosts: Sequence[str] | None, sender: str, receiver: str) -> bool:
