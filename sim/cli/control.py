@@ -1,32 +1,27 @@
 """The option ``--control`` of ``recarga run``: the same drivers once more, without concurrency control."""
 
-from collections.abc import Sequence
-from dataclasses import replace
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, closing, contextmanager
+from dataclasses import dataclass, replace
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING
 
-from sim.audit import audit
-from sim.cli.progress import ProgressDisplay
-from sim.cli.terminal import BadOption, CommandError, stopping_in_order
-from sim.engine.errors import Deadlock, Livelock, UnhandledError
-from sim.errors import ReportError
+from sim.cli.terminal import BadOption, CommandError
+from sim.errors import ReportError, WorkerError
 from sim.files import replace_file
-from sim.measure.recording import SharedReading
-from sim.report.control import Control
-from sim.report.run_files import read_run_files
-from sim.report.sequences import violation_diagram
-from sim.report.verdict import promises_from
-from sim.runs.progress import Progress
-from sim.runs.run_folder import RunFolder
-from sim.runs.virtual_run import VirtualRun
-from sim.scenario.load import LoadedScenario, load_scenario
-from sim.scenario.schema import Scenario
+from sim.processes.child import Child
+from sim.processes.python import usable_cores
+from sim.runs.progress import OnProgress, Progress
 
-_CHANGE = "network.strategy=none"
-"""All that differs from the run itself."""
+if TYPE_CHECKING:
+    from sim.runs.run_folder import RunFolder
+    from sim.scenario.schema import Scenario
+
+_PHASE = "control run"
 
 
-def check_control(scenario: Scenario, *, is_virtual: bool) -> None:
+def check_control(scenario: "Scenario", *, is_virtual: bool) -> None:
     """Raise ``BadOption`` if the run can't have a control run."""
     if not is_virtual or scenario.race is not None:
         raise BadOption("--control is for virtual runs: only simulated nodes can do without concurrency control")
@@ -34,40 +29,47 @@ def check_control(scenario: Scenario, *, is_virtual: bool) -> None:
         raise BadOption("--control: network.strategy is none, so the run has no concurrency control to leave out")
 
 
-def run_control(
-    path: Path, changes: Sequence[str], strategy: str, folder: RunFolder, command: str, *, json: bool
-) -> None:
-    """Play the control of the run in ``folder``, and write ``control.json``. The other arguments are that run's."""
-    loaded = load_scenario(path, [*changes, _CHANGE])
-    command = f"{command} --set {_CHANGE}"
-    with TemporaryDirectory(prefix="recarga-control-") as name:
-        played = RunFolder(Path(name))
+@dataclass(frozen=True, slots=True)
+class ControlRun:
+    """A control run that has been requested with ``begin_control``."""
+
+    arguments: tuple[Path, Sequence[str], str, str, Path]
+    """The arguments of ``play_control``, without ``on_progress``."""
+    worker: Child | None
+    """The process that plays the control run beside the main run. With a single core there is none."""
+
+    def finish(self, folder: "RunFolder", on_progress: OnProgress) -> None:
+        """Wait for the control run, or play it now, and write ``control.json`` into the folder of the main run."""
+        advice = f"for the run itself: recarga report {folder.path}"
         try:
-            error = _play(loaded, played, command, json=json)
+            content = self._result(on_progress)
         except KeyboardInterrupt:
-            raise CommandError(
-                f"the control run was interrupted; for the run itself: recarga report {folder.path}"
-            ) from None
-        history = SharedReading()
-        promise = promises_from(audit(played.path, history.take, only="P1").to_json())["P1"]
-        diagram = violation_diagram(read_run_files(played.path, recording=history.recording), "P1", promise)
-    if diagram is not None:
-        diagram = replace(diagram, title="The first double booking of the control run")
-    control = Control(
-        strategy=strategy, double_bookings=promise.double_bookings, diagram=diagram, command=command, error=error
-    )
-    replace_file(folder.control, control.model_dump_json(indent=2).encode(), ReportError)
+            raise CommandError(f"the control run was interrupted; {advice}") from None
+        except WorkerError as error:
+            raise CommandError(f"the process of the control run failed: {error}; {advice}") from error
+        replace_file(folder.control, content, ReportError)
+
+    def _result(self, on_progress: OnProgress) -> bytes:
+        on_progress(Progress(_PHASE))
+        if self.worker is None:
+            from sim.report.control_run import play_control
+
+            return play_control(*self.arguments, lambda progress: on_progress(replace(progress, phase=_PHASE)))
+        content: bytes = self.worker.result()
+        return content
 
 
-def _play(loaded: LoadedScenario, folder: RunFolder, command: str, *, json: bool) -> str | None:
-    """Play a control run. Return the error that ended it early, if any: the nodes' code expects no double bookings."""
-    with stopping_in_order(), ProgressDisplay(json=json, time_lapse=True) as display:
+@contextmanager
+def begin_control(path: Path, changes: Sequence[str], strategy: str, command: str) -> Iterator[ControlRun]:
+    """Start the control run on a second core, if there is one. The arguments describe the main run.
 
-        def show(progress: Progress) -> None:
-            display.show(replace(progress, phase="control run"))
-
-        try:
-            VirtualRun(loaded, folder, command, show, is_control=True).play()
-        except (UnhandledError, Deadlock, Livelock) as error:
-            return type(error).__name__
-    return None
+    Leaving the context ends the worker process, and removes the files of the control run.
+    """
+    with ExitStack() as stack:
+        scratch = Path(stack.enter_context(TemporaryDirectory(prefix="recarga-control-")))
+        arguments = (path, changes, strategy, command, scratch)
+        worker = None
+        if usable_cores() > 1:
+            worker = stack.enter_context(closing(Child("sim.report.control_run")))
+            worker.channel.send(arguments)
+        yield ControlRun(arguments, worker)

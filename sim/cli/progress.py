@@ -79,7 +79,9 @@ class ProgressDisplay(Display):
     def show(self, progress: "RunProgress") -> None:
         """Show the progress."""
         speed = None
-        if self._lapse is not None and progress.total_s:
+        if self._lapse is not None and not progress.total_s:
+            self._lapse = TimeLapse()  # a run is about to begin, such as the control run after the main run
+        elif self._lapse is not None:
             speed = self._lapse.speed(progress.civil_s, time.monotonic())
         text = _text(progress, speed)
         if self._bar is not None:

@@ -214,12 +214,10 @@ def run(
             _play_stations(scenario, changes, remote, folder, command, json=json)
         elif mode is Mode.REMOTE:
             _play_remote(scenario, changes, remote, folder, command, spread, json=json)
+        elif control:
+            _play_with_control(loaded, scenario, changes, folder, alone, json=json)
         else:
             _play(loaded, folder, command, mode, broker, spread, json=json)
-        if control:
-            from sim.cli.control import run_control
-
-            run_control(scenario, changes, loaded.scenario.network.strategy, folder, alone, json=json)
         raise typer.Exit(int(report_on(folder, json=json, details=details)))
 
 
@@ -359,6 +357,24 @@ def _play(
                 _play_virtual(loaded, folder, command, display, json=json)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
+
+
+def _play_with_control(
+    loaded: "LoadedScenario", path: Path, changes: Sequence[str], folder: "RunFolder", command: str, *, json: bool
+) -> None:
+    """Play a virtual run and its control run. ``command`` repeats the main run alone."""
+    from sim.cli.control import begin_control
+
+    with (
+        stopping_in_order(),
+        begin_control(path, changes, loaded.scenario.network.strategy, command) as control_run,
+        ProgressDisplay(json=json, time_lapse=True) as display,
+    ):
+        try:
+            _play_virtual(loaded, folder, f"{command} --control", display, json=json)
+        except KeyboardInterrupt:
+            raise _interrupted(folder) from None
+        control_run.finish(folder, display.show)
 
 
 def _play_virtual(

@@ -12,6 +12,13 @@ _ROOT = str(Path(__file__).parents[2])
 """The folder of the packages ``nodes`` and ``sim``."""
 
 
+def usable_cores() -> int:
+    """Return the number of cores that this process may use. A container or ``taskset`` can allow fewer than the machine has."""
+    if hasattr(os, "sched_getaffinity"):  # not on macOS
+        return len(os.sched_getaffinity(0))
+    return os.cpu_count() or 1
+
+
 def module_command(module: str, *arguments: str, python: str = sys.executable) -> list[str]:
     """Return the command that runs one of our modules."""
     return [python, "-P", "-m", module, *arguments]

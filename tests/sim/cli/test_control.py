@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from sim.processes.child import Child
+from sim.runs.virtual_run import VirtualRun
 from sim.worlds.virtual.unserialised import Unserialised
 from tests.sim.cli.commands import recarga
 from tests.support.manual import blocks, missing
@@ -37,6 +39,26 @@ SCREEN = (24, 100)
 @pytest.fixture(autouse=True)
 def _elsewhere(tmp_path, monkeypatch):
     monkeypatch.chdir(tmp_path)
+
+
+@pytest.fixture(autouse=True)
+def _one_core(monkeypatch):
+    """Play control runs in this process, because starting a worker takes longer than most of them."""
+    monkeypatch.setattr("sim.cli.control.usable_cores", lambda: 1)
+
+
+@pytest.fixture
+def workers(_one_core, monkeypatch):
+    """Give the command a second core, and return the list of the worker processes that it starts."""
+    started = []
+
+    def start(module):
+        started.append(Child(module))
+        return started[-1]
+
+    monkeypatch.setattr("sim.cli.control.usable_cores", lambda: 2)
+    monkeypatch.setattr("sim.cli.control.Child", start)
+    return started
 
 
 def run(scenario, *options, out="r"):
@@ -116,6 +138,39 @@ def test_a_control_run_that_ends_early_says_so_and_keeps_the_verdict(monkeypatch
     said, report = run(CALM + CROWDS.replace("fsync_ms: 100", "fsync_ms: 1"), "--control")
     assert (said.code, report["control"]["error"]) == (0, "UnhandledError")
     assert "until it ends early with UnhandledError" in said.out
+
+
+def test_a_second_core_plays_the_same_control_run(request):
+    after = run(CALM + CROWDS, "--control", out="after")[1]["control"]
+    workers = request.getfixturevalue("workers")
+    beside = run(CALM + CROWDS, "--control", out="beside")[1]["control"]
+    assert (beside, after["double_bookings"] > 0) == (after, True)
+    assert [worker.process.poll() is not None for worker in workers] == [True]
+
+
+def test_a_killed_worker_is_reported_and_the_main_run_is_kept(workers, monkeypatch):
+    play = VirtualRun.play
+
+    def kill_worker_and_play(self):
+        workers[0].process.kill()
+        return play(self)
+
+    monkeypatch.setattr(VirtualRun, "play", kill_worker_and_play)
+    Path("race.yaml").write_text(CALM)
+    said = recarga("run", "race.yaml", "--control", "--out", "r")
+    assert (said.code, "killed by signal 9; for the run itself: recarga report r" in said.err) == (1, True)
+    assert recarga("report", "r").code == 0
+
+
+def test_an_interrupted_run_ends_the_worker_and_removes_its_files(workers, monkeypatch, tmp_path):
+    def interrupt(_self):
+        raise KeyboardInterrupt
+
+    monkeypatch.setattr(VirtualRun, "play", interrupt)
+    monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
+    said = recarga("run", "city_evening", "--control", "--out", "r")
+    assert (said.code, "interrupted" in said.err, workers[0].process.poll()) == (1, True, -9)
+    assert list(tmp_path.glob("recarga-control-*")) == []
 
 
 def test_a_locked_row_is_a_lost_race_and_no_overload():
