@@ -33,9 +33,9 @@ run: $(VENV)/.run ## run scenarios/city_evening.yaml with a control run (or SCEN
 network: $(VENV)/.run ## run three nodes and a broker on this machine, without Docker, until Ctrl-C
 	$(BIN)/recarga up
 
-# The quick tests hardly wait, and each further worker collects all tests once more.
-test: WORKERS = 2
-test: $(VENV)/.dev check ## run 'make check', then the quick tests
+# A third worker uses the time in which the others wait. Each further one would collect all tests once more.
+test: WORKERS = 3
+test: $(VENV)/.dev ## run the quick tests
 	$(BIN)/python -m pytest -m 'not (long or slow or system)' $(PARALLEL) $(PYTEST_ARGS)
 
 test-all: $(VENV)/.dev ## run the tests that 'make test' leaves out: 'make test-slow', 'make test-long', 'make test-containers', 'make test-nightly'

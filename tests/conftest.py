@@ -7,6 +7,7 @@ import os
 import signal
 from collections.abc import Callable, Generator, Iterator
 from functools import cache
+from random import Random
 from types import ModuleType
 from typing import Any, TypeVar
 
@@ -71,6 +72,7 @@ def pytest_itemcollected(item: pytest.Item) -> None:
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Begin with the folders whose files take longest: at the end, other workers would wait for them."""
     slow = ("/tests/sim/", "/tests/nodes/web/", "/tests/nodes/clients/", "/tests/nodes/runtime/", "/tests/test_")
+    items.sort(key=lambda item: item.path)  # the same order in all workers: see ``_share_first_imports``
     items.sort(key=lambda item: [folder not in item.path.as_posix() for folder in slow])
 
 
@@ -126,9 +128,24 @@ def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.Tes
 
 
 @pytest.hookimpl(wrapper=True)
-def pytest_make_collect_report() -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
-    """Look at each module: ``pytest.importorskip`` may skip all of its tests."""
-    return _fail_if_skipped((yield))
+def pytest_make_collect_report(
+    collector: pytest.Collector,
+) -> Generator[None, pytest.CollectReport, pytest.CollectReport]:
+    """Look at each folder and module: ``pytest.importorskip`` may skip all tests of a module."""
+    report = yield
+    if isinstance(collector, pytest.Directory) and report.passed:
+        _share_first_imports(report.result)
+    return _fail_if_skipped(report)
+
+
+def _share_first_imports(entries: list[pytest.Item | pytest.Collector]) -> None:
+    """Let each worker import the files of a folder in another order.
+
+    Every worker imports all test files. On a fresh clone pytest must first rewrite their assertions, which takes four times
+    as long as the import. In different orders, each file is rewritten by one worker, and the others find it in the cache.
+    """
+    if worker := os.environ.get("PYTEST_XDIST_WORKER"):
+        Random(worker).shuffle(entries)
 
 
 @pytest.fixture

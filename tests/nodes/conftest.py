@@ -1,11 +1,25 @@
-"""One running node per test."""
+"""One running node per test, and the store of the nodes that run in the test's process."""
 
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
 
 import pytest
 
+from nodes.runtime import assembly
 from tests.nodes.running import Client, running_node
+from tests.nodes.threaded_store import ThreadedStore
+
+_ABOUT_STORAGE = {"deprecated", "history", "runtime", "store"}
+"""The folders whose nodes all have a writer process."""
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _threaded_stores(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Let nodes write in a thread, unless their test is about storage or its file is marked ``writer_process``."""
+    with pytest.MonkeyPatch.context() as patch:
+        if request.path.parent.name not in _ABOUT_STORAGE and not request.node.get_closest_marker("writer_process"):
+            patch.setattr(assembly, "SqlStore", ThreadedStore)
+        yield
 
 
 @pytest.fixture

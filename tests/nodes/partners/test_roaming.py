@@ -1,5 +1,7 @@
 """A driver uses today's routes at their own company, and the partner never learns who they are."""
 
+import pytest
+
 from nodes.requests.principal import Role
 from tests.nodes.partners.rivals import (
     A,
@@ -18,6 +20,8 @@ from tests.nodes.partners.rivals import (
 )
 from tests.nodes.running import MINUTE
 from tests.support.waiting import until
+
+pytestmark = [pytest.mark.slow, pytest.mark.writer_process]
 
 NAME = 'Márcia "Sá"'
 
