@@ -63,6 +63,7 @@ with suppress(SystemExit):
     assert _imported(program, *needless) == set()
 
 
+@pytest.mark.slow
 def test_checking_a_scenario_imports_neither_requests_nor_readers_of_points():
     program = f"""
 import sys

@@ -260,6 +260,7 @@ def test_the_tables_name_only_what_was_released():
     assert all(find_released(module, name) for module, renamed in NAMES.items() for name in renamed)
 
 
+@pytest.mark.slow
 def test_present_names_are_imported_without_a_warning():
     run = [sys.executable, "-W", "error", "-c", "import sim.cli, nodes.cli, nodes.node, nodes.application"]
     assert subprocess.run(run, capture_output=True, text=True, check=False).stderr == ""

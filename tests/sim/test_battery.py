@@ -121,6 +121,7 @@ def minutes_in_a_run(folder: Path, mode: str, connector: str, charger_w: int, ba
     return [float(row["duration_s"]) / 60 for row in rows]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("connector", "charger_w", "vehicle_w", "minutes"),
     [("IEC_62196_T2", 11_000, 11_000, 212.2), ("IEC_62196_T2_COMBO", 30_000, 100_000, 75.3)],

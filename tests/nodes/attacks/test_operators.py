@@ -140,6 +140,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
 ABOUT_THE_NODE_ASKED = ("exportTable", "getMetrics", "criarPonto", "previewTariff")
 
 
+@pytest.mark.slow
 async def test_every_operation_at_other_nodes_is_refused(net: NodesWithKeys) -> None:
     """Sent to the owner itself, or forwarded by a node that the token is for."""
     operations = (operation for path in DOCUMENT["paths"].values() for operation in path.values())

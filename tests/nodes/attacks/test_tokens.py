@@ -111,6 +111,7 @@ async def test_a_token_that_does_not_count_opens_nothing(
     assert net.nodes["server1"].actor.point("server1.b") is None
 
 
+@pytest.mark.slow
 async def test_without_a_token_only_health_and_pages_are_told(net: NodesWithKeys) -> None:
     """Everything else is 401, and no more is said than that."""
     guest = net.guest()
@@ -188,6 +189,7 @@ async def test_a_token_is_taken_back_while_it_is_used(net: NodesWithKeys) -> Non
                     break
 
 
+@pytest.mark.slow
 async def test_a_stream_ends_with_the_token_it_was_opened_with(net: NodesWithKeys) -> None:
     """Nobody goes on watching for days with what counted for an hour."""
     reader = net.caller("reader", "display", lifetime_s=3)

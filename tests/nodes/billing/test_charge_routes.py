@@ -24,6 +24,7 @@ async def listed(client: Client, **query: Any) -> list[dict[str, Any]]:
     return items
 
 
+@pytest.mark.slow
 async def test_the_networks_charges_are_listed_filtered_and_exported(tmp_path: Path) -> None:
     ports = {"server1": free_port(), "server2": free_port()}
     async with AsyncExitStack() as stack, AsyncExitStack() as of_second:

@@ -23,6 +23,8 @@ from tests.nodes.drivers import companies as fixture
 from tests.nodes.drivers.companies import Companies, companies
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 NODES = tuple(f"server{number}" for number in range(1, 6))
 ANA, BIA, CAI, *_ = (
     name

@@ -50,6 +50,7 @@ async def _export(session: aiohttp.ClientSession, url: str) -> bytes:
         return await response.read()
 
 
+@pytest.mark.slow
 @pytest.mark.long_for("postgres")
 async def test_old_days_move_to_the_archive_and_every_reader_is_told(place: Path | URL, tmp_path: Path) -> None:
     written = await write_history(place, [50, 40, 5])

@@ -25,6 +25,7 @@ _HANDSHAKE = (
 )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("command", ["node", "web"])
 async def test_a_handshake_without_upgrade_gets_a_hint_also_after_sighup(
     tmp_path: Path, command: str, capfd: pytest.CaptureFixture[str]

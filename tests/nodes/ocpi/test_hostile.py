@@ -4,6 +4,7 @@ import asyncio
 from random import Random
 
 import orjson
+import pytest
 
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.quay import at_quay
@@ -113,6 +114,7 @@ async def test_odd_lists_of_tokens(quay, caplog):
     assert not [record for record in caplog.records if record.exc_info]
 
 
+@pytest.mark.slow
 @at_quay
 async def test_odd_responses(quay, caplog):
     rng = Random(2)

@@ -31,6 +31,8 @@ from tests.nodes.partners.rivals import (
 )
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 CARD = "04A1B2C3"
 
 

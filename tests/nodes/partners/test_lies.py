@@ -36,6 +36,8 @@ from tests.nodes.partners.rivals import (
 )
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("limits", "is_rival"),

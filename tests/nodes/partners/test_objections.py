@@ -28,6 +28,8 @@ from tests.nodes.partners.rivals import (
     statement,
 )
 
+pytestmark = pytest.mark.slow
+
 HOUR_MS = 3_600_000
 TARIFF = {"currency": "BRL", "energy": 0.5, "idle": {"after_min": 0, "per_min": 0.1}}
 

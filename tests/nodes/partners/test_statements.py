@@ -29,6 +29,8 @@ from tests.nodes.partners.rivals import (
 )
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 DAY_MS = 86_400_000
 
 

@@ -259,6 +259,7 @@ def test_fair_fills_buses_that_leave_minutes_apart_on_a_tight_connection():
     assert fills_all(stays, 220_000, knows=False) and fills_all(stays, 220_000)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("tapers", [False, True])
 @pytest.mark.parametrize(("min_w", "max_w", "capacity_wh"), [(4_140, 11_000, 75_000), (0, 150_000, 300_000)])
 def test_knowing_departures_does_not_make_fair_miss_one(min_w, max_w, capacity_wh, tapers):

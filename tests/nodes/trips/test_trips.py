@@ -233,6 +233,7 @@ async def test_a_cancelled_trip_gives_all_its_stops_back(world: TripWorld) -> No
     assert (await world.cancel(trip_id, via=2)).body == first.body
 
 
+@pytest.mark.slow
 @played("network.terms.cancel_until_s=600")
 async def test_a_stop_whose_terms_are_over_is_kept_when_its_trip_is_cancelled(world: TripWorld) -> None:
     """Per their terms: the driver is told which."""

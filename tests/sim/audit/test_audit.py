@@ -139,6 +139,7 @@ def test_a_missing_database_is_noticed_if_only_a_view_of_it_was_read(tmp_path: P
         run.audit_in(tmp_path)
 
 
+@pytest.mark.slow
 @pytest.mark.skipif(not Path("/proc/self/fd").exists(), reason="only Linux tells which files are open")
 def test_many_audits_leave_nothing_behind(tmp_path: Path):
     """An exploration audits thousands of runs in one process: files must be closed and memory freed."""

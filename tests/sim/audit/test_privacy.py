@@ -65,6 +65,7 @@ def checks(
     return [violation.check for violation in result_of(audit_input).violations]
 
 
+@pytest.mark.slow
 def test_a_correct_run_passes_with_everything_tested(played: Path) -> None:
     promise = audit(played).promises["P12"]
     lines = lines_of(RunFolder(played).received)

@@ -11,6 +11,7 @@ from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
 
 
+@pytest.mark.slow
 def test_a_point_that_is_free_although_its_station_is_not_ready_is_found(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

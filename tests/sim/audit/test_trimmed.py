@@ -44,6 +44,7 @@ def _broken(run: Path) -> set[str]:
     return {each.check for result in audit(run).promises.values() for each in result.violations}
 
 
+@pytest.mark.slow
 def test_with_the_archive_audit_and_report_see_every_event(played: Path) -> None:
     found = audit(played)
     assert (found.verdict, found.promises["P5"].verdict) == (Verdict.PASS, Verdict.PASS)

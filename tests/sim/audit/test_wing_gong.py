@@ -56,6 +56,7 @@ def drawn(rng: Random) -> list[Call]:
     return calls
 
 
+@pytest.mark.slow
 @settings(max_examples=300)
 @given(seed=st.integers(0, 2**32))
 def test_the_search_agrees_with_trying_everything(seed: int):

@@ -136,6 +136,7 @@ def test_a_step_with_a_lost_worker_proves_nothing(tmp_path: Path, monkeypatch: p
     assert "lost worker 2, so this step proves nothing" in said.err
 
 
+@pytest.mark.slow
 def test_a_search_that_runs_out_of_time_names_the_range_that_is_left(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -147,6 +148,7 @@ def test_a_search_that_runs_out_of_time_names_the_range_that_is_left(
     assert "between 10 and 40 vehicles a second; --start-rate 10 --precision 0.1" in "".join(result["warnings"])
 
 
+@pytest.mark.slow
 def test_a_limit_on_refusals_fails_when_the_points_are_taken(tmp_path: Path) -> None:
     few = ("--set", "network.points_per_node=2", "--set", "slo=[refused < 10]", "--precision", "1")
     result = recarga("capacity", *SMALL, *few, "--out", tmp_path / "out", "--json").events[-1]

@@ -74,6 +74,7 @@ def test_an_impossible_name_leaves_nothing_behind(folder: Path, name: str, code:
     assert list(folder.iterdir()) == []
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("source", ["workplace", "bus_depot"])
 def test_a_scenarios_tables_are_copied_under_its_name(folder: Path, source: str) -> None:
     assert recarga("init", "mine", "--from", source).code == 0

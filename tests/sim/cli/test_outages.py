@@ -24,6 +24,7 @@ network:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("mode", ["model", "virtual"])
 def test_outages_are_in_the_terminal_the_page_and_the_json(tmp_path: Path, mode: str) -> None:
     path = scenario_file(tmp_path, FAILING)

@@ -22,6 +22,7 @@ slo: [energy_share >= 99 %]
 """
 
 
+@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*name no time zone")
 def test_it_names_the_cheapest_setting_that_is_enough_and_each_warning_once(tmp_path):
     (tmp_path / "yard.yaml").write_text(YARD)

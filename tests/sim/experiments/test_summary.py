@@ -128,6 +128,7 @@ def swept(folder: Path, play: Callable[[Task], Result]) -> Path:
     return folder
 
 
+@pytest.mark.slow
 def test_a_small_loss_in_every_pair_is_a_regression_and_noise_is_none(tmp_path: Path) -> None:
     """Both change the mean by about the same."""
     before = swept(tmp_path / "before", lambda task: result_of(task, 0.4 + 0.05 * task.seed))

@@ -48,6 +48,7 @@ def test_every_seed_gives_a_valid_scenario_with_all_faults_listed(worlds: list[J
         assert isinstance(played.virtual.node_limits(), Limits)
 
 
+@pytest.mark.slow
 def test_the_same_seed_draws_the_same_scenario(data: Json, worlds: list[Json]) -> None:
     """Reports name the seed only."""
     before = json.dumps(data)

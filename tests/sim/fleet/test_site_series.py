@@ -59,6 +59,7 @@ def test_the_export_of_a_week_is_repeated_only_on_request(tmp_path):
     assert [at(f"2026-06-{day:02} 12:00") for day in range(1, 15)] == [1_000 * day for day in range(1, 8)] * 2
 
 
+@pytest.mark.slow
 def test_a_year_of_sun_serves_any_year_by_date_and_a_year_of_load_by_weekday(tmp_path):
     text = hourly("time_utc,power_kw", "2023-01-01", 8_760, lambda at: at.timetuple().tm_yday * (at.hour == 11))
     sun, warnings = curve(tmp_path, "solar", text, "2026-01-01 00:00", 200)

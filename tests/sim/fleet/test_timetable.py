@@ -124,6 +124,7 @@ def test_with_nodes_it_takes_a_third_of_what_it_is_granted(tmp_path, chargers):
     assert report_of(tmp_path, loaded, VirtualRun).power[0].peak_w == pytest.approx(3 * 3_680, rel=0.01)
 
 
+@pytest.mark.slow
 def test_a_fleet_that_runs_down_is_warned_of_in_a_week_and_fails_in_four(tmp_path):
     """It uses 52 kWh a day, and gets 50."""
     site = SITE | {"power": {"limit_w": 5_000, "min_power_w": 1_000}}

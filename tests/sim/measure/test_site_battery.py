@@ -73,6 +73,7 @@ def test_a_long_day_spoils_only_its_own_month(tmp_path):
     assert site.balance.bill.peaks_w["2026-07"] < 41_000
 
 
+@pytest.mark.slow
 def test_it_pays_for_a_higher_peak_that_only_many_cheap_nights_earn_back(tmp_path):
     power = SHAVING | {"load": "flat.csv", "prices": "rates.csv"}
     (site,) = hall(tmp_path, power, start="2026-06-15 13:00", days=16).power

@@ -129,6 +129,7 @@ def test_a_longer_service_in_the_model_itself_is_noticed(world: World, tmp_path:
     assert not found[waits].holds(case.of(waits))
 
 
+@pytest.mark.slow
 def test_the_formulas_agree_with_published_values_and_each_other() -> None:
     """A wrong formula would make a wrong model right."""
     assert formulas.erlang_b(5, 3) == pytest.approx(0.1101, abs=5e-5)

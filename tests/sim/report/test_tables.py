@@ -52,6 +52,7 @@ def test_no_cell_is_taken_for_a_formula(reported: Reported) -> None:
             assert not any(value[:1] in "=+@" for value in row.values() if value)
 
 
+@pytest.mark.slow
 def test_parquet_holds_the_same_with_types(reported: Reported) -> None:
     """For whoever works on with pandas or DuckDB."""
     parquet = pytest.importorskip("pyarrow.parquet", reason="the extra parquet is not installed")
