@@ -32,6 +32,7 @@ BENCHMARKS = {
     "million": "start, memory and searches of a node among a million points, beside one in a network of three (3 min)",
     "lists": "requests and CPU time that a driver's lists cost each of 10 nodes (1 min)",
     "commands": "CPU time of run, validate and --help, compared with the first release (6 min)",
+    "release": "a node's start, make run and a simulated day, compared with the last release (25 min)",
     "worlds": "whether vehicles fare alike with and without nodes, --mode model (3 min)",
     "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (15 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
@@ -130,6 +131,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         default=defaults.cases,
         help="node: loop, for only the CPU time of the event loop; "
         "prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
+        "release: some of start,start_with_broker,run,day; "
         "takeover: some of 1000,20000; charges: some of sqlite,postgres; history: postgres instead of SQLite; "
         "growth: some of runs,site,trips,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
     )
