@@ -64,6 +64,7 @@ def test_a_run_through_the_http_api_passes(tmp_path: Path) -> None:
     assert audit(folder.path).verdict is Verdict.PASS
 
 
+@pytest.mark.slow
 def test_another_python_gives_the_same_trace_hash(tmp_path: Path) -> None:
     """A seed that fails in one place must fail everywhere, whatever the versions of Python and of all dependencies."""
     python = os.environ.get("RECARGA_OTHER_PYTHON")

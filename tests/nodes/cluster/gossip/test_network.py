@@ -237,6 +237,8 @@ async def test_hostile_messages_are_counted(network: RunningNodes) -> None:
     """Malformed, oversized, forged: the node keeps serving."""
     node = await network.node("server1")
     await node.create("a")
+    await until(lambda: "pontos/+/disponibilidade" in node.node.watchers._wanted)  # once it knows the network's size
+    await node.node.watchers.subscribed()
 
     async def outcomes() -> dict[str, int]:
         return dict(node.node.view.counts)
