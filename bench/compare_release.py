@@ -18,7 +18,7 @@ from bench.interleave import interleave, ratio
 from bench.loop_time import RELEASE
 from bench.release import ROOT, unpack
 from bench.result import Options, Result, Row
-from bench.servers import running
+from bench.servers import Server, ServerError, stop
 from sim.worlds.process import free_port
 
 
@@ -44,12 +44,21 @@ def run(options: Options) -> Result:
 
 
 def _start_cpu_s(tree: Path, *options: str) -> float:
-    """Start a node with an empty database, and return its CPU time until it accepts connections."""
+    """Start a node with an empty database, and return its CPU time until it says that it is ready."""
     port = free_port()
     with tempfile.TemporaryDirectory(prefix="recarga-node-") as data:
         argv = [sys.executable, "-P", "-m", "sim", "node", "--id", "server1", "--port", str(port), "--data", data]
-        with running([*argv, *options], port, _environment(tree)) as server:
-            return server.cpu_s()
+        environment = os.environ | _environment(tree)
+        with subprocess.Popen(
+            [*argv, *options], env=environment, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL
+        ) as node:
+            try:
+                assert node.stdout is not None
+                if b"is ready" not in node.stdout.readline():
+                    raise ServerError(f"the node of {tree} ended before it was ready")
+                return Server(port, node).cpu_s()
+            finally:
+                stop(node)
 
 
 def _start_with_broker_cpu_s(tree: Path) -> float:

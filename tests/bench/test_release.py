@@ -13,6 +13,6 @@ def test_nothing_is_compared_with_a_release_that_is_missing(monkeypatch):
 
 
 @pytest.mark.system
-def test_a_start_is_measured_until_the_node_accepts_connections():
+def test_a_start_is_measured_until_the_node_is_ready():
     _, measure_s = compare_release.CASES["start"]
     assert measure_s(compare_release.ROOT) > 0
