@@ -110,8 +110,8 @@ class Network:
         """Set after the safety phase: links keep their latency, but lose and duplicate nothing."""
         self._latency = virtual.latency_ms
         self._latencies_s = _draw_latencies_s(self._latency, chance.of("usual latencies"))
-        self._link_latencies_s: dict[tuple[str, str], Sequence[float]] = {}
-        """The latencies between two nodes that have a link of their own, drawn at the link's first message."""
+        self._link_latencies_s: dict[int, Sequence[float]] = {}
+        """The latencies of each link, by the link's ``id``. They are drawn at the link's first message."""
         self._pairs: dict[tuple[str, str], int] = {}
         self._links: dict[tuple[str, str], Link] = {
             (sender, receiver): link
@@ -198,10 +198,10 @@ class Network:
         link = self._links.get((sender, receiver))
         if link is None or link.latency_ms is None:
             return self._latencies_s
-        if (sender, receiver) not in self._link_latencies_s:
-            rng = self.chance.of(f"latencies {sender}>{receiver}")
-            self._link_latencies_s[sender, receiver] = _draw_latencies_s(link.latency_ms, rng)
-        return self._link_latencies_s[sender, receiver]
+        if id(link) not in self._link_latencies_s:
+            rng = self.chance.of(f"latencies {link.from_[0]}>{link.to[0]}")
+            self._link_latencies_s[id(link)] = _draw_latencies_s(link.latency_ms, rng)
+        return self._link_latencies_s[id(link)]
 
     def _carry_with_faults(
         self,

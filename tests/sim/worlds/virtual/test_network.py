@@ -183,6 +183,18 @@ def test_the_first_matching_link_applies() -> None:
     assert len(arrivals) > len(set(dict(arrivals)))
 
 
+def test_links_that_lose_nothing_have_their_own_latencies() -> None:
+    """Such links pick their latencies from tables, which other links and the way back must not use."""
+    varying = {"from": ["a", "c"], "to": ["b"], "latency_ms": {"uniform": [40, 60]}}
+    network = new_network(links=[varying, {"from": ["a"], "to": ["d"], "latency_ms": 80}])
+    for sender in ("a", "c"):
+        delays = [delay for _, delay in carried(network, sender, "b")]
+        assert (round(min(delays)), round(max(delays))) == (40, 60)
+        assert 49 < mean(delays) < 51
+    assert {round(delay) for _, delay in carried(network, "a", "d", 20)} == {80}
+    assert max(delay for _, delay in carried(network, "b", "a", 20)) <= LATENCY_MS[1] + 1e-6
+
+
 def test_a_healed_network_keeps_its_latencies_and_loses_nothing() -> None:
     """As the liveness phase requires."""
     network = new_network(
