@@ -1,6 +1,5 @@
 """The command ``recarga explore``. What it needs to play is imported once its options are valid, so that ``--help`` is quick."""
 
-import os
 import secrets
 import shlex
 import shutil
@@ -13,6 +12,7 @@ import typer
 from sim.cli.terminal import BadOption, CommandError, JsonOption, console, foreseen, say, stopping_in_order
 from sim.cli.workers import EngineOption, check_engine
 from sim.processes.dask import LOCAL
+from sim.processes.python import usable_cores
 
 _ALL = "all"
 _NEW_SEEDS = range(10**9, 10**12)
@@ -93,7 +93,7 @@ def explore(
         exploring = Exploring(
             scenario=scenario,
             changes=change or [],
-            workers=workers or os.cpu_count() or 1,
+            workers=workers or usable_cores(),
             through_api_share=through_api_share,
             planted=None if planted == _ALL else planted,
             out=out,

@@ -1,6 +1,5 @@
 """A sweep from its settings to its report, for the command line and for programs: plays the missing replications."""
 
-import os
 import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import AbstractContextManager
@@ -23,6 +22,7 @@ from sim.experiments.running import OnProgress, SweepRunner
 from sim.experiments.schedule import CellState, Schedule, StoppingRule
 from sim.experiments.summary import SweepOptions, summarise
 from sim.fleet.fleet import Fleet
+from sim.processes.python import usable_cores
 from sim.scenario.load import load_sweep
 from sim.scenario.modes import (
     check_local,
@@ -238,7 +238,7 @@ def settings_of(scenario: Path, given: dict[str, object]) -> Sweep:
 
 def cores() -> int:
     """Return the default number of parallel processes."""
-    return os.cpu_count() or 1
+    return usable_cores()
 
 
 def _is_released(scenario: Scenario) -> bool:
