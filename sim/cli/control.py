@@ -8,7 +8,7 @@ from tempfile import TemporaryDirectory
 from typing import TYPE_CHECKING
 
 from sim.cli.terminal import BadOption, CommandError
-from sim.errors import ReportError, WorkerError
+from sim.errors import LaboratoryError, ReportError, WorkerError
 from sim.files import replace_file
 from sim.processes.child import Child
 from sim.processes.python import usable_cores
@@ -47,6 +47,8 @@ class ControlRun:
             raise CommandError(f"the control run was interrupted; {advice}") from None
         except WorkerError as error:
             raise CommandError(f"the process of the control run failed: {error}; {advice}") from error
+        except LaboratoryError as error:
+            raise CommandError(f"the control run failed: {error}; {advice}") from error
         replace_file(folder.control, content, ReportError)
 
     def _result(self, on_progress: OnProgress) -> bytes:
