@@ -10,6 +10,8 @@ PYTEST_ARGS ?=
 unexport PYTHONDONTWRITEBYTECODE
 # Explorations run so many seeds that were never run before, or the range SEEDS=A..B.
 SEED_COUNT ?= 2000
+# 'make nightly' plays as many seeds twice, but at most 200, to show that a seed always gives the same run.
+TWICE_COUNT = $(shell echo $$(( $(SEED_COUNT) < 200 ? $(SEED_COUNT) : 200 )))
 SEED_OPTION = $(if $(SEEDS),--seeds $(SEEDS),--new-seeds $(SEED_COUNT))
 
 # Docker Compose 2, or 1 if that is missing
@@ -143,7 +145,7 @@ docs: $(VENV)/.docs ## build the manual as a site with search, in build/site; a 
 explore: $(VENV)/.run ## run 2,000 new seeds with random faults (or SEED_COUNT=N, or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
 
-nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies, waiting lists and OCPI, every planted bug, 200 seeds twice, long queueing tests
+nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies, waiting lists and OCPI, every planted bug, up to 200 seeds twice, long queueing tests
 	$(MAKE) test-nightly
 	$(MAKE) test-lowest LOWEST_PYTHON=$(LATER_PYTHON)
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
@@ -169,7 +171,7 @@ nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make expl
 	$(BIN)/recarga explore scenarios/companies_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/waiting_exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/ocpi_exploration.yaml --planted all
-	$(BIN)/recarga explore scenarios/exploration.yaml --seeds 1..200 --twice
+	$(BIN)/recarga explore scenarios/exploration.yaml --seeds 1..$(TWICE_COUNT) --twice
 	RECARGA_QUEUEING_VEHICLES=8000 $(BIN)/python -m pytest -q tests/sim/queueing/test_formulae.py
 
 bench: $(VENV)/.dev ## run all benchmarks (bench/README.md)
