@@ -171,12 +171,22 @@ class Connectors:
         command: BeginTransaction | ReportTransaction | ReportChargeState | NoteClock | ReportFault | ClearFault,
     ) -> Answer:
         """Send a command to a point. A busy node is asked again; then the station has to repeat its message."""
-        answer = await self._ask(Request(point_id, command))
+        request = Request(point_id, command, _key_of(command))
+        answer = await self._ask(request)
         for attempt in range(_TRIES):
             if answer.status not in _BUSY:
                 break
             await self._clock.sleep_s(backoff(*_PAUSE_S, attempt))
-            answer = await self._ask(Request(point_id, command))
+            answer = await self._ask(request)
         if answer.status >= 400:
             raise TryLater(answer.body.decode())
         return answer
+
+
+def _key_of(command: object) -> str | None:
+    """Return an idempotency key for a command that shifts a session's times. Every other command is safe to repeat."""
+    if not isinstance(command, NoteClock) or not (command.event.moved_ms or command.event.skipped_ms):
+        return None
+    return (
+        f"{command.event.session_id}/clock.{command.event.until_ms}.{command.event.moved_ms}.{command.event.skipped_ms}"
+    )

@@ -8,6 +8,7 @@ import pytest
 from nodes.domain.commands import ChangePoint, NoteClock, Stop
 from nodes.domain.events import SessionClockNoted
 from nodes.ocpp.schemas import Version
+from nodes.responses.answer import Answer
 from tests.nodes.billing.charges import DAY_S, bills, with_tariff
 from tests.nodes.stations.virtual_site import POINT, START_MS, VERSIONS, Box, VirtualSite, play
 
@@ -198,5 +199,30 @@ def test_a_step_changes_nothing_for_a_session_that_has_left_the_memory(tmp_path:
         seq = point.seq
         await place.ask(NoteClock(SessionClockNoted("server1.p1.s1-3", None, skipped_ms=60_000)))
         assert point.seq == seq
+
+    play(tmp_path, story)
+
+
+def test_a_step_of_the_clock_is_taken_out_once_although_its_command_is_repeated(tmp_path: Path) -> None:
+    """The first response is a timeout, as after a slow write, but the command has taken effect."""
+
+    async def story(place: VirtualSite) -> None:
+        box, session_id = await begun(place, Version.V1_6, 40 * DAY_S)
+        await sample(box, range(2_000, 4_000, 1_000), 40 * DAY_S)
+        connectors = place.node.stations.actor("CP1").connectors
+        ask = connectors._ask
+
+        async def lose_one_response(request):
+            answer = await ask(request)
+            if not isinstance(request.action, NoteClock):
+                return answer
+            connectors._ask = ask
+            return Answer(504, b"{}")
+
+        connectors._ask = lose_one_response
+        await sample(box, range(4_000, 6_000, 1_000), 0)
+        assert connectors._ask is ask
+        session = await place.session(session_id)
+        assert (session["started_ms"], session["energy_wh"]) == (pytest.approx(START_MS, abs=5_000), 4_000)
 
     play(tmp_path, story)
