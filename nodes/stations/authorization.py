@@ -213,8 +213,11 @@ class Authorization:
             since_ms = first.began_ms - (last.ended_ms or 0)
             if since_ms >= 0:  # the driver has called the start off
                 return (tag.driver_id, False) if since_ms < _SAME_CAR_MS else None
-        # The node has given the start up. That was wrong if the station was offline, and only then may the charge go on.
         was_offline = tag.started_ms < self.connected_ms
+        has_next_driver = last is not None and last.driver_id != tag.driver_id and last.started_ms >= tag.started_ms
+        if has_next_driver and not was_offline:
+            return None  # the station has kept the start, and the car is probably that of the driver who came next
+        # The node has given the start up. That was wrong if the station was offline, and only then may the charge go on.
         is_in_time = first.began_ms < tag.started_ms + _CALLED_OFF_MS
         if was_offline and (is_in_time or self.may_be_backlog(first.began_ms)):
             return tag.driver_id, True

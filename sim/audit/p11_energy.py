@@ -35,6 +35,8 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
 _BILL = ("energy_wh", "cost_minor", "driver_id")
+_WAITS_FOR_CAR_MS = 900_000
+"""Longest time for which a station keeps a start by app that no car has followed."""
 _HIDDEN_WH = 5_000
 
 
@@ -107,6 +109,23 @@ def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: Ses
     began_ms = transaction.start_ms - transaction.clock_skew_ms
     starts = _called_off_starts(audit_input, transaction, row)
     return transaction.clock_skew_ms > 0 and any(began_ms <= (each.ended_ms or 0) for each in starts)
+
+
+def _has_two_claimants(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
+    """Whether no driver pays for a refused charge, because the station has begun it after two drivers' starts had failed.
+
+    The station then uses the first driver's identifier for whichever car comes.
+    """
+    if row.driver_id != f"card:{row.id_tag}" or transaction.reason != "DeAuthorized":
+        return False
+    claimants = {
+        session.driver_id
+        for session in audit_input.sessions.values()
+        if session.point_id == row.point_id
+        and session.station_id is None
+        and 0 <= row.started_ms - session.started_ms <= _WAITS_FOR_CAR_MS
+    }
+    return len(claimants) > 1
 
 
 def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
@@ -196,7 +215,7 @@ def _check(
         violated("billed-less" if rows else "not-billed", f"but {billed_wh or 'no'} Wh are billed")
     driver = stations.driver_of(transaction)
     for row in paying:
-        excuses = _may_be_refused, _may_be_next_car, _follows_timeout
+        excuses = _may_be_refused, _may_be_next_car, _has_two_claimants, _follows_timeout
         is_unknown = _is_unvouched(audit_input, row) or any(holds(audit_input, transaction, row) for holds in excuses)
         if driver is not None and audit_input.parties.name_of(row.driver_id) != driver and not is_unknown:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")

@@ -283,3 +283,18 @@ async def test_a_start_that_the_stop_by_app_overtakes_is_the_drivers(
         assert begun.id_tag_info["status"] == "Invalid"
         await stop(station, begun.transaction_id, 1_004)
     assert sum(each["energy_wh"] for each in await place.sessions("ana")) == 4
+
+
+async def test_a_start_that_was_stopped_is_not_billed_once_another_driver_has_come(place: Site) -> None:
+    """The station still has Cy's start when Bo's car is plugged in."""
+    async with connected(place.url) as station:
+        await station.boot()
+        id_tags = {}
+        for driver_id in ("cy", "bo"):
+            session = await place.ask("POST", f"/v1/points/{POINTS[0]}/start", 201, driver_id=driver_id)
+            id_tags[driver_id] = (await station.heard("RemoteStartTransaction"))["id_tag"]
+            await place.ask("POST", f"/v1/sessions/{session['id']}/stop")
+        begun = await start(station, id_tags["cy"], at=ago(hours=-1))
+        assert begun.id_tag_info["status"] == "Invalid"
+        await stop(station, begun.transaction_id, 1_004, reason="DeAuthorized")
+    assert [session["energy_wh"] for session in await place.sessions("cy")] == [0]
