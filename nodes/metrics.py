@@ -182,7 +182,7 @@ class _State(Collector):
     def _broker_refusals(self) -> Metric:
         family = GaugeMetricFamily(
             "recarga_broker_refused",
-            "1 while the MQTT broker refuses the node's login, a subscription, or its messages",
+            "1 while the MQTT broker refuses the node's login, connection, subscription or some of its messages",
             labels=["what"],
         )
         refusal = self._node.point_index.refusal

@@ -34,6 +34,25 @@ WebTiles = Annotated[
 WebTilesCredit = Annotated[
     str | None, typer.Option(envvar="RECARGA_WEB_TILES_CREDIT", help="Attribution that the map shows for these tiles.")
 ]
+BrokerPasswordFile = Annotated[
+    Path | None,
+    typer.Option(envvar="RECARGA_BROKER_PASSWORD_FILE", help="File with the password of the user in the broker's URL."),
+]
+BrokerCert = Annotated[
+    Path | None,
+    typer.Option(envvar="RECARGA_BROKER_CERT", help="File with a client certificate (PEM) for the broker."),
+]
+BrokerKey = Annotated[
+    Path | None,
+    typer.Option(envvar="RECARGA_BROKER_KEY", help="File with its private key, unless --broker-cert contains the key."),
+]
+BrokerClientId = Annotated[
+    str | None,
+    typer.Option(
+        envvar="RECARGA_BROKER_CLIENT_ID",
+        help="MQTT client id, for a broker that demands a certain one. No two nodes may share it. By default it is random.",
+    ),
+]
 TlsCert = Annotated[
     Path | None, typer.Option(envvar="RECARGA_TLS_CERT", help="File with the certificate chain (PEM), to serve HTTPS.")
 ]

@@ -230,7 +230,8 @@ class Conditions:
                 yield Condition(AlertKind.SITE_PROBLEM, point.id, now_ms, replace(details, fault=slot.problem))
 
 
-_OF_PARTNERS = {
+_SENTENCES = {
+    AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
     AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
     AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",
     AlertKind.CARD_CLAIMED_TWICE: "{subject} and another company claim the same card, which is refused",
@@ -273,4 +274,4 @@ def described(alert: Alert) -> str:
         case AlertKind.DISK_FILLING:
             return f"The disk of {subject} has only {(details.free_bytes or 0) // 10**6:,} MB free"
         case _:
-            return _OF_PARTNERS[alert.kind].format(subject=subject, details=details)
+            return _SENTENCES[alert.kind].format(subject=subject, details=details)

@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from nodes.alerts import queries
+from nodes.alerts.broker import BrokerConditions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.monitor import AlertMonitor
 from nodes.billing.service import Billing
@@ -31,6 +32,8 @@ class AlertsFeature(AlertMonitor, Feature):
     def __init__(
         self, core: Core, stations: StationsFeature, power: PowerControl, billing: Billing, history: HistoryFeature
     ) -> None:
+        if core.bus is not None:
+            core.condition_sources.append(BrokerConditions(core.config, core.point_index))
         conditions = Conditions(
             core.actor,
             stations,

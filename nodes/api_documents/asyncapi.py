@@ -185,6 +185,9 @@ _DESCRIPTION = """\
 Messages that nodes publish about themselves and their charging points. Other nodes and any other client may subscribe:
 `pontos/+/disponibilidade` has the state of all points, and `pontos/+/validade` says until when it holds.
 
+RabbitMQ takes the dot in a point's id for a slash, and gives a wildcard no retained messages. There, subscribe to
+`pontos/+/+/disponibilidade`, take the id from the payload's `subject`, and read the present states from `GET /v1/points`.
+
 Messages only inform. One that is lost, late, repeated or forged makes a subscriber's data outdated, never a booking wrong.
 To reserve a point, use the HTTP API (`openapi.json`).
 

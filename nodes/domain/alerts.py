@@ -41,6 +41,8 @@ class AlertKind(StrEnum):
     TOTALS_DIFFER = "totals_differ"
     PARTY_FAILING = "party_failing"
     """Its subject is an outside party at which the calls of one module have failed for an hour. `fault` says why."""
+    BROKER_FAILING = "broker_failing"
+    """The MQTT broker refuses something, or has been unreachable for minutes. `fault` names the cause and the remedy."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING)

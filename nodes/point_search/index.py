@@ -11,7 +11,7 @@ from pydantic import Field
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import PointView, View
 from nodes.domain.calendar import Window
-from nodes.domain.cluster import NodeState
+from nodes.domain.cluster import NodeState, Refused
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import owner_of
 from nodes.domain.point import Connector, Point, PointStatus
@@ -169,7 +169,9 @@ class PointIndex:
     @property
     def receives_gossip(self) -> bool:
         """Whether gossip reaches this node; if not, the other nodes' points are stale."""
-        return self.connected and self.refusal is None
+        refusal = self.refusal
+        # A limit of size drops only some messages, and the digests show which views lack them.
+        return self.connected and (refusal is None or refusal.what is Refused.SIZE)
 
     def _is_stale(self, node_id: str) -> bool:
         return not self.receives_gossip or self._view.is_stale(node_id)

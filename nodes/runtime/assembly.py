@@ -2,7 +2,7 @@
 
 import os
 import random
-import secrets
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from importlib import import_module
 from pathlib import Path
@@ -14,6 +14,8 @@ from nodes.api.middleware import request_log
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.key_file import FixedKeys, KeyFile, KeySource
 from nodes.auth.permissions import LegacyApi
+from nodes.cluster.gossip.broker_address import BrokerAddress, random_client_id, read_addresses
+from nodes.cluster.gossip.topics import check_topics
 from nodes.cluster.lease import Lease
 from nodes.cluster.peers.http_peers import HttpPeers
 from nodes.config import NodeConfig
@@ -29,7 +31,6 @@ from nodes.util.clocks import LaboratoryTime, LiveClock
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 if TYPE_CHECKING:
-    from nodes.cluster.gossip.mqtt import BrokerAddress
     from nodes.runtime.traces import Traces  # needs an extra
 
 
@@ -45,6 +46,7 @@ class Settings:
     database: URL | None = None
     """A PostgreSQL database, instead of SQLite in ``data``."""
     broker: str | None = field(default=None, repr=False)
+    """The broker's URL, or the URLs of a cluster's members, separated by spaces."""
     broker_password_file: Path | None = None
     tls: tuple[Path, Path] | None = None
     """Certificate chain and private key (PEM); None: HTTP without TLS."""
@@ -85,6 +87,12 @@ class Settings:
     """None: drivers get no mail."""
     public_url: str | None = None
     """At which outside parties reach the node; None: ``url``."""
+    broker_cert: Path | None = None
+    """The certificate with which the node logs in at the broker (PEM)."""
+    broker_key: Path | None = None
+    """The private key of that certificate, if it has a file of its own."""
+    broker_client_id: str | None = None
+    """The node's MQTT client id; by default a random one."""
 
     @property
     def has_keys(self) -> bool:
@@ -94,7 +102,7 @@ class Settings:
 
 def assemble(
     settings: Settings,
-    address: "BrokerAddress | None",
+    address: BrokerAddress | Sequence[BrokerAddress] | None,
     port: int,
     traces: "Traces | None",
     store: SqlStore | None = None,
@@ -108,7 +116,7 @@ def assemble(
     holder = holder_of(settings, port)
     place = settings.data if settings.database is None else settings.database
     store = store or SqlStore(place, config.node_id, answer_retention_s=config.limits.answer_retention_s, holder=holder)
-    bus = None if address is None else _mqtt_bus(address, config, clock)
+    bus = _mqtt_bus(address, settings, clock) if address else None
     if bus is not None or settings.peers:
         import_module("aiohttp")  # now, so that the first call to a peer doesn't hold up the event loop
     own_token = None if authenticator is None else authenticator.own_token
@@ -154,18 +162,13 @@ def holder_of(settings: Settings, port: int) -> str:
     return f"pid {os.getpid()}, node {settings.config.node_id} at {_url_of(settings, port)}"
 
 
-def _mqtt_bus(address: "BrokerAddress", config: NodeConfig, clock: LiveClock) -> Bus:
+def _mqtt_bus(address: BrokerAddress | Sequence[BrokerAddress], settings: Settings, clock: LiveClock) -> Bus:
     from nodes.cluster.gossip.mqtt import MqttBus  # a node without a broker needs no MQTT client
 
+    config = settings.config
+    client_id = settings.broker_client_id or random_client_id(config.node_id)
     jitter = random.Random()  # noqa: S311 - no secret
-    return MqttBus(address, _client_id(config.node_id), clock, jitter, config.limits)
-
-
-def _client_id(node_id: str) -> str:
-    """Return a random MQTT client id. A broker disconnects a client when another one uses its id, so it must not be
-    guessable.
-    """
-    return f"recarga-{node_id}-{secrets.token_hex(8)}"
+    return MqttBus(address, client_id, clock, jitter, config.limits, check_topics(config.cluster, config.node_id))
 
 
 def traces_of(settings: Settings) -> "Traces | None":
@@ -199,12 +202,13 @@ def _authenticator(settings: Settings, clock: LiveClock) -> Authenticator | None
     )
 
 
-def broker_address(settings: Settings) -> "BrokerAddress | None":
-    """Return the broker's address, if there is one. Raises ``ConfigError``."""
+def broker_addresses(settings: Settings) -> Sequence[BrokerAddress]:
+    """Return the addresses of the broker's members; none if the node has no broker. Raises ``ConfigError``."""
     if settings.broker is None:
-        return None
-    from nodes.cluster.gossip.mqtt import BrokerAddress
+        return ()
+    return read_addresses(settings.broker, settings.broker_password_file, settings.broker_cert, settings.broker_key)
 
-    address = BrokerAddress.parse(settings.broker)
-    file = settings.broker_password_file
-    return address if file is None else address.with_password_of(file)
+
+def broker_address(settings: Settings) -> BrokerAddress | None:
+    """Return the address of the broker's first member, if there is a broker. Raises ``ConfigError``."""
+    return next(iter(broker_addresses(settings)), None)

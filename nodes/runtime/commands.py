@@ -16,6 +16,10 @@ from nodes.errors import ConfigError
 from nodes.redaction import is_http_url, redacted_url
 from nodes.server_options import (
     CONNECTIONS_MAX,
+    BrokerCert,
+    BrokerClientId,
+    BrokerKey,
+    BrokerPasswordFile,
     MaxConnections,
     MaxConnectionsPerAddress,
     Orphan,
@@ -60,17 +64,14 @@ def node(
         ),
     ] = None,
     broker: Annotated[
-        str | None,
+        list[str] | None,
         typer.Option(
             envvar="RECARGA_BROKER",
             help="MQTT broker: mqtt://host:port, mqtts://user@host:port, or ws:// and wss:// with a path. "
-            "Without it, there is no gossip.",
+            "Repeat it for the members of a broker cluster. Without it, there is no gossip.",
         ),
     ] = None,
-    broker_password_file: Annotated[
-        Path | None,
-        typer.Option(envvar="RECARGA_BROKER_PASSWORD_FILE", help="File with the password of the user in --broker."),
-    ] = None,
+    broker_password_file: BrokerPasswordFile = None,
     points: Annotated[
         Path | None,
         typer.Option(
@@ -248,6 +249,9 @@ def node(
             help="Address at which outside parties reach this node over OCPI, if it isn't --url (docs/guides/ocpi.md).",
         ),
     ] = None,
+    broker_cert: BrokerCert = None,
+    broker_key: BrokerKey = None,
+    broker_client_id: BrokerClientId = None,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     survive_hangups()
@@ -290,7 +294,10 @@ def node(
             port=port,
             data=data,
             database=None if database_url is None else parse_database_url(database_url),
-            broker=broker,
+            broker=_broker_urls(broker),
+            broker_cert=broker_cert,
+            broker_key=broker_key,
+            broker_client_id=broker_client_id,
             broker_password_file=broker_password_file,
             tls=checked_tls(tls_cert, tls_key),
             points=points,
@@ -317,6 +324,11 @@ def node(
         code = run_server(serve(settings, ready, waiting), stop_with_parent=stop_with_parent)
         say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)
         raise typer.Exit(code)
+
+
+def _broker_urls(given: list[str] | str | None) -> str | None:
+    """Return the values of ``--broker`` as one text. Programs that call ``node`` themselves may pass a single URL."""
+    return " ".join(given) if isinstance(given, list) else given
 
 
 def _mailer(url: str | None, sender: str | None) -> "Mailer | None":

@@ -25,7 +25,7 @@ from nodes.http_server.uvicorn_server import HttpServer, listen, url_of, uvicorn
 from nodes.node import Node
 from nodes.points import PointsFile, read_points_file
 from nodes.ports import Receiver
-from nodes.runtime.assembly import Settings, assemble, broker_address, holder_of, traces_of
+from nodes.runtime.assembly import Settings, assemble, broker_addresses, holder_of, traces_of
 from nodes.stations.endpoint import StationEndpoint
 from nodes.util.process import allow_connections, check_exposure, stop_signals
 from nodes.util.tasks import end
@@ -113,7 +113,7 @@ async def running(  # noqa: PLR0915 - the steps of a start, in their order
     """
     advice = "make keys ('recarga keys new FILE') and name them (--auth-keys FILE)"
     check_exposure(settings.host, advice, is_guarded=settings.has_keys)
-    address = broker_address(settings)
+    members = broker_addresses(settings)
     receivers = _webhook_receivers(settings)
     standby = _standby(settings)
     file = _read_points(settings) if standby is None else standby.file
@@ -126,7 +126,7 @@ async def running(  # noqa: PLR0915 - the steps of a start, in their order
         if (traces := traces_of(settings)) is not None:
             stack.push_async_callback(asyncio.to_thread, traces.close)
         listening = partial(_listening, settings, listener, for_stations)
-        build = partial(assemble, settings, address, port, traces)
+        build = partial(assemble, settings, members, port, traces)
 
         if standby is None:
             with _no_collections():
@@ -165,7 +165,7 @@ async def running(  # noqa: PLR0915 - the steps of a start, in their order
         if settings.config.archive is not None:
             folders["archive"] = settings.config.archive
         node.events.serving(receivers, folders)
-        if address is not None and address.password is not None:
+        if any(member.password is not None for member in members):
             stack.push_async_callback(end, asyncio.create_task(republish_new_points(node)))
         yield node
 

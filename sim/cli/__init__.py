@@ -72,8 +72,8 @@ _COMMANDS = {
         "Run a simulated charging station, which connects to any OCPP central system.",
     ),
     "broker": (
-        "nodes.cli:broker",
-        "Run the embedded MQTT broker (amqtt) until Ctrl-C or SIGTERM. For one machine; use Mosquitto in deployments.",
+        "nodes.broker_commands:broker_app",
+        "Run the embedded MQTT broker (amqtt) until Ctrl-C or SIGTERM, for trials on one machine; or check another broker.",
     ),
     "backup": ("nodes.store.commands:backup", "Copy a node's database while the node runs."),
     "restore": (

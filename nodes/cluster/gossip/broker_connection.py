@@ -15,15 +15,18 @@ from aiomqtt import MqttError
 from paho.mqtt.client import MQTTMessage
 from paho.mqtt.reasoncodes import ReasonCode
 
+from nodes.cluster.gossip.broker_address import BrokerAddress
 from nodes.cluster.gossip.paho import BoundedPaho
 from nodes.config import Limits
 from nodes.ports import Message
 
 _CLOSE_S = 1.0
 """Time for the last packets to leave when a connection is closed."""
-_UNCONFIRMED_MAX = 128
-"""Messages of one call that are in flight together: a whole batch of the publisher. aiomqtt's time per message grows with
-their number."""
+_UNCONFIRMED_MAX = 96
+"""Messages of one call that are in flight together: three for each point in a batch of the publisher. AWS IoT allows 100, and
+aiomqtt's time per message grows with their number."""
+FILTERS_PER_PACKET_MAX = 8
+"""Topic filters in one SUBSCRIBE or UNSUBSCRIBE. AWS IoT closes the connection for more."""
 _TOPIC_BYTES_MAX = 65_535
 _LOGIN_REFUSALS = {
     1: "unacceptable protocol version",
@@ -59,6 +62,8 @@ class BrokerConnection:
     def __init__(self, on_message: Callable[[Message], None], limits: Limits, **options: Any) -> None:
         """``options`` are those of ``aiomqtt.Client``. The end of a payload above ``gossip_bytes_max`` may be missing."""
         self.on_message = on_message
+        self.qos = 1
+        """The quality of service of subscriptions and of published messages. With 0, the broker acknowledges no message."""
         self.ended: asyncio.Future[str] = asyncio.get_running_loop().create_future()
         """Done, with the reason, when the connection has ended."""
         self._loop = asyncio.get_running_loop()
@@ -74,6 +79,25 @@ class BrokerConnection:
         self._paho.on_message = self._on_message
         self._paho.on_socket_close = self._on_socket_close
         self._paho.on_socket_register_write = self._on_socket_register_write
+
+    @classmethod
+    def to(
+        cls, address: BrokerAddress, on_message: Callable[[Message], None], limits: Limits, **options: Any
+    ) -> "BrokerConnection":
+        """Return a connection with the login and transport of an address, not opened yet. Raises ``OSError``."""
+        return cls(
+            on_message,
+            limits,
+            hostname=address.host,
+            port=address.port,
+            username=address.username,
+            password=address.password,
+            clean_session=True,
+            transport="tcp" if address.websocket_path is None else "websockets",
+            websocket_path=address.websocket_path,
+            tls_context=address.tls_context(),
+            **options,
+        )
 
     async def open(self, host: str, port: int) -> None:
         """Connect and log in. Also raises ``LoginRefused`` and ``OSError``."""
@@ -93,20 +117,23 @@ class BrokerConnection:
             raise
 
     async def subscribe(self, topics: Sequence[str]) -> list[str]:
-        """Subscribe to topic filters with QoS 1. Returns those that the broker has refused."""
-        subscribing = self._loop.create_task(self._client.subscribe([(topic, 1) for topic in topics]))
-        codes = cast("list[ReasonCode]", await self._unless_ended(subscribing))
+        """Subscribe to topic filters. Returns those that the broker has refused."""
+        calls = (self._client.subscribe([(topic, self.qos) for topic in packet]) for packet in _packets_of(topics))
+        answers = cast("list[list[ReasonCode]]", await self._unless_ended(asyncio.gather(*calls)))
+        codes = (code for answer in answers for code in answer)
         return [topic for topic, code in zip(topics, codes, strict=False) if code.is_failure]
 
     async def unsubscribe(self, topics: Sequence[str]) -> None:
         """End subscriptions."""
-        await self._unless_ended(self._loop.create_task(self._client.unsubscribe(list(topics))))
+        await self._unless_ended(asyncio.gather(*map(self._client.unsubscribe, _packets_of(topics))))
 
     async def publish(self, messages: Sequence[Message]) -> None:
         """Publish messages in that order, without waiting between them, until the broker has acknowledged all."""
         for start in range(0, len(messages), _UNCONFIRMED_MAX):
             batch = messages[start : start + _UNCONFIRMED_MAX]
-            calls = (self._client.publish(each.topic, each.payload, qos=1, retain=each.retain) for each in batch)
+            calls = (
+                self._client.publish(message.topic, message.payload, self.qos, message.retain) for message in batch
+            )
             await self._unless_ended(asyncio.gather(*calls))
 
     def ping(self) -> None:
@@ -197,6 +224,12 @@ class BrokerConnection:
                 self._loop.add_writer(present.fileno(), self._paho.loop_write)
 
         self._loop.call_soon_threadsafe(add_writer)
+
+
+def _packets_of(topics: Sequence[str]) -> list[list[str]]:
+    """Divide topic filters among packets."""
+    starts = range(0, len(topics), FILTERS_PER_PACKET_MAX)
+    return [list(topics[start : start + FILTERS_PER_PACKET_MAX]) for start in starts]
 
 
 def _retrieve(future: asyncio.Future[Any]) -> None:

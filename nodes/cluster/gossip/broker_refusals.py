@@ -9,26 +9,43 @@ from nodes.ports import BrokerRefusal, Message
 
 _ECHO_S = 10.0
 """Time for an own message to come back: twice that in which the broker must acknowledge it."""
+_HANG_UPS_MIN = 3
+"""So many connections in a row must end early before the broker counts as refusing them. A broker's restart ends one or two."""
 _ADVICE = {
     Refused.LOGIN: "check the user and password in --broker and --broker-password-file",
     Refused.SUBSCRIPTION: "allow this node's user to read these topics",
     Refused.MESSAGES: "allow this node's user to read and write this topic",
+    Refused.TOPICS: "every point's topic has a dot, so use a broker that allows dots, or a later version of this one",
+    Refused.SIZE: "raise the broker's limit for packets to 128 kB (in Mosquitto, max_packet_size and message_size_limit)",
+    Refused.CONNECTION: "look for the reason in the broker's log: a missing right, a limit, or two clients with one id",
 }
+"""What an operator should do about each kind of refusal."""
 
 _log = logging.getLogger(__name__)
 
 
+def explain(refusal: BrokerRefusal) -> str:
+    """Return what a broker refuses, and what to do about it, as the rest of a sentence that begins with the broker."""
+    return f"refuses the {refusal.what} ({refusal.detail}): {_ADVICE[refusal.what]}"
+
+
 class RefusalTracker:
-    """Is told by a client what happens on its connections.
+    """Finds out what a broker refuses, from what happens on a client's connections.
 
     MQTT 3.1.1 has no way to refuse a message, and Mosquitto grants subscriptions that its access list forbids. So the
     first message that the client publishes to one of its own subscriptions has to come back.
     """
 
     def __init__(self, broker: str) -> None:
-        """``broker`` names it in the log."""
-        self.refusal: BrokerRefusal | None = None
-        self._broker = broker
+        self.broker = broker
+        """The name of the broker in the log. In a cluster, it is that of the member in use."""
+        self._refusal: BrokerRefusal | None = None
+        """What the broker refuses on the present connection."""
+        self._misfit: BrokerRefusal | None = None
+        """What the last check of the broker has found."""
+        self._hang_ups = 0
+        """Connections in a row that have ended early."""
+        self._hanging_up: BrokerRefusal | None = None
         self._subscribed = re.compile("")
         self._logged: BrokerRefusal | str | None = None
         """What the log last said to be wrong; None: nothing is."""
@@ -37,6 +54,32 @@ class RefusalTracker:
         """Whether retained messages have arrived since the last check: the echo is queued behind them."""
         self._probe: tuple[Message, float] | None = None
         """The message that has to come back, and since when."""
+
+    @property
+    def refusal(self) -> BrokerRefusal | None:
+        """What the broker refuses at present. The result of a check comes first, because it names a cause."""
+        return self._misfit or self._refusal or self._hanging_up
+
+    def on_checked(self, misfit: BrokerRefusal | None) -> None:
+        """A check has shown which kind of message the broker doesn't deliver, if any."""
+        if misfit is not None and misfit != self._misfit:
+            self._log_refusal(misfit)
+        self._misfit = misfit
+
+    def on_ended_early(self, unconfirmed: Message | None) -> None:
+        """A connection has ended soon after the login. ``unconfirmed`` is the first message of a failed publication."""
+        self._hang_ups += 1
+        if self._hang_ups == _HANG_UPS_MIN:
+            moment = "soon after each login" if unconfirmed is None else f"while the node sends {unconfirmed.topic}"
+            self._hanging_up = BrokerRefusal(Refused.CONNECTION, f"the broker closes it {moment}")
+            self._log_refusal(self._hanging_up)
+
+    def on_stable(self) -> None:
+        """The connection has lasted long enough to count as working."""
+        if self._hanging_up is not None:
+            _log.warning("broker %s: the connection works now", self.broker)
+        self._hang_ups = 0
+        self._hanging_up = None
 
     def on_started(self, subscriptions: Sequence[str]) -> None:
         """The client will subscribe to these topic filters."""
@@ -49,12 +92,12 @@ class RefusalTracker:
 
     def on_failed(self, reason: str, *, is_lasting: bool) -> None:
         """There is no connection, for another reason. Only a lasting failure is a warning: brokers are restarted."""
-        self.refusal = None
+        self._refusal = None
         if is_lasting and not isinstance(self._logged, str):
             self._logged = reason
-            _log.warning("broker %s: no connection, trying again: %s", self._broker, reason)
+            _log.warning("broker %s: no connection, trying again: %s", self.broker, reason)
         else:
-            _log.info("broker %s: %s", self._broker, reason)
+            _log.info("broker %s: %s", self.broker, reason)
 
     def on_subscribed(self, refused: Sequence[str]) -> None:
         """The broker has answered a subscription, and refused these topic filters."""
@@ -72,6 +115,11 @@ class RefusalTracker:
                 self._probe = (message, now_s) if self._subscribed.fullmatch(message.topic) else None
             elif message.topic == self._probe[0].topic:
                 self._probe = message, self._probe[1]  # repeating the earlier one would undo it
+
+    @property
+    def refuses_subscription(self) -> bool:
+        """Whether the broker has refused a topic filter on the present connection."""
+        return self._refusal is not None and self._refusal.what is Refused.SUBSCRIPTION
 
     def on_message(self, message: Message) -> None:
         """A message has arrived."""
@@ -91,12 +139,16 @@ class RefusalTracker:
         return self._probe[0]
 
     def _refuse(self, what: Refused, detail: str) -> None:
-        self.refusal = BrokerRefusal(what, detail)
-        if self.refusal != self._logged:
-            self._logged = self.refusal
-            _log.error("broker %s refuses the %s (%s): %s", self._broker, what, detail, _ADVICE[what])
+        self._refusal = BrokerRefusal(what, detail)
+        if self._refusal != self._logged:
+            self._logged = self._refusal
+            self._log_refusal(self._refusal)
+
+    def _log_refusal(self, refusal: BrokerRefusal) -> None:
+        _log.error("broker %s %s", self.broker, explain(refusal))
 
     def _clear(self) -> None:
         if self._logged is not None:
-            _log.warning("broker %s: the connection works now", self._broker)
-        self.refusal = self._logged = None
+            _log.warning("broker %s: the connection works now", self.broker)
+        self._refusal = None
+        self._logged = None

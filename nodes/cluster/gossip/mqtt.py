@@ -1,94 +1,73 @@
-"""The ``Bus`` port over MQTT 3.1.1 (aiomqtt), with reconnects."""
+"""The ``Bus`` port over MQTT 3.1.1 (aiomqtt), for one broker or the members of a broker cluster."""
 
 import asyncio
 import ssl
 from collections import deque
-from collections.abc import Callable, Sequence
-from dataclasses import dataclass, field, replace
-from pathlib import Path
-from urllib.parse import quote, unquote, urlsplit
+from collections.abc import Sequence
 
 from aiomqtt import MqttError, Will
 
+from nodes.cluster.gossip.broker_address import BrokerAddress
+from nodes.cluster.gossip.broker_check import check_fit, connected
 from nodes.cluster.gossip.broker_connection import BrokerConnection, LoginRefused
 from nodes.cluster.gossip.broker_refusals import RefusalTracker
+from nodes.cluster.gossip.topics import for_all_points, with_joined_id, with_split_ids
 from nodes.config import Limits
 from nodes.domain.cluster import Refused
-from nodes.errors import BusError, ConfigError
+from nodes.errors import BusError
 from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
-from nodes.redaction import redacted_url
 from nodes.util.backoff import backoff
 from nodes.util.tasks import end
 
-_PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
-"""Default port by URL scheme (IANA)."""
+__all__ = ["BrokerAddress", "MqttBus"]
+
 _KEEPALIVE_S = 10
 """MQTT keep-alive. A node counts as gone after a silence of one and a half of these, a broker after one to two."""
-
-
-@dataclass(frozen=True, slots=True)
-class BrokerAddress:
-    """The address of a broker: ``mqtt://[user[:password]@]host[:port]``, or ``mqtts://`` for TLS.
-
-    ``ws://`` and ``wss://`` are the same over WebSocket, and may have a path.
-    """
-
-    host: str
-    port: int = 1883
-    username: str | None = None
-    password: str | None = field(default=None, repr=False)
-    is_tls: bool = False
-    websocket_path: str | None = field(default=None, repr=False)
-    """With its query, which may hold a secret. None: no WebSocket."""
-
-    @classmethod
-    def parse(cls, url: str) -> "BrokerAddress":
-        """Parse a broker's URL. Raises ``ConfigError``."""
-        hint = "; write / ? # [ ] and % in a password as %2F %3F %23 %5B %5D and %25" if "@" in url else ""
-        expected = "mqtt://host:port, mqtts://host:port, ws://host:port/path or wss://host:port/path"
-        invalid = ConfigError(f"broker: expected {expected}, got {redacted_url(url)!r}{hint}")
-        try:
-            parts = urlsplit(url)
-            port = parts.port or _PORTS.get(parts.scheme, 0)
-        except ValueError:
-            raise invalid from None  # its text may quote the password
-        is_websocket = parts.scheme in ("ws", "wss")
-        is_cut = "@" in parts.path + parts.query + parts.fragment  # by a /, ? or # in the password
-        has_wrong_path = not is_websocket and parts.path not in ("", "/")
-        if parts.scheme not in _PORTS or not parts.hostname or has_wrong_path or is_cut:
-            raise invalid
-        username = None if parts.username is None else unquote(parts.username)
-        password = None if parts.password is None else unquote(parts.password)
-        target = (parts.path or "/") + (f"?{parts.query}" if parts.query else "")
-        path = quote(target, safe="/?%:!$&'()*+,;=") if is_websocket else None
-        return cls(parts.hostname, port, username, password, parts.scheme in ("mqtts", "wss"), path)
-
-    def with_password_of(self, file: Path) -> "BrokerAddress":
-        """Return the address with the password from a file. Raises ``ConfigError``."""
-        try:
-            return replace(self, password=file.read_text().strip())
-        except (OSError, UnicodeDecodeError) as error:
-            reason = getattr(error, "strerror", "it isn't UTF-8 text")  # not the name, which may be the password
-            raise ConfigError(f"the broker's password: cannot read --broker-password-file: {reason}") from None
+_HOSTED_FILTERS_MAX = 50
+"""Topic filters that AWS IoT allows one connection."""
+_CROWDED_TRIES = 2
+"""After so many failures in a row to subscribe to more filters than that, the bus uses wildcards instead."""
 
 
 class MqttBus:
-    """One connection to a broker, with reconnects and a limit for the broker's silence in every exchange."""
+    """A connection to a broker that is made again whenever it ends, or the broker is silent for too long.
 
-    def __init__(self, address: BrokerAddress, client_id: str, clock: Clock, rng: Rng, limits: Limits) -> None:
+    With several addresses, each new connection goes to the next member of the cluster.
+    """
+
+    def __init__(
+        self,
+        address: BrokerAddress | Sequence[BrokerAddress],
+        client_id: str,
+        clock: Clock,
+        rng: Rng,
+        limits: Limits,
+        check_topics: tuple[str, str] | None = None,
+    ) -> None:
+        """With ``check_topics``, the bus tests on these topics whether the broker fits, before it connects."""
         self.connects = 0
-        self._address = address
+        self._members = deque([address] if isinstance(address, BrokerAddress) else address)
+        """The member in use comes first."""
         self._client_id = client_id
         self._clock = clock
         self._rng = rng
         self._limits = limits
+        self._check_topics = check_topics
+        self._is_checked = False
+        """Whether the broker has passed the check, and has ended no connection early since."""
+        self._splits_dots = False
+        self._crowded_failures = 0
         self._connection: BrokerConnection | None = None
+        self._logged_in_s: float | None = None
+        """When the broker accepted the login of the present attempt."""
+        self._unconfirmed: Message | None = None
+        """The first message of a publication that has failed on the present connection."""
         self._task: asyncio.Task[None] | None = None
         self._wanted: Sequence[str] = ()
         self._subscribed: set[str] = set()
-        """Those of the wanted topic filters that the present connection has."""
+        """The topic filters that the present connection has."""
         self._subscribing = asyncio.Lock()
-        self._refusals = RefusalTracker(f"{address.host}:{address.port}")
+        self._refusals = RefusalTracker(self._members[0].name)
 
     @property
     def refusal(self) -> BrokerRefusal | None:
@@ -121,6 +100,7 @@ class MqttBus:
         try:
             await connection.publish(messages)
         except MqttError as error:
+            self._unconfirmed = messages[0]
             connection.abort()
             raise BusError(str(error)) from error
 
@@ -130,45 +110,91 @@ class MqttBus:
 
     async def _run(self, listener: BusListener) -> None:
         first_ms, longest_ms = self._limits.broker_retry_ms
-        pauses = 0
-        loop = asyncio.get_running_loop()
+        failures = 0
         while True:
-            before = self.connects
-            started_s = loop.time()
-            try:
-                await self._serve(listener)
-            except LoginRefused as error:
-                self._refusals.on_login_refused(str(error))
-            except (MqttError, OSError) as error:  # also TimeoutError and those of TLS
-                has_failed_long = backoff(first_ms, longest_ms, pauses) == longest_ms and self.connects == before
-                is_lasting = has_failed_long or isinstance(error, ssl.SSLCertVerificationError)
-                self._refusals.on_failed(str(error) or "it does not respond", is_lasting=is_lasting)
-            # Two nodes with one id would else end each other's connections all the time
-            if self.connects > before and (loop.time() - started_s) * 1000 > longest_ms:
-                pauses = 0
-            await self._clock.sleep_s(backoff(first_ms, longest_ms, pauses) * (0.5 + self._rng.random()) / 1000)
-            pauses += 1
+            # Pauses grow only when every member has failed.
+            pause_ms = backoff(first_ms, longest_ms, failures // len(self._members))
+            await self._attempt(listener, has_failed_long=pause_ms == longest_ms)
+            # Only a stable connection resets the pause. Two clients with one id would else evict each other all the time.
+            if self._is_stable():
+                failures = 0
+                pause_ms = first_ms
+            elif self._logged_in_s is not None:
+                self._is_checked = False
+                self._refusals.on_ended_early(self._unconfirmed)
+            failures += 1
+            self._members.rotate(-1)
+            await self._clock.sleep_s(pause_ms * (0.5 + self._rng.random()) / 1000)
 
-    async def _serve(self, listener: BusListener) -> None:
+    async def _attempt(self, listener: BusListener, *, has_failed_long: bool) -> None:
+        """Connect to the next member, and deliver its messages until the connection ends."""
+        address = self._members[0]
+        self._refusals.broker = address.name
+        self._logged_in_s = None
+        self._unconfirmed = None
+        try:
+            if self._check_topics is not None and not self._is_checked:
+                await self._check(address, self._check_topics)
+            await self._serve(address, listener)
+        except LoginRefused as error:
+            self._refusals.on_login_refused(str(error))
+        except (MqttError, OSError) as error:  # also TimeoutError and the errors of TLS
+            is_unreachable = has_failed_long and self._logged_in_s is None
+            is_lasting = is_unreachable or isinstance(error, ssl.SSLCertVerificationError)
+            self._refusals.on_failed(str(error) or "it does not respond", is_lasting=is_lasting)
+
+    def _is_stable(self) -> bool:
+        """Whether the login was longer ago than the longest pause between two attempts."""
+        _, longest_ms = self._limits.broker_retry_ms
+        now_s = asyncio.get_running_loop().time()
+        return self._logged_in_s is not None and now_s - self._logged_in_s > longest_ms / 1000
+
+    async def _check(self, address: BrokerAddress, topics: tuple[str, str]) -> None:
+        """Find out how the broker treats gossip. Raises ``MqttError`` or ``OSError`` if it can't be reached."""
+        async with connected(address, self._client_id, self._limits) as client:
+            fit = await check_fit(client, topics, self._limits)
+        # An access list may forbid the check's topics and allow all gossip. The echo of the node's birth shows the truth.
+        is_forbidden = fit.refusal is not None and fit.refusal.what is Refused.MESSAGES
+        if not is_forbidden:
+            self._splits_dots = fit.splits_dots
+        self._refusals.on_checked(None if is_forbidden else fit.refusal)
+        self._is_checked = fit.refusal is None
+
+    async def _serve(self, address: BrokerAddress, listener: BusListener) -> None:
         """Connect and deliver messages until the connection ends. Raises ``MqttError`` or ``OSError`` then."""
 
         def deliver(message: Message) -> None:
+            if self._splits_dots:
+                message = Message(with_joined_id(message.topic), message.payload, message.retain)
             self._refusals.on_message(message)
             listener.on_message(message)
 
         # What comes before SUBACK, however long that takes. Anti-entropy makes up for what doesn't fit.
         early: deque[Message] = deque(maxlen=self._limits.view_points_max)
-        connection = self._new_connection(listener.will(), early.append)
+        will = listener.will()
+        connection = BrokerConnection.to(
+            address,
+            early.append,
+            self._limits,
+            identifier=self._client_id,
+            will=Will(will.topic, will.payload, qos=1, retain=will.retain),
+            keepalive=_KEEPALIVE_S,
+        )
+        if self._splits_dots:
+            # Only RabbitMQ splits dots. It acknowledges no message for a QoS 1 subscriber of a member that is down, and so one
+            # failed member would stall all publishers. Digests show what QoS 0 loses.
+            connection.qos = 0
         try:
             async with asyncio.timeout(self._limits.broker_timeout_s):
-                await connection.open(self._address.host, self._address.port)
+                await connection.open(address.host, address.port)
+            self._logged_in_s = asyncio.get_running_loop().time()
             await self._subscribe(connection, is_new=True)
             self.connects += 1
             self._connection = connection
             listener.on_connected()
             try:
                 for message in early:
-                    listener.on_message(message)
+                    deliver(message)
                 connection.on_message = deliver
                 await self._keep_alive(connection)
             finally:
@@ -177,38 +203,38 @@ class MqttBus:
         finally:
             await connection.close()
 
+    def _filters(self) -> list[str]:
+        """Return the wanted topic filters in the form that this broker needs."""
+        filters = list(self._wanted)
+        if len(filters) > _HOSTED_FILTERS_MAX and self._crowded_failures >= _CROWDED_TRIES:
+            filters = list(dict.fromkeys(map(for_all_points, filters)))
+        return list(map(with_split_ids, filters)) if self._splits_dots else filters
+
     async def _subscribe(self, connection: BrokerConnection, *, is_new: bool = False) -> None:
         """Give a connection the wanted subscriptions, as far as the broker allows. Raises ``MqttError``."""
         async with self._subscribing:
-            wanted = self._wanted
+            wanted = self._filters()
             present = set() if is_new else self._subscribed
-            refused: list[str] = []
-            if missing := [each for each in wanted if each not in present]:
-                refused = await connection.subscribe(missing)
-                if is_new or refused or (self.refusal is not None and self.refusal.what is Refused.SUBSCRIPTION):
-                    self._refusals.on_subscribed(refused)
-            if surplus := sorted(present.difference(wanted)):  # only now: a wider filter may replace them
+            surplus = sorted(present.difference(wanted))
+            missing = [topic_filter for topic_filter in wanted if topic_filter not in present]
+            if surplus and self._crowded_failures >= _CROWDED_TRIES:  # the broker has no room for both
+                await connection.unsubscribe(surplus)
+                surplus = []
+            refused = await self._add_filters(connection, missing, len(wanted) + len(surplus))
+            if is_new or refused or self._refusals.refuses_subscription:
+                self._refusals.on_subscribed(refused)
+            if surplus:  # only now, so that no message is lost while a wider filter replaces them
                 await connection.unsubscribe(surplus)
             self._subscribed = set(wanted).difference(refused)
 
-    def _new_connection(self, will: Message, on_message: Callable[[Message], None]) -> BrokerConnection:
-        address = self._address
-        return BrokerConnection(
-            on_message,
-            self._limits,
-            hostname=address.host,
-            port=address.port,
-            username=address.username,
-            password=address.password,
-            identifier=self._client_id,
-            will=Will(will.topic, will.payload, qos=1, retain=will.retain),
-            clean_session=True,
-            keepalive=_KEEPALIVE_S,
-            transport="tcp" if address.websocket_path is None else "websockets",
-            websocket_path=address.websocket_path,
-            # OpenSSL's default authorities: the system's, or those of SSL_CERT_FILE
-            tls_context=ssl.create_default_context() if address.is_tls else None,
-        )
+    async def _add_filters(self, connection: BrokerConnection, filters: Sequence[str], total: int) -> list[str]:
+        """Subscribe, and return the refused filters. Counts a failure if the connection would have many filters in ``total``."""
+        is_crowded = bool(filters) and total > _HOSTED_FILTERS_MAX
+        self._crowded_failures += is_crowded  # in advance, because the broker may close the connection
+        refused = await connection.subscribe(filters) if filters else []
+        if is_crowded and not refused:
+            self._crowded_failures = 0
+        return refused
 
     async def _keep_alive(self, connection: BrokerConnection) -> None:
         """Ping the broker until the connection ends. Raises ``MqttError`` then.
@@ -222,7 +248,9 @@ class MqttBus:
             await asyncio.wait([connection.ended], timeout=_KEEPALIVE_S / 2)
             if connection.ended.done():
                 raise MqttError(connection.ended.result())
-            if set(self._wanted) != self._subscribed:
+            if self._is_stable():
+                self._refusals.on_stable()
+            if set(self._filters()) != self._subscribed:
                 await self._subscribe(connection)
             elif (probe := self._refusals.check_echo(loop.time())) is not None:
                 await connection.publish([probe])

@@ -59,6 +59,36 @@ def validity_topic(node_id: str) -> str:
     return f"pontos/{node_id}/{Kind.VALIDITY}"
 
 
+def check_topics(cluster: str, node_id: str) -> tuple[str, str]:
+    """Return the two topics on which a node tests its broker: one without a dot, and one with a dot, as a point's id has."""
+    plain = f"recarga/{cluster}/{node_id}/check"
+    return plain, f"{plain}.dot"
+
+
+def with_split_ids(topic_filter: str) -> str:
+    """Return a topic filter for a broker that takes the dot in a point's id for a slash, as RabbitMQ does."""
+    match topic_filter.split("/"):
+        case ["pontos", "+", kind] if kind in POINT_KINDS:
+            return f"pontos/+/+/{kind}"
+    return topic_filter
+
+
+def with_joined_id(topic: str) -> str:
+    """Return the topic under which a message was published, if the broker has split the point's id at its dot."""
+    match topic.split("/"):
+        case ["pontos", node_id, slug, kind]:
+            return f"pontos/{node_id}.{slug}/{kind}"
+    return topic
+
+
+def for_all_points(topic_filter: str) -> str:
+    """Return the filter of one point's topic, widened to that topic of all points. Other filters stay as they are."""
+    match topic_filter.split("/"):
+        case ["pontos", _, kind]:
+            return f"pontos/+/{kind}"
+    return topic_filter
+
+
 def subscriptions(cluster: str, *, has_watchers: bool = True) -> list[str]:
     """Return the topic filters that a node of a small network subscribes to."""
     of_points = (point_topic("+", kind) for kind in POINT_KINDS if has_watchers or kind not in WATCHED_KINDS)

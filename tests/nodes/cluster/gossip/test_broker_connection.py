@@ -81,11 +81,11 @@ async def test_a_broker_that_only_sends_is_left(monkeypatch: pytest.MonkeyPatch)
 async def test_a_batch_is_sent_without_waiting_and_without_warnings(caplog: pytest.LogCaptureFixture) -> None:
     """And the call waits for every acknowledgement."""
     async with opened() as (connection, broker, _):
-        call = asyncio.ensure_future(connection.publish([Message("a", b"x")] * 100))
+        call = asyncio.ensure_future(connection.publish([Message("a", b"x")] * 96))
         received = b""
-        while received.count(b"\x32\x06\x00\x01a") < 100:
+        while received.count(b"\x32\x06\x00\x01a") < 96:
             received += await broker.recv()
-        await broker.send(b"".join(b"\x40\x02" + number.to_bytes(2) for number in range(2, 101)))
+        await broker.send(b"".join(b"\x40\x02" + number.to_bytes(2) for number in range(2, 97)))
         await until(lambda: len(connection._paho._out_messages) == 1)
         assert not call.done()
         await broker.send(b"\x40\x02\x00\x01")

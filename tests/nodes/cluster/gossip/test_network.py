@@ -177,7 +177,9 @@ async def test_the_public_feed_consists_of_cloudevents_on_seven_topics(network: 
             await client.subscribe([("pontos/#", 1), ("recarga/#", 1)])
             async for message in client.messages:
                 assert isinstance(message.payload, bytes)
-                heard[message.topic.value] = orjson.loads(message.payload)
+                event = orjson.loads(message.payload)
+                if event["type"] != "recarga.node.check":  # the node may test the broker before this subscription
+                    heard[message.topic.value] = event
 
     listening = asyncio.create_task(listen())
     async with running_node(network.folder, "server1", limits=LIMITS, broker=network.broker.url) as node:

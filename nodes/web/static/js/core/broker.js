@@ -9,6 +9,7 @@ import { isLocal, onScope } from "./scope.js";
 import { now } from "./server_time.js";
 
 const STATES = "pontos/+/disponibilidade";
+const SPLIT_STATES = "pontos/+/+/disponibilidade"; // RabbitMQ takes the dot in a point's id for a slash
 const VALIDITY = "pontos/+/validade"; // a broker with the access list of an earlier version refuses it
 const VALIDITY_CHECK_MS = 5_000;
 const CONNECT_MS = 10_000;
@@ -52,6 +53,7 @@ export async function followBroker() {
     client.subscribe([STATES, VALIDITY], { qos: 0 }, (error, granted) =>
       setLive(!error && granted.some(({ topic, qos }) => topic === STATES && qos < 128)),
     );
+    client.subscribe(SPLIT_STATES, { qos: 0 }, () => {}); // other brokers may refuse it
   });
   client.on("close", () => {
     client.options.reconnectPeriod = waits.next();
@@ -95,7 +97,7 @@ function readValidity(topic, payload) {
  * at some brokers, so a message must come from the point's own node by its fields.
  */
 function read(topic, payload) {
-  const id = topic.split("/")[1];
+  const id = topic.split("/").slice(1, -1).join(".");
   try {
     const { type, node, subject, epoch, pointseq, data } = JSON.parse(payload.toString());
     const isOwn = subject === id && data.id === id && id.startsWith(`${node}.`);

@@ -30,6 +30,7 @@ const URGENCY = [
   "power_limit_ignored",
   "clock_jumped",
   "mail_failing",
+  "broker_failing",
   "no_standby",
   "archive_unwritable",
   "disk_filling",

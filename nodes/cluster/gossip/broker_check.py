@@ -1,0 +1,142 @@
+"""Tests whether a broker can carry gossip, by the round trips of some messages.
+
+The test has a connection of its own, without a last will, because many brokers close the connection of a client whose message
+they don't accept. It uses QoS 0, because a message that comes back needs no acknowledgement.
+"""
+
+import asyncio
+import secrets
+import time
+from collections.abc import AsyncIterator
+from contextlib import asynccontextmanager, suppress
+from dataclasses import dataclass
+
+from aiomqtt import MqttError
+
+from nodes.cluster.gossip.broker_address import BrokerAddress
+from nodes.cluster.gossip.broker_connection import BrokerConnection
+from nodes.cluster.gossip.messages import encode_event
+from nodes.config import Limits
+from nodes.domain.cluster import Refused
+from nodes.ports import BrokerRefusal, Message
+
+_ECHO_S = 1.0
+"""Time for a message to come back from a broker that responds."""
+_POINT_BYTES = 2_000
+"""Size of the state of a point that has many reservations."""
+
+
+class NotDelivered(Exception):
+    """A broker has not delivered a test message. The text says what the broker did instead."""
+
+
+class CheckClient:
+    """A connection to a broker that sends test messages, and waits for them to arrive."""
+
+    def __init__(self, address: BrokerAddress, client_id: str, limits: Limits) -> None:
+        self._arrived: asyncio.Queue[Message] = asyncio.Queue()
+        self.connection = BrokerConnection.to(address, self._arrived.put_nowait, limits, identifier=client_id)
+        self.connection.qos = 0
+        self._last_filter = ""
+
+    async def subscribe(self, topic_filter: str) -> None:
+        """Subscribe to a topic filter. Raises ``NotDelivered``, or ``MqttError`` if the broker is silent."""
+        self._last_filter = topic_filter
+        async with self._reporting_hang_up():
+            if await self.connection.subscribe([topic_filter]):
+                raise NotDelivered(f"the broker has refused the subscription to {topic_filter}")
+
+    async def send(self, topic: str, size_bytes: int = 0, *, retain: bool = False) -> bytes:
+        """Publish a message of at least that size, and return its unique payload. Raises like ``subscribe``."""
+        _, _, node_id, _ = topic.split("/")
+        event = encode_event(  # a CloudEvent like all gossip, for programs that read every topic
+            type_="node.check",
+            node=node_id,
+            subject=node_id,
+            epoch=0,
+            ver=0,
+            pointseq=0,
+            now_ms=time.time_ns() // 1_000_000,
+            data={"nonce": secrets.token_hex(8)},
+        )
+        payload = event.ljust(size_bytes)
+        async with self._reporting_hang_up():
+            await self.connection.publish([Message(topic, payload, retain)])
+        return payload
+
+    async def receive(self, payload: bytes) -> Message:
+        """Return the message with that payload when it arrives. Raises like ``subscribe``."""
+        message = await self._wait_for(payload)
+        if message is None:
+            await self.subscribe(self._last_filter)  # shows whether the broker has hung up, or is only slow
+            message = await self._wait_for(payload)
+        if message is None:
+            raise NotDelivered("the broker has dropped the message")
+        return message
+
+    async def _wait_for(self, payload: bytes) -> Message | None:
+        with suppress(TimeoutError):
+            async with asyncio.timeout(_ECHO_S):
+                while True:
+                    message = await self._arrived.get()
+                    if message.payload == payload:
+                        return message
+        return None
+
+    @asynccontextmanager
+    async def _reporting_hang_up(self) -> AsyncIterator[None]:
+        try:
+            yield
+        except MqttError as error:
+            if self.connection.ended.done():
+                raise NotDelivered("the broker has closed the connection") from error
+            raise
+
+
+@asynccontextmanager
+async def connected(address: BrokerAddress, client_id: str, limits: Limits) -> AsyncIterator[CheckClient]:
+    """Have a test client that has logged in. Raises ``MqttError``, such as ``LoginRefused``, or ``OSError``."""
+    client = CheckClient(address, client_id, limits)
+    try:
+        async with asyncio.timeout(limits.broker_timeout_s):
+            await client.connection.open(address.host, address.port)
+        yield client
+    finally:
+        await client.connection.close()
+
+
+@dataclass(frozen=True, slots=True)
+class BrokerFit:
+    """What the round trips of the test messages have shown."""
+
+    refusal: BrokerRefusal | None = None
+    """The first kind of message that the broker has not delivered."""
+    splits_dots: bool = False
+    """Whether the broker takes a dot in a topic for a slash."""
+
+
+async def check_fit(client: CheckClient, topics: tuple[str, str], limits: Limits) -> BrokerFit:
+    """Send ever more demanding messages, until one doesn't come back. Raises ``MqttError`` if the broker is silent.
+
+    ``topics`` are the result of ``check_topics``.
+    """
+    plain_topic, dotted_topic = topics
+    try:
+        await client.subscribe(plain_topic)
+        await client.receive(await client.send(plain_topic))
+    except NotDelivered as error:
+        return BrokerFit(BrokerRefusal(Refused.MESSAGES, f"a message on {plain_topic}: {error}"))
+
+    try:
+        await client.subscribe(dotted_topic)
+        echo = await client.receive(await client.send(dotted_topic))
+    except NotDelivered as error:
+        return BrokerFit(BrokerRefusal(Refused.TOPICS, f"a topic with a dot: {error}"))
+    splits_dots = echo.topic != dotted_topic
+
+    for size_bytes in (_POINT_BYTES, limits.gossip_bytes_max):
+        try:
+            await client.receive(await client.send(plain_topic, size_bytes))
+        except NotDelivered as error:
+            return BrokerFit(BrokerRefusal(Refused.SIZE, f"a message of {size_bytes:,} bytes: {error}"), splits_dots)
+    return BrokerFit(None, splits_dots)

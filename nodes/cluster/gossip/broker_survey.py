@@ -1,0 +1,120 @@
+"""The tests of ``recarga broker check``: what each member of a broker delivers, and whether the members form one cluster."""
+
+import ssl
+from collections.abc import AsyncIterator, Sequence
+from contextlib import suppress
+from enum import StrEnum
+from typing import NamedTuple
+
+from aiomqtt import MqttError
+
+from nodes.cluster.gossip.broker_address import BrokerAddress, random_client_id
+from nodes.cluster.gossip.broker_check import NotDelivered, check_fit, connected
+from nodes.cluster.gossip.broker_connection import LoginRefused
+from nodes.cluster.gossip.broker_refusals import explain
+from nodes.config import Limits
+from nodes.domain.cluster import Refused
+from nodes.ports import BrokerRefusal, Message
+
+_LIMITS = Limits()
+_SPLITS_DOTS = (
+    "A dot in a topic becomes a slash. Nodes and the web client adapt; "
+    "other readers of the public feed subscribe to pontos/+/+/disponibilidade."
+)
+_NO_RETAINED = (
+    "A subscription with a wildcard gets no retained messages. Nodes ask each other instead; "
+    "readers of the public feed get only changes, and read the present states from /v1/points."
+)
+
+
+class Outcome(StrEnum):
+    """The result of one test."""
+
+    OK = "ok"
+    NOTE = "note"
+    """The broker differs from Mosquitto, but gossip works."""
+    FAILED = "FAILED"
+
+
+class Finding(NamedTuple):
+    """The result of one test at one member."""
+
+    broker: str
+    outcome: Outcome
+    message: str
+
+
+async def survey(members: Sequence[BrokerAddress], topics: tuple[str, str], client_id: str | None) -> list[Finding]:
+    """Test each member, one after the other. Without a ``client_id``, each connection has a random one."""
+    findings: list[Finding] = []
+    first_working: BrokerAddress | None = None
+    for member in members:
+        try:
+            async for outcome, text in _test_member(member, topics, client_id or random_client_id("check")):
+                findings.append(Finding(member.name, outcome, text))
+            if findings[-1].outcome is Outcome.FAILED:
+                continue
+            if first_working is None:
+                first_working = member
+            elif client_id is None:  # the test needs two connections at once
+                findings.append(Finding(member.name, *await _test_cluster(first_working, member, topics[0])))
+        except (MqttError, OSError, NotDelivered) as error:
+            findings.append(Finding(member.name, Outcome.FAILED, _text_of(error)))
+    return findings
+
+
+async def _test_member(
+    member: BrokerAddress, topics: tuple[str, str], client_id: str
+) -> AsyncIterator[tuple[Outcome, str]]:
+    async with connected(member, client_id, _LIMITS) as client:
+        yield Outcome.OK, "The broker accepts the login."
+        fit = await check_fit(client, topics, _LIMITS)
+        if fit.refusal is not None:
+            hint = " If the user may write only one node's topics, name that node with --id."
+            yield Outcome.FAILED, f"The broker {explain(fit.refusal)}.{hint * (fit.refusal.what is Refused.MESSAGES)}"
+            return
+        yield Outcome.OK, f"Messages of up to {_LIMITS.gossip_bytes_max:,} bytes come back."
+        yield (Outcome.NOTE, _SPLITS_DOTS) if fit.splits_dots else (Outcome.OK, "Topics with a dot arrive unchanged.")
+
+    # A new connection has no subscription by which the next message could arrive.
+    plain_topic, _ = topics
+    async with connected(member, client_id, _LIMITS) as client:
+        client.connection.qos = 1  # the acknowledgement says that the message is stored
+        try:
+            payload = await client.send(plain_topic, retain=True)
+        except NotDelivered as error:
+            yield Outcome.FAILED, f"A retained message fails: {error}. Allow this user to publish retained messages."
+            return
+        client.connection.qos = 0
+        root, cluster, _, last = plain_topic.split("/")
+        try:
+            await client.subscribe(f"{root}/{cluster}/+/{last}")
+            await client.receive(payload)
+            yield Outcome.OK, "A subscription with a wildcard gets the retained messages."
+        except NotDelivered:
+            yield Outcome.NOTE, _NO_RETAINED
+        with suppress(MqttError):
+            await client.connection.publish([Message(plain_topic, b"", retain=True)])
+
+
+async def _test_cluster(first: BrokerAddress, other: BrokerAddress, topic: str) -> tuple[Outcome, str]:
+    """Test whether a message that is published at one member arrives at another."""
+    async with (
+        connected(first, random_client_id("check"), _LIMITS) as sender,
+        connected(other, random_client_id("check"), _LIMITS) as receiver,
+    ):
+        await receiver.subscribe(topic)
+        try:
+            await receiver.receive(await sender.send(topic))
+        except NotDelivered:
+            return Outcome.FAILED, f"A message from {first.name} doesn't arrive here. The two are not one cluster."
+    return Outcome.OK, f"A message from {first.name} arrives here."
+
+
+def _text_of(error: Exception) -> str:
+    if isinstance(error, LoginRefused):
+        return f"The broker {explain(BrokerRefusal(Refused.LOGIN, str(error)))}."
+    text = f"There is no connection: {str(error) or 'the broker does not respond'}."
+    if isinstance(error, ssl.SSLCertVerificationError):
+        return f"{text} If the broker has an authority of its own, name its certificate in SSL_CERT_FILE."
+    return text

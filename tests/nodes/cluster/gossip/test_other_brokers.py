@@ -1,0 +1,207 @@
+"""Brokers that differ from Mosquitto: nodes adapt, or tell their operator what doesn't fit."""
+
+import asyncio
+import json
+import subprocess
+from dataclasses import replace
+
+import pytest
+
+from nodes.alerts.broker import BrokerConditions
+from nodes.auth.dev_ca import dev_ca
+from nodes.cluster.gossip import broker_check, mqtt
+from nodes.cluster.gossip.broker_address import BrokerAddress, read_addresses
+from nodes.cluster.gossip.broker_survey import Outcome, survey
+from nodes.cluster.gossip.topics import check_topics
+from nodes.config import Limits
+from nodes.errors import ConfigError
+from sim.processes.python import module_command
+from sim.worlds.process import free_port
+from tests.nodes.brokers import new_broker
+from tests.nodes.cluster.gossip.broker_gate import (
+    CONNECT,
+    PUBLISH,
+    SUBSCRIBE,
+    filters_in,
+    forbid_dots,
+    gated_broker,
+    limit_size,
+    split_dots,
+    text_at,
+)
+from tests.nodes.running import ok, running_node
+from tests.support.waiting import until
+
+ONLY_GOSSIP = Limits(broker_retry_ms=(10, 40), anti_entropy_ms=3_600_000)
+POINT = {"id": "quay", "name": "Quay", "max_power_w": 22_000, "price_per_kwh_minor": 40}
+TOPICS = check_topics("recarga", "check")
+
+
+@pytest.fixture
+async def gate():
+    async with gated_broker() as gate:
+        yield gate
+
+
+async def has_subscribed(client):
+    bus = client.node.bus
+    await until(lambda: any("disponibilidade" in topic for topic in bus._subscribed))
+
+
+@pytest.mark.slow
+async def test_changes_arrive_by_gossip_where_dots_become_slashes(gate, tmp_path):
+    gate.rule = split_dots
+    async with (
+        running_node(tmp_path, "hill", limits=ONLY_GOSSIP, broker=gate.url) as hill,
+        running_node(tmp_path, "vale", limits=ONLY_GOSSIP, broker=gate.url) as vale,
+    ):
+        await has_subscribed(vale)
+        await ok(hill, "POST", "/v1/points", POINT)
+        await until(lambda: "hill.quay" in vale.node.view.points)
+        assert vale.node.point_index.refusal is None
+
+
+@pytest.mark.parametrize(
+    ("rule", "what", "cause"),
+    [(forbid_dots, "topics", "a topic with a dot"), (limit_size, "size", "a message of 65,536 bytes")],
+)
+async def test_a_broker_that_does_not_fit_opens_an_alert_until_it_is_mended(
+    gate, tmp_path, monkeypatch, rule, what, cause
+):
+    monkeypatch.setattr(broker_check, "_ECHO_S", 0.2)
+    gate.rule = rule
+    limits = replace(ONLY_GOSSIP, alert_check_s=0.02)
+    async with running_node(tmp_path, limits=limits, broker=gate.url) as client:
+        index = client.node.point_index
+        await until(lambda: index.connected and client.node.alerts._alerts)
+        (alert,) = (await ok(client, "GET", "/v1/alerts"))["items"]
+        assert alert["kind"] == "broker_failing"
+        assert f"refuses the {what} ({cause}: the broker has closed the connection)" in alert["text"]
+        assert index.receives_gossip == (what == "size")
+        gate.rule = lambda _type, body: body
+        gate.hang_up()
+        await until(lambda: index.connected and index.refusal is None)
+
+
+async def test_a_broker_that_hangs_up_on_a_missing_right_is_reported_with_the_topic(gate, tmp_path):
+    gate.rule = lambda kind, body: None if kind == PUBLISH and text_at(body).startswith(b"pontos/") else body
+    async with running_node(tmp_path, limits=Limits(broker_retry_ms=(10, 60_000)), broker=gate.url) as client:
+        await until(lambda: client.node.point_index.refusal)
+        refusal = client.node.point_index.refusal
+    assert refusal.what == "connection"
+    assert "while the node sends recarga/recarga/server1/birth" in refusal.detail
+
+
+async def test_an_access_list_without_the_checks_topics_is_no_refusal(gate, tmp_path):
+    gate.rule = lambda kind, body: None if kind == SUBSCRIBE and b"/check" in body else body
+    async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=gate.url) as client:
+        await until(lambda: client.node.point_index.receives_gossip)
+
+
+async def test_an_unreachable_broker_opens_an_alert_after_five_minutes(tmp_path):
+    async with running_node(tmp_path, broker=f"mqtt://127.0.0.1:{free_port()}") as client:
+        conditions = BrokerConditions(client.node.config, client.node.point_index)
+        assert [len(list(conditions(now_ms))) for now_ms in (1, 300_000, 300_001)] == [0, 0, 1]
+
+
+@pytest.mark.slow
+async def test_an_open_page_keeps_within_the_limits_of_a_hosted_broker(gate, tmp_path, monkeypatch):
+    """The broker allows 8 filters in a packet and 50 for a connection, so the node falls back to wildcards."""
+    monkeypatch.setattr(mqtt, "_KEEPALIVE_S", 2)
+    packets = []
+    of_connection = set()
+
+    def limit(kind, body):
+        if kind == CONNECT:
+            of_connection.clear()
+        if kind == SUBSCRIBE:
+            packets.append(filters_in(body))
+            of_connection.update(packets[-1])
+        return None if len(of_connection) > 50 else body
+
+    gate.rule = limit
+    async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=gate.url) as client:
+        await has_subscribed(client)
+        with client.node.watchers.watching([f"hill.bay-{number}" for number in range(200)]):
+            await until(lambda: "pontos/+/reserva" in client.node.bus._subscribed)
+    assert max(map(len, packets)) == 8
+
+
+async def test_a_node_moves_to_the_next_member_with_its_fixed_client_id(gate, tmp_path):
+    logins = {"first": [], "second": []}
+    async with gated_broker() as second:
+        for name, member in (("first", gate), ("second", second)):
+            member.rule = lambda kind, body, name=name: (
+                (kind == CONNECT and logins[name].append(text_at(body, 10))) or body
+            )
+        urls = f"mqtt://127.0.0.1:{free_port()} {gate.url} {second.url}"
+        async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=urls, broker_client_id="thing-7") as client:
+            await until(lambda: client.node.point_index.connected)
+            assert (set(logins["first"]), logins["second"]) == ({b"thing-7"}, [])
+            gate.hang_up()
+            await until(lambda: logins["second"] and client.node.point_index.connected)
+
+
+@pytest.mark.parametrize("between", [" ", ",", ", ", "\n"])
+def test_members_are_separated_by_spaces_or_commas_which_a_password_may_contain(between):
+    addresses = read_addresses(f"mqtt://me:a, b@one{between}mqtts://two:9")
+    assert [(address.name, address.password) for address in addresses] == [("one:1883", "a, b"), ("two:9", None)]
+
+
+def test_a_certificate_that_cannot_be_used_is_refused_at_the_start(tmp_path):
+    certificate = tmp_path / "cert.pem"
+    certificate.write_text("no certificate")
+    with pytest.raises(ConfigError, match="needs mqtts:// or wss://"):
+        read_addresses("mqtt://one", certificate=certificate)
+    with pytest.raises(ConfigError, match="expected a certificate and its private key in PEM"):
+        read_addresses("mqtts://one", certificate=certificate)
+    with pytest.raises(ConfigError, match="--broker-key needs --broker-cert"):
+        read_addresses("mqtts://one", key=certificate)
+
+
+@pytest.mark.slow
+async def test_a_broker_that_demands_a_client_certificate(tmp_path, monkeypatch):
+    broker = new_broker("mqtts", tmp_path, monkeypatch)
+    dev_ca(tmp_path, ["server1"], stations=True)
+    config = tmp_path / "mosquitto.conf"
+    config.write_text(f"{config.read_text()}cafile {tmp_path}/ca/ca.pem\nrequire_certificate true\n")
+    await broker.start()
+    try:
+        without = await survey(read_addresses(broker.url), TOPICS, None)
+        assert without[-1].outcome is Outcome.FAILED
+        files = {"broker_cert": tmp_path / "server1" / "cert.pem", "broker_key": tmp_path / "server1" / "key.pem"}
+        async with running_node(tmp_path, broker=broker.url, **files) as client:
+            await until(lambda: client.node.point_index.receives_gossip)
+    finally:
+        await broker.stop()
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(
+    ("rule", "outcomes", "words"),
+    [
+        (lambda _type, body: body, "ok ok ok ok", "gets the retained messages"),
+        (split_dots, "ok ok note ok", "pontos/+/+/disponibilidade"),
+        (forbid_dots, "ok FAILED", "use a broker that allows dots"),
+        (limit_size, "ok FAILED", "max_packet_size"),
+    ],
+)
+async def test_the_check_says_what_works(gate, rule, outcomes, words):
+    gate.rule = rule
+    findings = await survey([BrokerAddress.parse(gate.url)], TOPICS, None)
+    assert " ".join(finding.outcome for finding in findings) == outcomes
+    assert any(words in finding.message for finding in findings)
+
+
+@pytest.mark.system
+async def test_the_command_fails_for_a_member_that_is_down_and_for_two_separate_brokers(gate):
+    async with gated_broker() as other:
+        urls = [f"mqtt://me:s3cret@127.0.0.1:{free_port()}", gate.url, other.url]
+        command = module_command("sim", "broker", "check", "--json", *urls)
+        done = await asyncio.to_thread(subprocess.run, command, capture_output=True, text=True)
+    *findings, verdict = map(json.loads, done.stdout.splitlines())
+    down, apart = (finding["message"] for finding in findings if finding["outcome"] == "FAILED")
+    assert (done.returncode, verdict["is_fit"]) == (1, False)
+    assert down.startswith("There is no connection")
+    assert apart.endswith("The two are not one cluster.")
+    assert "s3cret" not in done.stdout + done.stderr
