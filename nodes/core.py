@@ -169,7 +169,7 @@ class Core:
             self.publisher = GossipPublisher(
                 self.actor, config.cluster, self.url, clock, bus, limits, faults, lambda: self.view.own_sample
             )
-        self._points_summary = PointsSummary(self.actor, self.publisher)
+        self._points_summary = PointsSummary(self.actor)
         self.membership = Membership(
             Claim(node_id, NodeState.ALIVE, self.actor.epoch, 0, self.url),
             self.view,
@@ -182,6 +182,7 @@ class Core:
             on_removed=events.removed,
             on_replaced=lambda peer_id: self.peers.retry_now(peer_id),  # noqa: PLW0108 - self.peers is set below
             rivals=self.rivals,
+            has_broker=self.bus is not None,
         )
         self.peers = CircuitBreakerPeers(self.membership.peers, clock, limits)
         self.replication = ReplicationEndpoint(self.actor, self.store, self.view, self.publisher, clock, limits)

@@ -38,7 +38,7 @@ from nodes.requests.request import (
     reports_energy,
 )
 from nodes.responses.answer import Answer
-from nodes.responses.problems import FORKED, MISDIRECTED, UNKNOWN_NODE, error_answer, is_problem, problem
+from nodes.responses.problems import FORKED, MISDIRECTED, error_answer, is_problem, problem
 from nodes.util.hooks import Hook, Observers
 
 Q = TypeVar("Q")
@@ -279,7 +279,7 @@ class Dispatcher:
             raise Draining("the node is stopping", retry_after_s=5)
         known = self._view.nodes.get(owner)
         if known is None:
-            return problem(UNKNOWN_NODE, f"{self._node_id} knows no node {owner}", node=owner)
+            return self._membership.unknown_node(owner, f"{self._node_id} knows no node {owner}")
         if known.forked is not None:
             raise Forked(owner, known.forked)
         request = without_needless_token(request, owner)

@@ -86,12 +86,15 @@ class NodeBusListener:
         assert self._publisher is not None
         self._point_index.connected = True
         self._publisher.on_connected()
-        self._view.doubt_feeds()
+        self._view.is_connected = True
+        self._view.doubt_all()
+        self._membership.begin_meeting()
 
     def on_disconnected(self) -> None:
         """See ``BusListener.on_disconnected``."""
         assert self._publisher is not None
         self._point_index.connected = False
+        self._view.is_connected = False
         self._publisher.on_disconnected()
 
     def on_message(self, message: Message) -> None:

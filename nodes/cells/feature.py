@@ -43,6 +43,7 @@ class CellsFeature(Feature):
 
         # As an owner, it sends each holder the points of that one's area.
         core.replication.subscribe.register(feeds.subscribe)
+        core.replication.repeat_feed.register(feeds.repeat_hash)
         core.membership.hash_for.register(feeds.hash_for)
         core.events.durable.add(feeds.on_durable)
         core.events.time_passed.add(feeds.on_time)

@@ -78,15 +78,17 @@ class Feeds:
         return feed.hash
 
     def hash_for(self, holder: str, of_all: str | None) -> str | None:
-        """Return the hash that a ping has for a node; None while changes are on their way."""
+        """Return the hash that a ping has for a node: that of the node's feed, or else ``of_all``, the hash of all points."""
         feed = self._feeds.get(holder)
         if feed is None:
             return of_all
-        can_send = self._publisher is not None and self._publisher.connected
-        if can_send and (self._changed or feed.due):
-            return None
         self._sort_changes()
         return feed.hash.text
+
+    def repeat_hash(self, holder: str) -> None:
+        """Send a holder a message of its feed, also if no point has changed."""
+        self._due[holder] = None
+        self._note(())
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Note changed points."""

@@ -15,7 +15,6 @@ from nodes.domain.ids import owner_of
 from nodes.feature import Feature
 from nodes.requests.request import Request, TripAction
 from nodes.responses.answer import Answer
-from nodes.responses.problems import UNKNOWN_NODE, problem
 from nodes.trips import queries
 from nodes.trips.preparation import locate_stops
 from nodes.trips.service import Trips
@@ -78,7 +77,7 @@ def route_trips(dispatcher: Dispatcher, trips: Trips, node_actor: NodeActor, mem
             return await node_actor.handle(request)
         owner = node_actor.config.node_id
         detail = f"{owner} cannot prepare a stop for {coordinator}, because it could not ask it for the decision"
-        return problem(UNKNOWN_NODE, detail, node=coordinator)
+        return membership.unknown_node(coordinator, detail)
 
     dispatcher.route(get_args(TripAction), lambda request: trips.handle(request))  # noqa: PLW0108 - programs may patch the method
     dispatcher.route([PrepareStop], prepare)

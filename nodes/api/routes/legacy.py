@@ -30,7 +30,7 @@ from nodes.domain.point import Connector, Location, Point, PointSpec, PointStatu
 from nodes.domain.refusals import Refusal
 from nodes.requests.request import FindPoints, Request
 from nodes.responses.answer import Answer
-from nodes.responses.problems import KEY_INVALID, NOT_FOUND, UNKNOWN_NODE, is_refusal, problem
+from nodes.responses.problems import KEY_INVALID, NOT_FOUND, is_refusal, problem
 from nodes.util.long_work import paced
 
 _COORDINATES = re.compile(r"\s*(-?\d{1,3}(?:\.\d+)?)\s*,\s*(-?\d{1,3}(?:\.\d+)?)\s*")
@@ -291,7 +291,7 @@ async def _reserve(node: Core, http: HttpRequest, reserva: ReservaBody) -> Answe
         return problem(KEY_INVALID, "keys that begin with the id of a trip are reserved for nodes; choose another key")
     server_id = _node_id(node, reserva.server_id)
     if server_id is None:
-        return problem(UNKNOWN_NODE, f"Servidor {reserva.server_id} não encontrado")
+        return node.membership.unknown_node(str(reserva.server_id), f"Servidor {reserva.server_id} não encontrado")
     action = ReserveNow(driver_who(http, reserva.nome_cliente), node.config.seed_window_s)
     query = FindPoints(reserva.nome_posto)
     deadline = _deadline(node, headers)

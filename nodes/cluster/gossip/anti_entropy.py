@@ -5,6 +5,9 @@ is not known to be up, when its messages contradict each other, or when its jour
 since it last confirmed its position. The view first has a round to agree by itself. Then the node is asked for the
 missing range of its journal, or for a snapshot, one page at a time over all nodes.
 
+A view that needed a repair shows that the owner's gossip may not arrive. So the owner answers the first question through the
+broker as well. Until such a message arrives, the view counts as stale and the owner is asked in every round.
+
 In a large network each question names this node's area. The owner answers for that area, and feeds it from then on.
 """
 
@@ -34,6 +37,8 @@ from nodes.util.tasks import end
 
 _RIVAL_PULL_S = 60
 """Time limit for all pages of another company's node: the other nodes wait meanwhile."""
+_UNHEARD_PER_ROUND = 4
+"""Nodes whose gossip doesn't arrive that are asked in one round. With more of them, each is asked less often."""
 _HEAD = 2**53 - 1
 """A ``ver`` above every event: the response holds only the node's position."""
 
@@ -91,6 +96,9 @@ class AntiEntropy:
         limits = self._limits
         failed = self._failed.get(node_id, 0)
         first_ms = limits.anti_entropy_ms * _spread(self._node_id, node_id)
+        if not self._view.is_behind(self._view.nodes[node_id]):
+            unheard = sum(node.is_unheard for node in self._view.nodes.values())
+            first_ms *= max(1, unheard / _UNHEARD_PER_ROUND)
         delay_ms = backoff(first_ms, max(limits.anti_entropy_retry_ms_max, limits.anti_entropy_ms), failed)
         self._timers[node_id] = self._clock.call_later_s(delay_ms / 1000, lambda: self._ring(node_id))
 
@@ -117,6 +125,10 @@ class AntiEntropy:
             self._failed.pop(node_id, None)
             return
         count = self._view.count_points(node_id)
+        if node.is_missing and self._view.is_connected:
+            node.is_unheard = (
+                True  # before the question, because the message through the broker may overtake the response
+            )
         try:
             async with asyncio.timeout(_RIVAL_PULL_S if self._view.is_rival(node_id) else None):
                 await self._pull(node, self._view.area)
@@ -126,7 +138,7 @@ class AntiEntropy:
             self.failures += 1
         if node.sample is None and count != self._view.count_points(node_id):
             self.on_points()
-        if self._view.needs_sync(node):
+        if self._view.is_behind(node):
             self._failed[node_id] = self._failed.get(node_id, 0) + 1
         else:
             self._failed.pop(node_id, None)
@@ -141,6 +153,7 @@ class AntiEntropy:
             return
         area = WORLD if page.sample is None else area
         node.is_sample_doubted = False
+        node.is_unheard &= page.repeats_hash
         view.take_sample(node, None if page.sample is None else page.sample.read())
         if area != node.area:  # what has arrived meanwhile is about the former area
             view.take_area(node, area)

@@ -175,6 +175,11 @@ class GossipPublisher:
         self._birth_sent_on = 0
         self._wake.set()
 
+    def repeat_digest(self) -> None:
+        """Publish the digest again, also if no point has changed."""
+        self._digest_sent = ""
+        self._wake.set()
+
     async def feed(self, messages: Sequence[tuple[str, Json]]) -> None:
         """Publish messages, each for one holder, if the broker is connected. Raises ``BusError``."""
         if self.connected and not self._is_silent:

@@ -43,6 +43,8 @@ class ReplicationEndpoint:
         """Returns the last event that this process has archived and removed."""
         self.subscribe: Hook[[str, Area], PointsHash | None] = Hook(lambda _holder, _area: None)
         """Feeds a holder an area, and returns the hash of its points; None: all."""
+        self.repeat_feed: Hook[[str], None] = Hook(lambda _holder: None)
+        """Sends a holder a message of its feed."""
         self._node_actor = node_actor
         self._store = store
         self._view = view
@@ -100,7 +102,10 @@ class ReplicationEndpoint:
         events = await self._store.read(journal_after, query.after_ver, limit) if is_behind else []
         if events and events[0].ver > query.after_ver + 1:  # trimmed meanwhile
             return _trimmed(events[0].ver)
-        page = self._position(self._held(holder, query.area))
+        held = self._held(holder, query.area)
+        page = self._position(held)
+        if holder is not None and not is_behind:
+            self._repeat_hash(holder, has_feed=held is not None)
         last = events[-1].ver if events else query.after_ver
         page["first_ver"] = first_ver
         page["items"] = [_event_json(journal_event) for journal_event in events]
@@ -135,6 +140,13 @@ class ReplicationEndpoint:
     def _held(self, holder: str | None, area: Area | None) -> PointsHash | None:
         return None if holder is None or area is None else self.subscribe(holder, area)
 
+    def _repeat_hash(self, holder: str, *, has_feed: bool) -> None:
+        """Send the points hash through the broker as well, so that the node that has asked learns whether gossip reaches it."""
+        if has_feed:
+            self.repeat_feed(holder)
+        elif self._publisher is not None:
+            self._publisher.repeat_digest()
+
     async def _hash_first(self) -> None:
         """Hash all points in steps, once. Afterwards only the changed ones are hashed."""
         async for point in paced(() if self._hash else self._node_actor.points()):
@@ -157,6 +169,7 @@ class ReplicationEndpoint:
             "points_hash": (self._hash if held is None else held).text,
             "count": len(self._hash),
             "sample": self._view.own_sample._asdict(),
+            "repeats_hash": True,
         }
 
     def _points(self, ids: list[str]) -> list[Json]:

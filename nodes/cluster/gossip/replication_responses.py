@@ -25,6 +25,8 @@ class ReplicationResponse(Strict):
     count: Count
     sample: SampleOfPoints | None = None
     """None: the node is of a version without feeds, and its response is about all its points."""
+    repeats_hash: bool = False
+    """Whether the node sends its points hash through the broker when it is asked for its position. Version 0.5.0 doesn't."""
 
 
 class JournalPage(ReplicationResponse):

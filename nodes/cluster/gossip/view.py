@@ -104,6 +104,9 @@ class NodeView:
     """All its points in this area have arrived once."""
     is_witnessed: bool = True
     """Whether this node has it confirm its position as its journal grows."""
+    is_unheard: bool = False
+    """Whether the view had to be repaired, and no points hash of the node has come through the broker since. The node's gossip
+    may then not reach this one, so that the next change would go unnoticed."""
 
     @property
     def shown(self) -> tuple[NodeState, Reason]:
@@ -172,6 +175,8 @@ class View:
         """Called when there is a new node, or one has a new sample."""
         self.area = WORLD
         """What this node holds of the other nodes' points."""
+        self.is_connected = False
+        """Whether this node is connected to a broker."""
         self.own_sample = Sample(0, ())
         self.node_id = node_id
         self.is_rival = is_rival
@@ -196,9 +201,11 @@ class View:
         return news
 
     def is_stale(self, node_id: str) -> bool:
-        """Whether the view of a node's points is known to be outdated, or the node is not known to be up."""
+        """Whether the view of a node's points may be outdated, or the node is not known to be up."""
         node = self.nodes.get(node_id)
         if node is None or node.shown[0] is not NodeState.ALIVE or node.doubted:
+            return True
+        if node.is_missing or node.is_unheard:
             return True
         if node.sample is not None and self.area is not WORLD and (node.digest is None or node.area is WORLD):
             return True  # it doesn't feed this node yet
@@ -240,13 +247,23 @@ class View:
             node.is_sample_doubted = True
             self._on_sign(node.node_id, False)
 
-    def doubt_feeds(self) -> None:
-        """Ask the nodes that feed this one, because messages may have been lost, and none is retained."""
+    def doubt_points(self, node_id: str) -> None:
+        """Take the view of a node's points for stale, and ask the node unless its points hash arrives soon."""
+        node = self.nodes[node_id]
+        node.digest = None
+        node.is_missing = True
+        self._on_sign(node_id, False)
+
+    def doubt_all(self) -> None:
+        """Doubt the points of all nodes, because messages may have been lost. Not every broker retains the last ones."""
         for node in self.nodes.values():
-            if node.area is not WORLD:
-                node.digest = None
-                node.is_missing = True
-                self._on_sign(node.node_id, False)
+            is_up = node.state in (NodeState.ALIVE, NodeState.SUSPECT)
+            if node.area is not WORLD or (is_up and node.met_epoch):
+                self.doubt_points(node.node_id)
+
+    def has_hash(self, kind: Kind, node: NodeView) -> bool:
+        """Whether a node's messages of that kind have the points hash with which the view is compared."""
+        return kind in (Kind.DIGEST, Kind.POINTS) if self._reads_public(node) else kind is Kind.FEED
 
     def lacking(self, cells: Sequence[int]) -> list[str] | None:
         """Return the nodes whose points in these cells have not all arrived; None if this node doesn't hold the cells."""
@@ -257,10 +274,13 @@ class View:
         return [each.node_id for each in lacked if each.state is not NodeState.REMOVED]
 
     def needs_sync(self, node: NodeView) -> bool:
-        """Whether a node should be asked: its points are missing or wrong here, or it hasn't confirmed its position
-        for long.
+        """Whether a node should be asked: the view is behind, or gossip can't be relied on to say when it is."""
+        return self.is_behind(node) or (node.is_unheard and self.is_connected and node.state is NodeState.ALIVE)
 
-        Also if the position is of an epoch that it hasn't confirmed: a forged epoch makes its true digests look old.
+    def is_behind(self, node: NodeView) -> bool:
+        """Whether a node must be asked for its points, its sample or its position.
+
+        That includes a position of an epoch that the node hasn't confirmed: a forged epoch makes its true digests look old.
         """
         epoch, ver = node.attested
         return (
@@ -332,6 +352,12 @@ class View:
             if self.needs_sync(node):
                 self._on_sign(node_id, False)
 
+    def note_position(self, node_id: str, position: Witness) -> None:
+        """Process the position in a ping without a points hash, as a busy node of version 0.5.0 or older sends it."""
+        node = self.nodes[node_id]
+        if position > (node.ver_epoch, node.ver):
+            self.doubt_points(node_id)
+
     def forget_node(self, node_id: str) -> None:
         """Remove all points of a removed node."""
         for point_id in self.ids_of(node_id):
@@ -341,6 +367,7 @@ class View:
             node.digest = None
             node.synced = None
             node.is_missing = False
+            node.is_unheard = False
             node.behind_ms = 0
             node.points = 0
             node.loaded = WORLD if self.area is WORLD else NOWHERE
@@ -387,6 +414,8 @@ class View:
             return "over-limit", None
         if message.retain and topic.kind in POINT_KINDS and not self._reads_public(node):
             return "stale", None  # a reader of the event stream has subscribed, and wants only what changes
+        if node.is_unheard and not message.retain and self.has_hash(topic.kind, node):
+            node.is_unheard = False
         outcome = self._apply(topic, event, node)
         if outcome in ("news", "repeated"):
             node.heard_ms = now_ms

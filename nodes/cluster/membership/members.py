@@ -104,7 +104,7 @@ class PeerStatus:
     """Probe results of one peer. Seconds are process time."""
 
     heard_s: float = float("-inf")
-    """When the peer last showed any sign of life."""
+    """When the peer last sent its points hash, in a ping or by gossip, or was reached through another node."""
     probes_failed: int = 0
     """Failed probes since its last response."""
     indirect_failed: int = 0
@@ -175,13 +175,16 @@ class Members:
         return 0 if node is None else node.met_epoch
 
     def check_sender(self, node_id: str, epoch: int, now: Now) -> None:
-        """Check a peer that forwards a request. Raises ``StaleEpoch`` if a later process of it is known."""
+        """Check a peer that forwards a request. Raises ``StaleEpoch`` if a later process of it is known.
+
+        The request doesn't replace a ping, because it has no points hash.
+        """
+        del now  # released programs pass it
         node = self._nodes.get(node_id)
         if node is None:
             return
         if epoch < node.met_epoch:
             raise StaleEpoch(node_id, epoch, node.met_epoch, vouched=node.met_as_given)
-        self.status_of(node_id).heard_s = now.s
         if epoch > node.met_epoch:
             self._on_doubt(node_id)
 

@@ -15,14 +15,18 @@ from nodes.cluster.peers.fencing import FencedPeers, FencingState
 from nodes.cluster.rivals import Rivals
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
-from nodes.errors import NotServing, Superseded
+from nodes.errors import NotServing, PeerUnreachable, Superseded
 from nodes.ports import Clock, Peers
 from nodes.requests.request import PING_PAYLOAD, Claim, Ping, PingPayload, Request
 from nodes.responses.answer import Answer
+from nodes.responses.problems import UNKNOWN_NODE, error_answer, problem
 from nodes.util.hooks import Hook
 
 FAREWELL = "left"
 """Reason in a death message that is a farewell, not a last will."""
+
+_MEETING_S = 120.0
+"""Time in which a restarted node meets the others again: more than a round of pings in a small network."""
 
 _log = logging.getLogger(__name__)
 
@@ -44,6 +48,7 @@ class Membership:
         on_removed: Callable[[], None],
         on_replaced: Callable[[str], None] = lambda _node_id: None,
         rivals: Rivals | None = None,
+        has_broker: bool = False,
     ) -> None:
         """``state_of_points`` returns the number of this node's points, the journal's head and the points hash, if
         known. ``on_removed`` is called when an operator has removed this node, which is up; ``on_replaced`` with a peer
@@ -60,12 +65,23 @@ class Membership:
         self._on_removed = on_removed
         self._on_replaced = on_replaced
         self._rivals = rivals
+        self._meeting_since_s: float | None = None if has_broker else clock.monotonic_s()
+        """Since when this process can hear of other nodes; None: it has not reached its broker yet."""
         self._testimony: dict[str, int] = {}
         """Peers that have met this node at a higher epoch, with the weight of their statements."""
         self.peers = FencedPeers(peers, lambda: self)
         """``peers``, with the epochs of both sides in every request."""
         self.members = Members(claim, view.nodes, view.know, limits, on_change=self._changed, on_doubt=self._doubt)
-        self.prober = Prober(self.members, view.nodes, clock, self.peers, limits, write=self.write, read=self.read)
+        self.prober = Prober(
+            self.members,
+            view.nodes,
+            clock,
+            self.peers,
+            limits,
+            write=self.write,
+            read=self.read,
+            on_detour=view.doubt_points,
+        )
 
     async def answer(self, ping: Ping) -> Answer:
         """Respond to a ping, or to a request to ping another node. Raises ``StaleEpoch``."""
@@ -136,7 +152,9 @@ class Membership:
         node.points = payload.points
         node.heard_ms = now.ms
         self._view.compare_sample(node, payload.sample_hash)
-        if payload.points_hash is not None:
+        if payload.points_hash is None:
+            self._view.note_position(sender.node, (sender.epoch, payload.ver))
+        else:
             self._view.note_digest(sender.node, (sender.epoch, payload.ver), payload.points_hash, now.ms)
 
     def _hear_rival(self, claim: Claim, rival: str, now: Now) -> None:
@@ -154,7 +172,7 @@ class Membership:
         return self._rivals is not None and node_id != self.members.claim.node and self._rivals.includes(node_id)
 
     def hear(self, topic: Topic, event: Event[Any]) -> None:
-        """Process a birth or death message: a hint that causes a probe."""
+        """Process a message that is news. A birth or a death causes a ping, and a points hash saves one."""
         node = self._view.nodes.get(event.node)
         if node is None:
             return
@@ -164,7 +182,7 @@ class Membership:
                 end(event.node, event.epoch, self._now())
             case Kind.BIRTH if event.epoch > node.epoch or node.state is not NodeState.ALIVE:
                 self.prober.doubt(event.node)
-            case _ if event.epoch >= node.epoch:
+            case kind if event.epoch >= node.epoch and self._view.has_hash(kind, node):
                 self.members.status_of(event.node).heard_s = self._clock.monotonic_s()
 
     def check_sender(self, node_id: str, request: Request) -> None:
@@ -179,6 +197,23 @@ class Membership:
         if request.met_epoch is not None and request.met_epoch > claim.epoch:
             self.prober.doubt(node_id)
             raise Superseded(claim.node, claim.epoch, request.met_epoch)
+
+    def begin_meeting(self) -> None:
+        """Note that the broker is connected, through which other nodes become known."""
+        if self._meeting_since_s is None:
+            self._meeting_since_s = self._clock.monotonic_s()
+
+    def unknown_node(self, node_id: str, detail: str) -> Answer:
+        """Return the response to a request that needs a node which this process doesn't know.
+
+        Membership is kept in memory only. So a restarted node may have known that node before, and first has the client retry.
+        """
+        since_s = self._meeting_since_s
+        is_meeting = since_s is None or self._clock.monotonic_s() < since_s + _MEETING_S
+        if self.epoch > 1 and is_meeting:
+            restarted = f"{self.members.claim.node} has restarted, and has not met it since"
+            return error_answer(PeerUnreachable(node_id, restarted))
+        return problem(UNKNOWN_NODE, detail, node=node_id)
 
     def can_ask(self, node_id: str) -> bool:
         """Whether the node's address is known. A coordinator must be reachable for the owner of a stop in doubt."""

@@ -12,9 +12,9 @@ from nodes.responses.answer import Witness
 class PointsSummary:
     """How many points this node owns, and a fingerprint of their durable versions."""
 
-    def __init__(self, node_actor: NodeActor, publisher: GossipPublisher | None) -> None:
+    def __init__(self, node_actor: NodeActor, publisher: GossipPublisher | None = None) -> None:
+        del publisher  # released programs pass it
         self._node_actor = node_actor
-        self._publisher = publisher
         self._hash = PointsHash()
         self._changed: dict[str, Witness] = {}
         """New versions that are not in the hash yet. It is read every few seconds; points change many times a second."""
@@ -30,16 +30,9 @@ class PointsSummary:
     def read(self) -> tuple[int, int, str | None]:
         """Return the number of points, the journal's durable ``ver``, and the fingerprint.
 
-        The fingerprint is None while gossip is still publishing changes: peers would compare it with a view that these
-        have not reached, and ask for them in vain.
+        The fingerprint may be a moment ahead of gossip. A peer that hears the gossip catches up before it would ask.
         """
         for point_id, version in self._changed.items():
             self._hash.set(point_id, version)
         self._changed.clear()
-        publisher = self._publisher
-        is_published = publisher is None or not publisher.connected or publisher.is_quiet
-        return (
-            len(self._node_actor.actors),
-            self._node_actor.journal.durable_ver,
-            self._hash.text if is_published else None,
-        )
+        return len(self._node_actor.actors), self._node_actor.journal.durable_ver, self._hash.text

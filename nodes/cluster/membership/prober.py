@@ -62,9 +62,10 @@ class Prober:
         *,
         write: Callable[[str, str | None], PingPayload],
         read: Callable[[PingPayload, str | None], None],
+        on_detour: Callable[[str], None] = lambda _node_id: None,
     ) -> None:
         """``write`` returns the payload for a peer (and the node to ask about); ``read`` processes the response from
-        an address.
+        an address. ``on_detour`` is called with a node that has responded only to other nodes' pings.
         """
         self.probes = 0
         self._members = members
@@ -74,6 +75,7 @@ class Prober:
         self._limits = limits
         self._write = write
         self._read = read
+        self._on_detour = on_detour
         self._node_id = members.claim.node
         self._probe_order = ProbeOrder(self._node_id)
         self._timer: Timer | None = None
@@ -144,7 +146,7 @@ class Prober:
         for node in list(self._nodes.values()):
             if node.state is NodeState.SUSPECT:
                 self.doubt(node.node_id)
-        # 2. Ping the next node of the round, unless it has shown a sign of life within the last interval.
+        # 2. Ping the next node of the round, unless it has sent its points hash within the last interval.
         silent_s = now.s - self._limits.probe_interval_ms / 1000
         target = self._probe_order.next(
             self._everybody, lambda node_id: self._members.status_of(node_id).heard_s <= silent_s
@@ -178,6 +180,7 @@ class Prober:
             answers = await asyncio.gather(*(self._ask_through(each, node_id) for each in self._others(node_id)))
             if any(answers):
                 self._members.status_of(node_id).answered(self._clock.monotonic_s())
+                self._on_detour(node_id)
                 return
             indirect = sum(1 for reached in answers if reached is False)
         # 3. Suspect it.
