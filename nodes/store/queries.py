@@ -10,7 +10,8 @@ from functools import cache
 from pathlib import Path
 from typing import Any
 
-from sqlalchemy import Connection, Executable, Row, bindparam, literal_column
+from sqlalchemy import ColumnElement, Connection, Executable, Row, bindparam, literal_column
+from sqlalchemy.orm import aliased
 from sqlmodel import col, func, select, tuple_
 
 from nodes.domain.calendar import Calendar, Entry
@@ -21,7 +22,7 @@ from nodes.domain.reservation import IN_FORCE, Reservation, ReservationStatus
 from nodes.domain.session import Session, SessionStatus
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading
-from nodes.domain.trips.trip import Trip
+from nodes.domain.trips.trip import Trip, TripStatus
 from nodes.ports import DriverBooking, JournalEvent, T
 from nodes.requests.request import BookingKind, ReadBookings
 from nodes.responses.answer import Answer, CachedResponse
@@ -247,9 +248,26 @@ def list_bookings(connection: Connection, query: ReadBookings) -> list[DriverBoo
     if query.is_active is not None and source.active:
         is_active = col(model.status).in_(source.active)
         page = page.where(is_active if query.is_active else ~is_active)
+    if model is TripRow:
+        page = page.where(~_is_repeated_attempt())
     if query.before is not None:
         page = page.where(tuple_(made_ms, col(model.id)) < query.before)
     return records(connection, source.record, page)
+
+
+def _is_repeated_attempt() -> ColumnElement[bool]:
+    """Return the condition that a trip was aborted, and that the same request has begun a later trip.
+
+    A request that fails for a passing reason, such as an unreachable owner, begins a new trip with each retry.
+    """
+    later = aliased(TripRow)
+    retries = select(later.id).where(
+        later.driver_id == TripRow.driver_id,
+        tuple_(col(later.created_ms), col(later.id)) > tuple_(col(TripRow.created_ms), col(TripRow.id)),
+        later.idempotency_key == TripRow.idempotency_key,
+        later.fingerprint == TripRow.fingerprint,
+    )
+    return (col(TripRow.status) == TripStatus.ABORTED.value) & retries.exists()
 
 
 _OF_SCHEMA = (
