@@ -1,5 +1,6 @@
 """What a search asks another node, and how the nodes' results become one page."""
 
+from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import nsmallest
 from typing import Annotated, Any, NamedTuple
@@ -7,13 +8,15 @@ from typing import Annotated, Any, NamedTuple
 from pydantic import Field, TypeAdapter
 
 from nodes.domain.cells import AREA_CELLS_MAX, CELL_MAX
-from nodes.domain.ids import is_point_id, owner_of
+from nodes.domain.ids import owner_of
 from nodes.point_search.index import Filters
 from nodes.point_search.places import HALF_CIRCLE_M, Coordinates, Near, squared_chord
 from nodes.responses.record_json import Json
 
 ROUNDING_M = 1.0
 """Margin in comparing the distances of a point and of a cell."""
+_COMPANY_SHARE = 0.25
+"""Share of a first page that is kept for the points of the searching node's company, if a competitor was asked."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -53,12 +56,25 @@ class _Hit(NamedTuple):
     item: Json
 
 
+class Page(NamedTuple):
+    """The first points of a search."""
+
+    in_order: list[Json]
+    """The nearest points, or those with the first ids. The next page begins after the last of them."""
+    ahead: list[Json]
+    """Farther points of the searching node's company, which would otherwise be on a later page."""
+
+
 class Results:
     """The points found so far, each once, in the newest version."""
 
-    def __init__(self, search: HeldSearch, node_id: str) -> None:
+    def __init__(self, search: HeldSearch, node_id: str, is_rival: Callable[[str], bool] = lambda _: False) -> None:
+        """``is_rival`` tells whether a node is another company's than that of the searching node ``node_id``."""
         self.search = search
         self.has_more = False
+        self.has_asked_rival = False
+        """Whether another company's node was asked as the holder of a cell."""
+        self._is_rival = is_rival
         self._node_id = node_id
         self._found: dict[object, _Hit] = {}
         self._last: Any = None
@@ -74,19 +90,20 @@ class Results:
         return self._last is None or first <= self._last
 
     def add(self, items: list[Json], next_cursor: object, teller: str, *, is_owner: bool = False) -> None:
-        """Add the points that a node has found. Raises ``LookupError``, ``TypeError`` or ``ValueError`` for an invalid one."""
+        """Add the points that a node has found. Raises ``ValueError`` if an owner tells of another node's point."""
         near = self.search.filters.near
-        if is_owner:  # a copy that is held here may be outdated
+        is_told_by_rival = self._is_rival(teller)
+        if is_owner:
+            if any(owner_of(item["id"]) != teller for item in items):
+                raise ValueError(f"{teller} was asked for its own points only")
+            # A copy that is held here may be outdated.
             self._found = {key: hit for key, hit in self._found.items() if owner_of(hit.item["id"]) != teller}
         for item in items:
             point_id = item["id"]
-            if not is_point_id(point_id) or (is_owner and owner_of(point_id) != teller):
-                raise ValueError(point_id)
             if teller != self._node_id and owner_of(point_id) == self._node_id:
                 continue  # this node knows its own points best
-            item["witness"] = tuple(map(int, item["witness"]))
-            if not all(0 <= count < 2**63 for count in item["witness"]):
-                raise ValueError(item["witness"])
+            if is_told_by_rival and self._is_of_company(point_id):
+                continue  # the company's own nodes are asked for these
             key = self._key_of(item)
             known = self._found.get(key)
             if known is None or known.item["witness"] < item["witness"]:
@@ -99,7 +116,7 @@ class Results:
         """Return the distance or id of the page's last point; None: the page isn't full."""
         if len(self._found) < self.search.limit:
             return None
-        last = self.page()[-1]
+        last = self._first_hits()[-1].item
         near = self.search.filters.near
         if near is None:
             return str(last["id"])
@@ -109,10 +126,32 @@ class Results:
         """Return what identifies a point. One that has moved may be at its former holder and at its new one."""
         return item["id"]
 
-    def page(self) -> list[Json]:
-        """Return the first points."""
-        hits = nsmallest(self.search.limit, self._found.values(), key=lambda hit: hit.order)
-        return [hit.item for hit in hits]
+    def page(self) -> Page:
+        """Return the first points.
+
+        A competitor can invent any number of nearer points. So if one was asked, a share of the first page belongs to the
+        nearest points of this node's company.
+        """
+        hits = self._first_hits()
+        if not self.has_asked_rival or self.search.after:
+            return Page([hit.item for hit in hits], [])
+        of_company = (hit for hit in self._found.values() if self._is_of_company(hit.item["id"]))
+        kept = nsmallest(int(_COMPANY_SHARE * self.search.limit), of_company, key=_order_of)
+        while True:
+            ahead = [hit for hit in kept if hit.order > hits[-1].order]
+            if len(hits) + len(ahead) <= self.search.limit:
+                return Page([hit.item for hit in hits], [hit.item for hit in ahead])
+            hits.pop()
+
+    def _first_hits(self) -> list[_Hit]:
+        return nsmallest(self.search.limit, self._found.values(), key=_order_of)
+
+    def _is_of_company(self, point_id: str) -> bool:
+        return not self._is_rival(owner_of(point_id))
+
+
+def _order_of(hit: _Hit) -> tuple[float, str]:
+    return hit.order
 
 
 def place_of(item: Json) -> Coordinates:

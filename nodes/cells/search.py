@@ -1,7 +1,8 @@
 """Searches the points of a large network: near a place at the holders of its cells, and otherwise at the owners.
 
 The nearest sources are asked first, and only as many as could still change the page. So most searches take one or two
-requests, however large the network is.
+requests, however large the network is. A competitor that holds a cell may hide or invent points, so whenever one is asked, the
+nodes of this node's company are asked for their own points as well.
 """
 
 import asyncio
@@ -9,18 +10,20 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from itertools import count
-from typing import Any, NamedTuple
+from typing import Any, NamedTuple, TypeVar
 
 import orjson
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cells.holding import Holding
 from nodes.cells.placement import Placement
+from nodes.cells.replies import read_reply
 from nodes.cells.results import HELD_SEARCH, ROUNDING_M, HeldSearch, Results, place_of
 from nodes.cluster.gossip.view import View
 from nodes.domain.cells import WORLD, box_of, cell_at, nearest_places
 from nodes.domain.cluster import NodeState
 from nodes.domain.frozen import replaced
+from nodes.domain.ids import owner_of
 from nodes.errors import PeerTimeout, PeerUnreachable
 from nodes.point_search.index import Filters, Near, PointIndex
 from nodes.point_search.places import HALF_CIRCLE_M, Coordinates, box_around
@@ -30,6 +33,9 @@ from nodes.requests.request import Ask, ReadPoint, Request, SearchHeld
 from nodes.responses.answer import Answer, Timing
 from nodes.responses.problems import AREA_MISSING, error_answer, problem
 from nodes.responses.record_json import Json
+
+K = TypeVar("K")
+V = TypeVar("V")
 
 _ASK_MS = 1_000
 """Time for one node to respond; then the next holder is asked. A search takes it about a millisecond."""
@@ -76,6 +82,8 @@ class NetworkSearch:
         self._ask = ask
         self._turns = count()
         self._cursors: dict[str, Coordinates] = {}
+        self._listed_ahead: dict[HeldSearch, frozenset[str]] = {}
+        """For the search of a later page, the ids of the points that the first page has listed ahead of their turn."""
 
     @property
     def is_needed(self) -> bool:
@@ -113,17 +121,27 @@ class NetworkSearch:
             sources = self._owners(search)
         else:
             sources = self._cells(placement, near, after_at)
-        results = Results(search, self._node_id)
+        results = Results(search, self._node_id, self._is_rival)
         results.add(*self._index.page(filters, after, limit, after_at), self._node_id)
         asked, has_unasked = await self._ask_in_batches(sources, results)
         await self._node_actor.flushed()
 
-        items = results.page()
-        has_more = len(items) == limit and (results.has_more or has_unasked)
-        if has_more and near is not None:
-            self._remember_cursor(items[-1])
-        next_cursor = items[-1]["id"] if has_more else None
-        return Found(items, next_cursor, _missing_of(asked))
+        in_order, ahead = results.page()
+        listed_before = self._listed_ahead.get(search, frozenset())
+        items = [item for item in (*in_order, *ahead) if item["id"] not in listed_before]
+        has_more = len(in_order) + len(ahead) == limit and (results.has_more or has_unasked)
+        if not has_more:
+            return Found(items, None, _missing_of(asked))
+        last = in_order[-1]
+        if near is not None:
+            _remember(self._cursors, last["id"], place_of(last))
+        if listed_ahead := listed_before.union(item["id"] for item in ahead):
+            _remember(self._listed_ahead, HeldSearch(filters, last["id"], limit, place_of(last)), listed_ahead)
+        return Found(items, last["id"], _missing_of(asked))
+
+    def is_of_company(self, point_id: str) -> bool:
+        """Whether a point belongs to this node's company."""
+        return not self._is_rival(owner_of(point_id))
 
     async def _ask_in_batches(self, sources: Iterator[_Source], results: Results) -> tuple[list[_Source], bool]:
         """Ask for sources until the next can't change the page. Returns those that were asked for, and whether any is left."""
@@ -139,15 +157,8 @@ class NetworkSearch:
             while following is not None and results.needs(following.first) and len(batch) < size:
                 batch.append(following)
                 following = next(sources, None)
-            await self._ask_for(batch, results, until_s)
-            asked += batch
+            asked += batch + await self._ask_for(batch, results, until_s)
         return asked, following is not None
-
-    def _remember_cursor(self, item: Json) -> None:
-        self._cursors[item["id"]] = place_of(item)
-        if len(self._cursors) > _CURSORS_MAX:
-            oldest = next(iter(self._cursors))
-            del self._cursors[oldest]
 
     async def _place_of(self, point_id: str) -> Coordinates | Answer | None:
         if point_id in self._cursors:
@@ -196,17 +207,23 @@ class NetworkSearch:
         return sorted(dict.fromkeys(nodes), key=self._preference)
 
     def _preference(self, node_id: str) -> int:
-        """Return a node's rank: this node, which isn't in the view, comes first, and then those that are alive."""
+        """Return a node's rank: this node comes first, then its company's living nodes, then other living nodes."""
         if node_id not in self._view.nodes:
             return 0
-        return 1 if self._is_living_peer(node_id) else 2
+        if not self._is_living_peer(node_id):
+            return 3
+        return 2 if self._view.is_rival(node_id) else 1
 
     def _is_living_peer(self, node_id: str) -> bool:
         node = self._view.nodes.get(node_id)
         return node is not None and node.state is NodeState.ALIVE
 
-    async def _ask_for(self, sources: Sequence[_Source], results: Results, until_s: float) -> None:
-        """Ask for each source until a node has all of it that can be had, or none is left."""
+    async def _ask_for(self, sources: Sequence[_Source], results: Results, until_s: float) -> list[_Source]:
+        """Ask for each source until a node has all of it that can be had, or none is left.
+
+        Returns the company's nodes that were asked in addition, because a competitor was.
+        """
+        of_company: list[_Source] = []
         while sources := [source for source in sources if source.nodes]:
             by_node: dict[str, list[_Source]] = {}
             for source in sources:
@@ -216,8 +233,24 @@ class NetworkSearch:
                 source.nodes.remove(node_id)
                 by_node.setdefault(node_id, []).append(source)
             left_ms = min(_ASK_MS, int(1000 * (until_s - self._clock.monotonic_s())))
-            asking = (self._ask_one(node_id, of_node, results, left_ms) for node_id, of_node in by_node.items())
+            asking = [self._ask_one(node_id, of_node, results, left_ms) for node_id, of_node in by_node.items()]
+            holders = (node_id for node_id, of_node in by_node.items() if of_node[0].cell is not None)
+            if not results.has_asked_rival and any(map(self._is_rival, holders)):
+                results.has_asked_rival = True
+                of_company = self._search_company(results)
+                asking += (self._ask_one(source.nodes.pop(), [source], results, _ASK_MS) for source in of_company)
             await asyncio.gather(*asking)
+        return of_company
+
+    def _is_rival(self, node_id: str) -> bool:
+        return node_id != self._node_id and self._view.is_rival(node_id)
+
+    def _search_company(self, results: Results) -> list[_Source]:
+        """Add this node's own points to the results, and return the other nodes of its company as sources."""
+        search = results.search
+        only_own = replaced(search.filters, node=self._node_id)
+        results.add(*self._index.page(only_own, search.after, search.limit, search.after_at), self._node_id)
+        return [source for source in self._owners(search) if not self._is_rival(source.nodes[0])]
 
     async def _ask_one(self, node_id: str, sources: list[_Source], results: Results, left_ms: int) -> None:
         """Ask one node for some sources, and note for each of them what is still missing."""
@@ -254,22 +287,29 @@ class NetworkSearch:
         if answer.status != 200:
             return answer
         try:
-            body = answer.json()
-            told = body["items"][: search.limit]
-            items = told if filters.text is None else matching_items(told, filters.text)
-            results.add(items, body["next_cursor"], node_id, is_owner=not cells)
-            if len(items) < len(told) and body["next_cursor"] is not None:  # version 0.4.0 ignores the text
-                return _TEXT_IGNORED
-            if body["lacks"] is None:
-                return _NOT_HELD
-            return [owner for owner in body["lacks"] if owner in self._view.nodes]
-        except (LookupError, TypeError, ValueError, AttributeError):
+            reply = read_reply(answer.body, search)
+            items = reply.items if filters.text is None else matching_items(reply.items, filters.text)
+            results.add(items, reply.next_cursor, node_id, is_owner=not cells)
+        except (LookupError, TypeError, ValueError):
             return error_answer(PeerTimeout(node_id, "its response doesn't match the request"))
+        if len(items) < len(reply.items) and reply.next_cursor is not None:  # version 0.4.0 ignores the text
+            return _TEXT_IGNORED
+        if reply.lacks is None:
+            return _NOT_HELD
+        return [owner for owner in reply.lacks if owner in self._view.nodes]
 
 
 _NOT_HELD = problem(AREA_MISSING, "the node does not hold the points of this area yet")
 _NOT_LOADED = problem(AREA_MISSING, "the holders of this area have not got this node's points")
 _TEXT_IGNORED = problem(AREA_MISSING, "the node's version can't search by text, so only its first points were compared")
+
+
+def _remember(cache: dict[K, V], key: K, value: V) -> None:
+    """Store something about a cursor, and forget the oldest entry of a full cache."""
+    cache[key] = value
+    if len(cache) > _CURSORS_MAX:
+        oldest = next(iter(cache))
+        del cache[oldest]
 
 
 def _distance_m(near: Near, cell: int) -> float:

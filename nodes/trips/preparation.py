@@ -63,7 +63,12 @@ async def locate_stops(
             return found or stop
         if not found.items and any(each["area"] for each in found.missing):
             return problem(AREA_MISSING, found.missing[0]["detail"], retry_after_s=5)
-        return replace(stop, points=tuple(point["id"] for point in found.items))
+        point_ids = [point["id"] for point in found.items]
+        # The company's nearest point is tried second at the latest, so that invented points can't use up the trip's time.
+        if (own_id := next(filter(search.is_of_company, point_ids), None)) not in (None, *point_ids[:1]):
+            point_ids.remove(own_id)
+            point_ids.insert(1, own_id)
+        return replace(stop, points=tuple(point_ids))
 
     if not search.is_needed:
         return plan

@@ -120,8 +120,8 @@ def _gossip_field(member: Member) -> tuple[Any, Any]:
 
 
 # mypy takes the model for a subclass of PointSpec (``TypedAs``): a frozen dataclass, whose members have other types.
-class Availability(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpec, None]):  # type: ignore[misc]
-    """The state of a point (``disponibilidade``)."""
+class PointState(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpec, None]):  # type: ignore[misc]
+    """The state of a point as another node tells it, without its reserved windows."""
 
     location: Place  # type: ignore[assignment]
     terms: _GossipTerms  # type: ignore[assignment]
@@ -135,16 +135,27 @@ class Availability(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpe
     session_id: Annotated[str, Field(max_length=200)] | None
     updated_ms: Millis
     as_of_ms: Millis
+
+
+class Availability(PointState):  # type: ignore[misc] # as for ``PointState``
+    """The state of a point (``disponibilidade``)."""
+
     busy: Annotated[list[Annotated[tuple[int, int], Field(strict=False)]], _LIST, AfterValidator(_windows)]
     """Windows in force from ``as_of_ms`` on."""
     known_until_ms: Millis | None
     """Until when ``busy`` is complete; None: no window follows."""
 
 
-class ReplicatedPoint(Availability):  # type: ignore[misc] # as for ``Availability``
+Version = Annotated[
+    tuple[Annotated[Count, Field(strict=True)], Annotated[Count, Field(strict=True)]], Field(strict=False)
+]
+"""A point's epoch and sequence number."""
+
+
+class ReplicatedPoint(Availability):  # type: ignore[misc] # as for ``PointState``
     """The state of a point, with its version."""
 
-    witness: tuple[Annotated[Count, Field(strict=True)], Annotated[Count, Field(strict=True)]] = Field(strict=False)
+    witness: Version
 
 
 class ReservationNews(Strict):

@@ -39,3 +39,27 @@ def view_of(*nodes):
     view = View(ME, "cluster", LIMITS)
     view.nodes |= {node.node_id: node for node in nodes}
     return view
+
+
+def found_point(point_id, lat=10, **changes):
+    """Return a point as a search lists it."""
+    members = {
+        "id": point_id,
+        "name": "Quay",
+        "location": {"lat": lat, "lon": 10, "address": None},
+        "max_power_w": 22_000,
+        "connector": "IEC_62196_T2",
+        "price_per_kwh_minor": 40,
+        "currency": "EUR",
+        "terms": {},
+        "status": "AVAILABLE",
+        "maintenance": False,
+        "fault": None,
+        "next_free": {"start_ms": 0, "end_ms": None},
+        "session_id": None,
+        "updated_ms": 0,
+        "witness": [1, 1],
+        "as_of_ms": 0,
+        "stale": False,
+    }
+    return members | changes

@@ -18,7 +18,7 @@ from nodes.point_search.index import Filters
 from nodes.point_search.places import Near
 from nodes.requests.request import ReadPoint, SearchHeld
 from nodes.responses.answer import Answer
-from tests.nodes.cells.played_node import DOWN, LIMITS, ME, SAMPLE, Actor, alive, view_of
+from tests.nodes.cells.played_node import DOWN, LIMITS, ME, SAMPLE, Actor, alive, found_point, view_of
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 EAST = Area.of([3])
@@ -54,12 +54,9 @@ async def test_a_holder_of_the_whole_world_has_no_feed(owner, holder):
     assert owner.feeds.hash_for(holder, "of all") == "of all"
 
 
-async def test_a_ping_has_no_hash_while_a_change_is_on_its_way(owner):
-    assert owner.feeds.hash_for("a", None) == owner.hash.text
+async def test_a_ping_has_the_hash_also_while_a_change_is_on_its_way(owner):
     owner.feeds.on_time("me.p")
-    assert owner.feeds.hash_for("a", None) is None
-    owner.feeds.subscribe("a", EAST)  # enters the change into the feed, but doesn't send it
-    assert owner.feeds.hash_for("a", None) is None
+    assert owner.feeds.hash_for("a", None) == owner.hash.text
 
 
 async def test_without_a_broker_a_ping_has_the_hash_so_that_the_holder_asks(owner):
@@ -177,16 +174,13 @@ def test_a_search_is_for_a_circle_on_the_earth(near):
 
 
 def item(point_id, seq=1):
-    return {"id": point_id, "name": "Quay", "witness": [1, seq], "location": {"lat": 10, "lon": 10}}
+    return found_point(point_id, witness=[1, seq])
 
 
-@pytest.mark.parametrize(
-    ("told", "is_owner"), [(item("no id"), False), (item("b.p"), True), (item("a.p", 2**63), False)]
-)
-def test_a_peers_result_is_refused_if_it_is_invalid_or_not_its_own(told, is_owner):
+def test_an_owner_tells_only_of_its_own_points():
     results = Results(HeldSearch(Filters(), "", 5), ME)
-    with pytest.raises(ValueError, match=r"no id|b\.p|9223372036854775808"):
-        results.add([told], None, "a", is_owner=is_owner)
+    with pytest.raises(ValueError, match="its own points only"):
+        results.add([item("b.p")], None, "a", is_owner=True)
 
 
 def test_a_holder_tells_of_all_points_but_the_searchers_own():
@@ -194,7 +188,8 @@ def test_a_holder_tells_of_all_points_but_the_searchers_own():
     results.add([item("me.p")], None, ME)
     results.add([item("b.p"), item("me.p", 9), item("me.invented")], None, "a")
     results.add([item("c.p")], None, "c", is_owner=True)
-    assert [(found["id"], found["witness"][1]) for found in results.page()] == [("b.p", 1), ("c.p", 1), ("me.p", 1)]
+    versions = [(found["id"], found["witness"][1]) for found in results.page().in_order]
+    assert versions == [("b.p", 1), ("c.p", 1), ("me.p", 1)]
 
 
 def test_a_full_page_needs_only_points_before_its_last():

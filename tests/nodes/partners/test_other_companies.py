@@ -13,7 +13,6 @@ from nodes.auth.grants import operator_token
 from nodes.auth.key_file import signing_key, write_key_file
 from nodes.auth.keys import new_key
 from nodes.auth.tokens import Grant, sign
-from nodes.cells.results import HeldSearch, Results
 from nodes.cluster.gossip import anti_entropy
 from nodes.cluster.gossip.messages import encode_event
 from nodes.cluster.gossip.topics import Kind, node_topic
@@ -26,7 +25,6 @@ from nodes.domain.partners.contract import contract_id
 from nodes.errors import PeerUnreachable
 from nodes.partners.contracts import CONTRACT_TOKEN
 from nodes.partners.messages import Entry
-from nodes.point_search.index import Filters
 from nodes.ports import Message
 from nodes.requests.principal import Role
 from nodes.requests.request import (
@@ -378,12 +376,6 @@ async def test_a_rival_holds_anti_entropy_only_for_a_time(two, monkeypatch):
 
 
 # Lists
-
-
-def test_a_search_takes_no_witness_beyond_64_bits():
-    results = Results(HeldSearch(Filters(), "", 10), A)
-    with pytest.raises(ValueError, match="1000000"):
-        results.add([{"id": f"{B}.a", "witness": [1e30, 0]}], None, B)
 
 
 async def test_a_list_survives_a_deep_member(two):
