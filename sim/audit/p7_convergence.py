@@ -12,6 +12,7 @@ from sim.audit.p5_explanations import objection_to_read
 from sim.audit.p6_ownership import owner_of
 from sim.audit.p7_membership import check_membership
 from sim.audit.p7_searches import check_searches
+from sim.audit.p7_view_age import check_view_ages
 from sim.audit.point_model import PointLog
 from sim.audit.rows import Witness
 from sim.audit.verdicts import Findings
@@ -32,6 +33,7 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
         findings.notes.append("no view was read in this run")
         return
     _check_order(audit_input, findings)
+    check_view_ages(audit_input, _process_ends(audit_input), findings)
     last = [view for view in views if view.asked.get("last") is True]
     if last and metadata.heal_ns is None:
         findings.notes.append("the history has no record 'heal', the end of all faults: final views were not compared")

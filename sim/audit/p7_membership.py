@@ -31,6 +31,11 @@ class _Down(NamedTuple):
     until_line: int
 
 
+def two_ping_rounds_s(nodes: int) -> float:
+    """Return the time in which a node certainly pings each of the others twice, in a network of that size."""
+    return 2 * (_ROUND_S * (nodes - 1) + _ANSWER_S)
+
+
 def check_membership(audit_input: AuditInput, findings: Findings) -> None:
     """Check what nodes list about each other."""
     _check_in_the_end(audit_input, findings)
@@ -85,8 +90,7 @@ def _check_of_the_dead(audit_input: AuditInput, findings: Findings) -> None:
     metadata = audit_input.history.metadata
     if "gossip_forge" in metadata.kinds():
         return  # a forged message counts as a sign of life of its supposed sender
-    nodes = len(audit_input.databases)
-    bound_ns = 2 * (_ROUND_S * (nodes - 1) + _ANSWER_S) * _S
+    bound_ns = two_ping_rounds_s(len(audit_input.databases)) * _S
     views = [view for view in audit_input.history.views if view.is_ok and view.node is not None]
     for down in _downs(metadata.faults):
         for view in views:

@@ -1,11 +1,13 @@
 """P7, continued: in a large network a search lists each point of its circle once, or says that something is missing.
 
-After the last fault, nothing is missing.
+After the last fault, nothing is missing. If a company lies, this holds for the points of the searching node's own company, and
+invented points must not push these off the page.
 """
 
 import math
 from bisect import bisect_left
 from collections import Counter
+from collections.abc import Collection
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.history import Operation
@@ -15,6 +17,8 @@ from sim.audit.verdicts import Findings
 _METRES_PER_RADIAN = 6_371_008.8
 _EDGE = 0.999
 """Points closer to the edge of the circle may be listed or not."""
+_COMPANY_SHARE = 0.25
+"""Share of a page that the points of the searching node's company get, however many points a competitor invents."""
 
 
 def check_searches(audit_input: AuditInput, findings: Findings) -> None:
@@ -24,6 +28,7 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
     states = {point_id: list(filter(_describes, log.events)) for point_id, log in audit_input.logs.items() if searches}
     by_lat = sorted((lat, point_id) for point_id, events in states.items() if (lat := _last_lat(events)) is not None)
     is_forged = "gossip_forge" in history.metadata.kinds()
+    has_liars = audit_input.companies is not None and bool(audit_input.companies.liars)
     for search in searches:
         findings.checked += 1
         is_last = search.asked.get("last") is True and history.metadata.heal_ns is not None
@@ -31,11 +36,16 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
         for point_id in (point_id for point_id, times in listed.items() if times > 1):
             message = f"a search at {search.node} lists {point_id} twice"
             findings.violated("point-twice", point_id, message, operations=[search])
+        for point_id in (point_id for point_id in listed if point_id.endswith(".incomplete")):
+            message = (
+                f"a search at {search.node} passes on {point_id}, which a lying holder has sent without most members"
+            )
+            findings.violated("point-incomplete", point_id, message, operations=[search])
         if search.told["missing"]:
-            if is_last:
+            if is_last and not has_liars:
                 message = f"a search at {search.node} still lacks points, long after the last fault"
                 findings.violated("area-missing", None, message, operations=[search])
-        elif len(listed) < search.asked["limit"] and (is_last or not is_forged):
+        elif _has_room(audit_input, search, listed) and (is_last or not is_forged):
             lat, _, radius_m = search.asked["circle"]
             height = math.degrees(radius_m / _METRES_PER_RADIAN)
             for _, point_id in by_lat[bisect_left(by_lat, (lat - height,)) : bisect_left(by_lat, (lat + height,))]:
@@ -43,9 +53,26 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
                 # Until the end, a view may still show any earlier state, and a point that moves may be at no holder.
                 possible = events[-1:] if is_last else events
                 stays = all(each.data["spec"]["location"] == possible[0].data["spec"]["location"] for each in possible)
-                if stays and point_id not in listed and all(_is_in(search, each) for each in possible):
+                is_due = point_id not in listed and _is_promised(audit_input, search, point_id)
+                if stays and is_due and all(_is_in(search, each) for each in possible):
                     message = f"a search at {search.node} omits {point_id}, and doesn't say that anything is missing"
                     findings.violated("point-omitted", point_id, message, operations=[search], events=events[-1:])
+
+
+def _is_promised(audit_input: AuditInput, search: Operation, point_id: str) -> bool:
+    """Whether a search must list a point in its circle. A lying holder can hide those of other companies than the searcher's."""
+    companies = audit_input.companies
+    if companies is None or not companies.liars:
+        return True
+    owner = point_id.partition(".")[0]
+    return companies.nodes.get(owner) == companies.nodes.get(search.node or "")
+
+
+def _has_room(audit_input: AuditInput, search: Operation, listed: Collection[str]) -> bool:
+    """Whether a search's page could have listed a further point that is promised."""
+    limit: int = search.asked["limit"]
+    promised = sum(_is_promised(audit_input, search, point_id) for point_id in listed)
+    return len(listed) < limit or promised < int(_COMPANY_SHARE * limit)
 
 
 def _describes(event: Event) -> bool:

@@ -18,6 +18,8 @@ class Fault(NamedTuple):
     node: str | None
     state: str | None = None
     """``broken``, ``mending`` or ``mended``."""
+    cuts_only_broker: bool = False
+    """Whether it is a partition that leaves all links intact except some to or from the broker."""
 
 
 class Members(NamedTuple):
@@ -105,7 +107,8 @@ class RunMetadata:
         if process == "nemesis":
             state = _value(line).get("state")
             known = state if isinstance(state, str) else None
-            self.faults.append(Fault(line["index"], line["time_ns"], f, _text(path, line, "node"), known))
+            node = _text(path, line, "node")
+            self.faults.append(Fault(line["index"], line["time_ns"], f, node, known, _cuts_only_broker(_value(line))))
         elif f == "begin":
             self._begin(path, line)
         elif f == "heal":
@@ -210,6 +213,12 @@ def _members(path: Path, line: Json) -> Members:
         if not whole or not isinstance(believed[0], str) or type(believed[1]) is not int:
             raise _error(path, line, f"members: expected state and epoch of {name}; found {believed!r}")
     return Members(line["time_ns"], node, epoch, {name: (state, at) for name, (state, at) in nodes.items()})
+
+
+def _cuts_only_broker(fault: Json) -> bool:
+    groups = fault.get("groups")
+    is_broker_apart = isinstance(groups, list) and groups[1:] == [["broker"]]
+    return is_broker_apart or ["broker"] in (fault.get("from"), fault.get("to"))
 
 
 def _value(line: Json) -> dict[str, Any]:

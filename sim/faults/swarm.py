@@ -10,6 +10,7 @@ faults              each kind occurs in a third of the seeds, 1 to 20 times an h
                     refusal without reason is a violation. Takeovers and failovers occur only at the scenario's own rates
 final crashes       in 15 % of the seeds the broker and then a node crash in the last minute of the safety phase, so that
                     the node's view can only be rebuilt from what the owners publish afterwards
+lost broker         in a fifth of the seeds one node can't reach the broker for 5 to 15 minutes
 old backup          in 4 % of the seeds a node restarts from a backup that is 15 to 30 minutes old, without other faults.
                     With companies only a node whose company has another, which stops it
 network, disk       one of a few profiles each, from a rack to another continent, from NVMe to a disk with long pauses
@@ -38,7 +39,8 @@ retention           if the scenario has ``network.keep_history_s``: in two third
                     disk full, at 1 or 4 % of its writes to the archive; steps and files are small in some
 companies           if the scenario has any: in half of the seeds an operator ends an agreement 4 or 20 times an hour, and
                     makes it again; no request passes through the HTTP API. In half one company lies, each way
-                    with a chance of a half; in a quarter the partners of one see it restored after 1, 2 or 4 bills
+                    with a chance of a half; in a quarter the partners of one see it restored after 1, 2 or 4 bills. With false
+                    replies to searches, the network counts as large
 outside parties     if the scenario has any: each has each of its faults in half of the seeds, 2 or 8 times an hour
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
 overload            in a tenth of the seeds mailboxes and batches hold one or two requests, disks are slow, and crowds
@@ -60,7 +62,7 @@ from sim.faults.plan import plan_faults
 from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
 from sim.scenario.parties import PartyFault
-from sim.scenario.quantities import NOT_NODES
+from sim.scenario.quantities import BROKER, NOT_NODES
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario
 
@@ -135,6 +137,8 @@ _ARCHIVE_FAULT_SHARES = (0.0, 0.01, 0.04)
 _ARCHIVE_LIMITS = {"history_step_rows": (20, 200), "archive_events": (30, 1_000_000)}
 _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
+_LOST_BROKER_SHARE = 0.2
+_LOST_BROKER_S = (300.0, 900.0)
 _OLD_BACKUP_SHARE = 0.04
 _OLD_BACKUP_AT_S = (600.0, 2_400.0)
 _OLD_BACKUP_AGE_S = (900.0, 1_800.0)
@@ -197,6 +201,8 @@ def swarm(data: Json, seed: int) -> Json:
         world["limits"]["bill_wait_s"] = randomness.stream("swarm", "bill_wait").choice(_BILL_WAITS_S)
     if scenario.network.companies:
         world["through_api"] = False
+        if any("searches" in company.lies for company in scenario.network.companies):
+            world["limits"]["small_network_nodes"] = 2  # only a large network has holders
         world["agreement_ends_per_hour"] = randomness.stream("swarm", "agreements").choice(_AGREEMENT_ENDS_PER_HOUR)
     if scenario.network.keep_history_s:
         world["archive_fault_share"] = randomness.stream("swarm", "archive_faults").choice(_ARCHIVE_FAULT_SHARES)
@@ -214,7 +220,7 @@ def swarm(data: Json, seed: int) -> Json:
     if is_unrestricted and with_peers and randomness.stream("swarm", "is_old_backup").random() < _OLD_BACKUP_SHARE:
         faults = _old_backup(randomness, scenario, virtual, with_peers)
     elif faults:
-        with_crashes = [*faults, *_final_crashes(randomness, scenario)]
+        with_crashes = [*faults, *_final_crashes(randomness, scenario), *_lost_broker(randomness, scenario)]
         faults = sorted(with_crashes, key=lambda fault: (fault["at_s"], fault["kind"], fault.get("node", "")))
     return {name: value for name, value in drawn.items() if name != "random_faults"} | {"faults": faults}
 
@@ -271,6 +277,19 @@ def _final_crashes(randomness: Randomness, scenario: Scenario) -> list[Json]:
         {"at_s": at_s, "kind": "broker_crash", "for_s": 10.0},
         {"at_s": at_s + 20, "kind": "crash", "for_s": 10.0, "node": node},
     ]
+
+
+def _lost_broker(randomness: Randomness, scenario: Scenario) -> list[Json]:
+    """Return, for some seeds, the faults by which one node loses the broker for minutes, and still reaches everybody else."""
+    rng = randomness.stream("swarm", "lost_broker")
+    one_way = scenario.random_faults.one_way
+    if rng.random() >= _LOST_BROKER_SHARE or (one_way is not None and one_way.per_hour == 0):
+        return []
+    for_s = round(min(rng.uniform(*_LOST_BROKER_S), scenario.time.duration_s), 3)
+    at_s = round(rng.uniform(0, scenario.time.duration_s - for_s), 3)
+    node = [rng.choice(scenario.network.node_ids)]
+    cut = {"at_s": at_s, "kind": "one_way", "for_s": for_s}
+    return [cut | {"from": node, "to": [BROKER]}, cut | {"from": [BROKER], "to": node}]
 
 
 def _world(randomness: Randomness, node_ids: list[str]) -> Json:

@@ -230,7 +230,8 @@ class Driver:
         if client.city.stations:
             others = {point.id for point in client.city.station_points}
             ids = [each for each in ids if each not in others]
-        if client.driver_suffix:  # nodes that are shared may have points that are not the scenario's
+        # Nodes that are shared may have points that are not the scenario's, and a company may invent some.
+        if client.driver_suffix or client.city.companies is not None:
             ids = [each for each in ids if each in client.city.by_id]
         if plan.connectors is not None:
             by_id = client.city.by_id

@@ -10,6 +10,7 @@ from sim.planted_bugs.planting import planted_bug
 if TYPE_CHECKING:
     from nodes.cells.placement import Placement
     from nodes.cells.results import Results
+    from nodes.cells.search import NetworkSearch
     from nodes.domain.cells import Area
 
 _LARGE: dict[str, Any] = {"limits": {"small_network_nodes": 2}}
@@ -36,3 +37,13 @@ def moved_point_twice(_original: Callable[..., object], _results: Results, item:
     former holder hears of it. Reported as ``point-twice``.
     """
     return item["id"], item["location"]["lat"]
+
+
+@planted_bug(
+    "nodes.cells.search:NetworkSearch._is_rival", "P7", budget_seeds=10, needs_companies=True, lies=("searches",)
+)
+def rival_holder_trusted(_original: Callable[..., bool], _search: NetworkSearch, _node_id: str) -> bool:
+    """A search relies on a competitor that holds a cell, and doesn't ask the nodes of its own company. Reported as
+    ``point-omitted``.
+    """
+    return False

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from nodes.cluster.gossip.view_reconciliation import Question
     from nodes.cluster.membership.members import Members, Now
     from nodes.cluster.membership.membership import Membership
+    from nodes.cluster.membership.points_summary import PointsSummary
     from nodes.cluster.membership.prober import Prober
     from nodes.cluster.peers.circuit_breaker import Breaker
     from nodes.cluster.peers.fencing import Fence, FencedPeers
@@ -35,6 +36,8 @@ if TYPE_CHECKING:
     from nodes.store.database import Database
 
 _LOSSY_GOSSIP: Json = {"gossip_loss": {"per_hour": 30, "for_s": 600, "share": 0.5}}
+_BUSY_MS = 60_000
+"""An owner counts as busy for this long after a change. A simulated owner has few points, and so longer pauses than a real one."""
 _MOVES_DURING_REQUESTS: dict[str, Json] = {
     "virtual": {"boot_s": 0.05, "fsync_ms": {"uniform": [300, 1_500]}, "latency_ms": 2},
     "random_faults": {"move": {"per_hour": 100, "for_s": {"uniform": [0.5, 2]}, "paused_share": 1}},
@@ -164,6 +167,34 @@ def gap_not_noticed(original: Callable[..., None], view: View, node: NodeView) -
     """
     original(view, node)
     node.is_missing = node.digest is None
+
+
+def _ignore_position(_original: Callable[..., None], _view: View, _node_id: str, _position: Witness) -> None:
+    """Take no notice of a ping that has no points hash."""
+
+
+@planted_bug(
+    "nodes.cluster.membership.points_summary:PointsSummary.read",
+    "P7",
+    budget_seeds=30,
+    scenario=("gossip_loss",),
+    also={"nodes.cluster.gossip.view:View.note_position": _ignore_position},
+    settings={
+        "virtual": {"crash_at_commit_share": 0, "operator_acts_per_hour": 600, "view_reads_per_hour": 600},
+        "random_faults": {"gossip_loss": {"per_hour": 4, "for_s": 600, "share": 1}, "gossip_forge": {"per_hour": 0}},
+    },
+)
+def busy_owner_hides_its_hash(
+    original: Callable[..., tuple[int, int, str | None]], summary: PointsSummary
+) -> tuple[int, int, str | None]:
+    """An owner leaves its points hash out of pings while its points keep changing. So a node that doesn't hear its gossip
+    never starts a repair. Reported as ``view-old`` and ``view-frozen``.
+    """
+    points, ver, points_hash = original(summary)
+    node_actor = summary._node_actor
+    last_change_ms = max((point.updated_ms for point in node_actor.points()), default=0)
+    is_busy = node_actor._clock.now_ms() - last_change_ms < _BUSY_MS
+    return points, ver, None if is_busy else points_hash
 
 
 @planted_bug(

@@ -7,7 +7,7 @@ from pydantic import Field
 
 from sim.scenario.quantities import NodeId, ScenarioModel
 
-Lie = Literal["inflates", "invents", "repeats", "reprices", "pads", "epochs", "history"]
+Lie = Literal["inflates", "invents", "repeats", "reprices", "pads", "epochs", "history", "searches"]
 
 
 class Company(ScenarioModel):
@@ -23,8 +23,8 @@ class Company(ScenarioModel):
     """Names of the companies to which it offers an agreement. Drivers charge at each other's points if both sides offer one.
     Default: all others."""
     lies: list[Lie] = []
-    """How it lies to other companies: five ways about half of its bills, and false replies about their nodes' epochs and
-    history (docs/guides/simulate_companies.md). Explorations draw a liar unless some company has this key."""
+    """How it lies to other companies: five ways about half of its bills, and false replies about their nodes' epochs, their
+    history, and their searches in a large network (docs/guides/simulate_companies.md). Explorations draw a liar unless some company has this key."""
     restored_after_bills: Annotated[int, Field(ge=1, le=20)] | None = None
     """After so many bills and credits from one of its nodes, a partner's node sees that one restored from a backup: the
     later half of them is lost, and their ids are used again. Explorations draw that unless some company has this key."""

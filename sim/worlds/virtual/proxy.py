@@ -11,6 +11,8 @@ from fractions import Fraction
 from random import Random
 from typing import NamedTuple
 
+import orjson
+
 from nodes.cluster.gossip.replication_responses import ConfirmedPosition
 from nodes.domain.amounts import cost_minor
 from nodes.domain.billing.bill import Bill, BillPeriod, bill_id, number_of
@@ -20,12 +22,13 @@ from nodes.domain.tariffs.pricing import Tariff, price, read_tariff, write_tarif
 from nodes.domain.tariffs.pricing.tariff import Component, Element
 from nodes.errors import StaleEpoch
 from nodes.partners.messages import PAGE, Entry, Sync
-from nodes.requests.request import AskPartner, ReadConfirmedPosition, Request
+from nodes.requests.request import AskPartner, ReadConfirmedPosition, Request, SearchHeld
 from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
 from sim.engine.randomness import Randomness
 from sim.history import Json
 from sim.scenario.companies import Company
+from sim.worlds.virtual.false_searches import falsify_search
 
 _BILLS_SHARE = 0.5
 _STALE_EPOCH_SHARE = 0.2
@@ -175,6 +178,10 @@ class Proxy:
             self.false_replies += 1
             position = ConfirmedPosition(of=home, epoch=_FAR_AHEAD, ver=_FAR_AHEAD, vouched=True)
             return replaced(answer, body=position.model_dump_json().encode())
+        if isinstance(action, SearchHeld) and action.search.get("cells") and "searches" in company.lies:
+            self.false_replies += 1
+            reply = falsify_search(answer.json(), action.search, company.nodes, owner, self._rng)
+            return replaced(answer, body=orjson.dumps(reply))
         if not isinstance(action, AskPartner) or action.kind != Sync.__name__:
             return answer
         if "epochs" in company.lies and self._rng.random() < _STALE_EPOCH_SHARE:
