@@ -42,6 +42,17 @@ install_kubernetes() {
   fi
 }
 
+# A clustered broker: tests/sim/runs/test_broker_cluster.py. Only the two programs go on the path, not the folder's own Perl.
+install_rabbitmq() {
+  if command -v micromamba >/dev/null; then
+    from_conda_forge "$work/rabbitmq" rabbitmq-server=4
+    mkdir "$work/rabbitmq/programs"
+    ln -s "$work"/rabbitmq/bin/{rabbitmq-server,epmd,erl} "$work/rabbitmq/programs"
+  elif ! command -v rabbitmq-server >/dev/null; then
+    echo "*** NO RABBITMQ, and no micromamba to install it: the test of the broker cluster is skipped. ***"
+  fi
+}
+
 # A Docker engine: the one that is there, or one brought up by the program DOCKER_UP, which prints how to reach it.
 for program in "${DOCKER_UP:-}" ../shared/tools/docker-up; do
   if [ -f "$program" ]; then DOCKER_UP=$program; break; fi

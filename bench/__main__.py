@@ -37,6 +37,7 @@ BENCHMARKS = {
     "profiles": "energy and charging profiles of a site through OCPP, compared with the optimum (15 min)",
     "trip": "a trip of three stops on three nodes, compared with a single reservation (2 min)",
     "rough": "bookings while the broker, nodes and links of a real network fail (3 min)",
+    "cluster": "50 real nodes on a RabbitMQ cluster: start, memory, and gossip after a member fails (8 min)",
     "takeover": "time until a standby serves after kill -9, a freeze and a planned stop (6 min)",
     "gossip": "gossip traffic by size of the network and rate of requests (5 min)",
     "growth": "time and memory for ten times the vehicles, points, reservations and lines (10 min)",

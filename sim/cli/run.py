@@ -137,7 +137,10 @@ def run(
     ] = None,
     cluster: Annotated[str, typer.Option(help="Remote runs: name of the network, for these tokens.")] = CLUSTER,
     broker: Annotated[
-        BrokerKind, typer.Option(help="Local runs: the embedded broker, or mosquitto, which must be installed.")
+        BrokerKind,
+        typer.Option(
+            help="Local runs: the embedded broker, mosquitto, or a cluster of three rabbitmq members. The last two must be installed."
+        ),
     ] = BrokerKind.EMBEDDED,
     json: JsonOption = False,
     workers: WorkersOption = None,
@@ -234,11 +237,11 @@ def _mode(mode: Mode, targets: Sequence[str]) -> Mode:
 
 
 def _check_options_of_mode(mode: Mode, broker: BrokerKind, *, through_api: bool) -> None:
-    if mode is Mode.MODEL and (through_api or broker is BrokerKind.MOSQUITTO):
+    if mode is Mode.MODEL and (through_api or broker is not BrokerKind.EMBEDDED):
         raise BadOption(f"{'--through-api' if through_api else '--broker'} needs nodes; --mode model has none")
     if through_api and mode is not Mode.VIRTUAL:
         raise BadOption("--through-api is for virtual runs; local runs always go through the API")
-    if broker is BrokerKind.MOSQUITTO and mode is not Mode.LOCAL:
+    if broker is not BrokerKind.EMBEDDED and mode is not Mode.LOCAL:
         raise BadOption("--broker is for local runs; virtual ones simulate it")
 
 

@@ -160,6 +160,8 @@ class LocalRun:
         vehicles = self._fleet.size
         self._on_progress(Progress("starting the network", vehicles=vehicles))
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
+        if isinstance(self._world, LocalWorld):
+            self._world.on_started = self._show_started
         await self._world.start(civil_ms=start_ms)
         # A connection that can't be opened would look like a node that is down.
         allow_open_files(len(self._world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
@@ -178,6 +180,10 @@ class LocalRun:
             await target.close()
             self._on_progress(Progress("stopping the network", departed=self._fleet.departed, vehicles=vehicles))
             await uninterrupted(self._world.stop())  # remote nodes' exports say what to give back
+
+    def _show_started(self, started: int) -> None:
+        phase = f"starting the network: {started} of {len(self._fleet.city.node_ids)} nodes are up"
+        self._on_progress(Progress(phase, vehicles=self._fleet.size))
 
     async def _run_vehicles(self, target: HttpTarget, file: BinaryIO, power_log: PowerLog, start_ms: int) -> None:
         """Play the scenario on nodes that are ready, and write the history."""

@@ -88,13 +88,21 @@ class Failover(BaseFault):
     kind: Literal["failover"]
 
 
-class BrokerCrash(BaseFault):
+class BrokerFault(BaseFault):
+    """Base of faults that affect the broker."""
+
+    member: Annotated[int, Field(ge=1, le=3)] | None = None
+    """With ``--broker rabbitmq``: the one member of the cluster that is affected. Default: all. Every other broker is a single
+    process, which is affected in any case."""
+
+
+class BrokerCrash(BrokerFault):
     """The broker is killed and restarted, without its retained messages."""
 
     kind: Literal["broker_crash"]
 
 
-class BrokerPause(BaseFault):
+class BrokerPause(BrokerFault):
     """The broker hangs: connections stay open, but no data is sent."""
 
     kind: Literal["broker_pause"]

@@ -16,13 +16,20 @@ from nodes.util.clocks import ClockRate
 from sim.archives import FOLDER
 from sim.fleet.city import City
 from sim.fleet.power_setup import own_schedulers
-from sim.scenario.faults import Fault, OneWay, Partition
+from sim.processes.python import usable_cores
+from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition
 from sim.worlds.namespaces import Namespaces
 from sim.worlds.process import BrokerKind, Child, ChildError, Mosquitto, find_mosquitto, free_port, resource_usage
+from sim.worlds.rabbitmq import RabbitCluster
 
 T = TypeVar("T")
 
 _HEAD_START_S = 0.5
+_STARTS_PER_CORE = 2
+"""Nodes that start at the same time for each core. Each has a time limit, so it must not wait for all the others."""
+_MEETING_S = 30.0
+_MEETING_PER_NODE_S = 3.0
+"""In a large network the nodes get this time for each of them to learn their points, because each asks every other."""
 
 
 class LocalWorld:
@@ -44,6 +51,8 @@ class LocalWorld:
         keep_history_s: int | None = None,
     ) -> None:
         self.urls: dict[str, str] = {}
+        self.on_started: Callable[[int], None] = lambda _count: None
+        """Called with the number of nodes that have started so far."""
         self._city = city
         self._folder = folder
         self._civil_time = folder / "civil_time.json"
@@ -52,7 +61,10 @@ class LocalWorld:
         self._namespaces = namespaces
         self._strategy = strategy
         self._keep_history_s = keep_history_s
-        self._broker: Child | None = None
+        self._brokers: list[Child] = []
+        """The broker, or the members of its cluster."""
+        self._port_mapper: Child | None = None
+        """The process by which the members of a RabbitMQ cluster find each other."""
         self._nodes: dict[str, Child] = {}
         self._watchers: list[asyncio.Task[None]] = []
 
@@ -66,16 +78,14 @@ class LocalWorld:
         if civil_ms is not None:
             ClockRate(wall_ms=0, civil_ms=civil_ms, factor=0.0).write(self._civil_time)
         try:
-            broker_port = free_port()
-            self._broker = self._create_broker(broker_port)
-            await self._broker.start()
+            broker_urls = [f"mqtt://{self._address('broker')}:{port}" for port in await self._start_broker()]
             chosen = list(ports) or [free_port() for _ in self._city.node_ids]
             self.urls = {
                 node_id: f"http://{self._address(node_id)}:{port}"
                 for node_id, port in zip(self._city.node_ids, chosen, strict=True)
             }
             ports_by_node = dict(zip(self._city.node_ids, chosen, strict=True))
-            await self._start_nodes(ports_by_node, f"mqtt://{self._address('broker')}:{broker_port}")
+            await self._start_nodes(ports_by_node, broker_urls)
         except BaseException:
             await self.stop()
             raise
@@ -100,8 +110,13 @@ class LocalWorld:
         for watcher in done:
             watcher.result()
 
-    async def wait_until_ready(self, timeout_s: float = 30.0) -> None:
-        """Wait until every node holds the points that it is to hold. Raises ``ChildError`` after ``timeout_s``."""
+    async def wait_until_ready(self, timeout_s: float | None = None) -> None:
+        """Wait until every node holds the points that it is to hold. Raises ``ChildError`` after ``timeout_s``.
+
+        The default time grows with the number of nodes.
+        """
+        if timeout_s is None:
+            timeout_s = max(_MEETING_S, _MEETING_PER_NODE_S * len(self.urls))
         total = len(self._city.points)
         deadline_s = time.monotonic() + timeout_s
         async with aiohttp.ClientSession() as session:
@@ -116,17 +131,18 @@ class LocalWorld:
         if isinstance(fault, Partition | OneWay):
             await self._partition(fault, hold)
             return
-        child = self._broker if fault.on_node is None else self._nodes[fault.on_node]
-        assert child is not None
+        children = self._hit_by(fault)
         if fault.kind in ("crash", "broker_crash"):
-            await child.kill()
+            await _gather_all(child.kill() for child in children)
             await hold()
-            await child.start()
-        else:
+            await _gather_all(child.start() for child in children)
+            return
+        for child in children:
             child.pause()
-            try:
-                await hold()
-            finally:
+        try:
+            await hold()
+        finally:
+            for child in children:
                 child.resume()
 
     async def stop(self) -> dict[str, int]:
@@ -135,8 +151,10 @@ class LocalWorld:
             watcher.cancel()
         await asyncio.gather(*self._watchers, return_exceptions=True)
         codes = dict(zip(self._nodes, await _gather_all(child.stop() for child in self._nodes.values()), strict=True))
-        if self._broker is not None:
-            await self._broker.stop()
+        if self._port_mapper is None:
+            await _gather_all(broker.stop() for broker in self._brokers)
+        else:  # members that stop together wait for each other, and their data is of no use
+            await _gather_all(child.kill() for child in (*self._brokers, self._port_mapper))
         return codes
 
     def resource_usage(self) -> dict[str, Any]:
@@ -148,7 +166,15 @@ class LocalWorld:
         return {child.name: child.pid for child in self._children()}
 
     def _children(self) -> list[Child]:
-        return [*([self._broker] if self._broker else []), *self._nodes.values()]
+        return [*self._brokers, *self._nodes.values()]
+
+    def _hit_by(self, fault: Fault) -> list[Child]:
+        """Return the processes that a fault affects."""
+        if fault.on_node is not None:
+            return [self._nodes[fault.on_node]]
+        if isinstance(fault, BrokerFault) and fault.member is not None and len(self._brokers) > 1:
+            return [self._brokers[fault.member - 1]]
+        return self._brokers
 
     async def _partition(self, fault: Partition | OneWay, hold: Callable[[], Awaitable[None]]) -> None:
         assert self._namespaces is not None
@@ -166,6 +192,20 @@ class LocalWorld:
     def _command_prefix(self, host: str) -> list[str]:
         return [] if self._namespaces is None else self._namespaces.prefix(host)
 
+    async def _start_broker(self) -> list[int]:
+        """Start the broker, or all members of its cluster, and return their ports."""
+        if self._kind is BrokerKind.RABBITMQ:
+            cluster = RabbitCluster(self._address("broker"), self._folder / "rabbitmq", self._command_prefix("broker"))
+            ports = cluster.ports
+            self._brokers = cluster.members
+            self._port_mapper = cluster.port_mapper
+            await self._port_mapper.start()
+        else:
+            ports = [free_port()]
+            self._brokers = [self._create_broker(ports[0])]
+        await _gather_all(broker.start() for broker in self._brokers)
+        return ports
+
     def _create_broker(self, port: int) -> Child:
         address = self._address("broker")
         prefix = self._command_prefix("broker")
@@ -177,14 +217,18 @@ class LocalWorld:
             raise ChildError("mosquitto is not installed")
         return Mosquitto(program, address, port, self._folder, prefix)
 
-    async def _start_nodes(self, ports: dict[str, int], broker: str) -> None:
+    async def _start_nodes(self, ports: dict[str, int], broker_urls: Sequence[str]) -> None:
         for node_id, port in ports.items():
-            arguments = [*self._prepare_node(node_id, broker), "--port", str(port)]
+            arguments = [*self._prepare_node(node_id, broker_urls), "--port", str(port)]
             log = self._folder / f"{node_id}.log"
             self._nodes[node_id] = Child(node_id, arguments, log, self._command_prefix(node_id))
-        await _gather_all(child.start() for child in self._nodes.values())
+        children = list(self._nodes.values())
+        wave = _STARTS_PER_CORE * usable_cores()
+        for first in range(0, len(children), wave):
+            await _gather_all(child.start() for child in children[first : first + wave])
+            self.on_started(min(first + wave, len(children)))
 
-    def _prepare_node(self, node_id: str, broker: str) -> list[str]:
+    def _prepare_node(self, node_id: str, broker_urls: Sequence[str]) -> list[str]:
         """Write a node's points file, and return its arguments, without the port."""
         points = self._folder / f"{node_id}.points.json"
         log = self._folder / f"{node_id}.log"
@@ -193,7 +237,10 @@ class LocalWorld:
         log.touch()
         points.write_bytes(orjson.dumps(self._city.files[node_id], option=orjson.OPT_INDENT_2))
         arguments = ["node", "--id", node_id, "--host", self._address(node_id)]
-        arguments += ["--data", str(self._folder), "--broker", broker]
+        arguments += ["--data", str(self._folder)]
+        first = self._city.node_ids.index(node_id) % len(broker_urls)  # the nodes spread over a cluster's members
+        for url in (*broker_urls[first:], *broker_urls[:first]):
+            arguments += ["--broker", url]
         arguments += ["--points", str(points), "--cluster", self._cluster, "--strategy", self._strategy]
         for name, source in own_schedulers(self._city, node_id).items():
             arguments += ["--scheduler", f"{name}={source}"]

@@ -70,8 +70,6 @@ def ending_with_parent(signal_name: str) -> list[str]:
     return [] if setpriv is None else [setpriv, "--pdeathsig", signal_name]
 
 
-_START_S = 60.0
-"""Long enough for the largest node on a busy machine."""
 _STOP_S = 30.0
 _TAIL_CHARS = 2_000
 
@@ -86,6 +84,9 @@ class Child:
 
     ``prefix`` is put before the command, to run it in a network namespace under the same process id.
     """
+
+    start_s = 60.0
+    """Time for the process to become ready: enough for the largest node on a busy machine."""
 
     def __init__(self, name: str, arguments: Sequence[str], log: Path, prefix: Sequence[str] = ()) -> None:
         self.name = name
@@ -117,11 +118,11 @@ class Child:
             )
         self._is_stopping = False
         try:
-            async with asyncio.timeout(_START_S):
+            async with asyncio.timeout(self.start_s):
                 is_ready = await self._wait_until_ready(process)
         except TimeoutError:
             await self.kill()
-            raise ChildError(f"{self.name} was not ready within {_START_S:.0f} s; {self._log_tail()}") from None
+            raise ChildError(f"{self.name} was not ready within {self.start_s:.0f} s; {self._log_tail()}") from None
         if not is_ready:
             code = await process.wait()
             raise ChildError(f"{self.name} ended with exit code {code} before it was ready; {self._log_tail()}")
@@ -190,6 +191,8 @@ class BrokerKind(StrEnum):
 
     EMBEDDED = "embedded"
     MOSQUITTO = "mosquitto"
+    RABBITMQ = "rabbitmq"
+    """A cluster of three members."""
 
 
 _CONNECT_RETRY_S = 0.02

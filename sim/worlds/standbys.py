@@ -148,10 +148,10 @@ class StandbyWorld(LocalWorld):
             await self._in_thread(self._remove_database)
         return codes
 
-    async def _start_nodes(self, ports: dict[str, int], broker: str) -> None:
+    async def _start_nodes(self, ports: dict[str, int], broker_urls: Sequence[str]) -> None:
         await self._in_thread(self._start_database)
         for node_id in ports:
-            arguments = [*self._prepare_node(node_id, broker), "--url", self.urls[node_id], "--standby"]
+            arguments = [*self._prepare_node(node_id, broker_urls), "--url", self.urls[node_id], "--standby"]
             arguments += ["--database-url", self._database_url]
             log = self._folder / f"{node_id}.log"
             self._pairs[node_id] = [_Supervised(f"{node_id}.{letter}", arguments, log) for letter in "ab"]
