@@ -53,6 +53,10 @@ proxy:
 
 # One pod with Mosquitto and the keeper (`recarga access`).
 broker:
+  # The members of a broker cluster of your own, instead of that Mosquitto (docs/guides/use_a_broker_cluster.md).
+  # {id} stands for the node's id.
+  urls: [] # ["mqtt://{id}@rabbitmq-0.rabbitmq:1883", "mqtt://{id}@rabbitmq-1.rabbitmq:1883"]
+  passwordSecret: "" # an existing Secret with each node's password under its id; by default the keeper's passwords
   image: eclipse-mosquitto:2
   resources:
     requests: {cpu: 20m, memory: 32Mi}

@@ -2,14 +2,17 @@
 
 import base64
 import hashlib
+import json
 import re
 import secrets
 from collections.abc import Collection, Mapping
 from pathlib import Path
 
+from nodes.broker_acl.rabbitmq import rabbitmq_definitions
 from nodes.cluster.gossip.topics import (
     NODE_KINDS,
     POINT_KINDS,
+    check_topics,
     feed_topic,
     node_topic,
     point_topic,
@@ -40,6 +43,7 @@ def acl_text(cluster: str, points: Mapping[str, Collection[str]]) -> str:
         lines += [f"topic write {node_topic(cluster, node_id, kind)}" for kind in NODE_KINDS]
         lines += [f"topic read {feed_topic(cluster, '+', node_id)}", f"topic write {feed_topic(cluster, node_id, '+')}"]
         lines.append(f"topic write {validity_topic(node_id)}")
+        lines += [f"topic readwrite {topic}" for topic in check_topics(cluster, node_id)]
         lines += [f"topic write pontos/{point_id}/+" for point_id in sorted(own) if is_own(node_id, point_id)]
     return "\n".join(lines) + "\n"
 
@@ -89,12 +93,15 @@ TOKEN = "token"  # noqa: S105 - a file name
 KEYS = "keys.json"
 ACL = "acl"
 PASSWORDS = "passwords"
+RABBITMQ_DEFINITIONS = "rabbitmq.json"
+ERLANG_COOKIE = "erlang_cookie"
+"""The secret by which the members of a RabbitMQ cluster know each other."""
 _READABLE = 0o644
 """Readable by all: broker and programs run as other users, each with its own volume."""
 
 
 class AccessFolder:
-    """``<folder>/broker/{acl,passwords}`` for the broker, ``<folder>/<node>/{password,keys.json}`` for each node.
+    """``<folder>/broker`` for the broker, ``<folder>/<node>/{password,keys.json}`` for each node.
 
     ``<folder>/<name>/token`` for other programs. Each folder has one reader, and in containers is a volume of its own.
     """
@@ -112,7 +119,7 @@ class AccessFolder:
             return {}
 
     def write_passwords(self, nodes: Collection[str]) -> None:
-        """Create missing passwords of nodes, and write the broker's password file."""
+        """Create missing passwords of nodes, and write the password files of Mosquitto and of RabbitMQ."""
         passwords = {}
         for node_id in nodes:
             path = self._folder / node_id / PASSWORD
@@ -120,6 +127,10 @@ class AccessFolder:
                 write_whole(path, new_password().encode(), mode=0o600)
             passwords[node_id] = path.read_text()
         write_whole(self._broker / PASSWORDS, password_file(passwords).encode(), mode=_READABLE)
+        definitions = json.dumps(rabbitmq_definitions(self._cluster, passwords), indent=2)
+        write_whole(self._broker / RABBITMQ_DEFINITIONS, definitions.encode(), mode=_READABLE)
+        if not (self._broker / ERLANG_COOKIE).exists():
+            write_whole(self._broker / ERLANG_COOKIE, secrets.token_hex(32).encode(), mode=_READABLE)
 
     def keys_of(self, node_id: str) -> Path:
         """Return the path of a node's key file."""

@@ -315,6 +315,8 @@ def _template(values: dict[str, Any]) -> "subprocess.CompletedProcess[str]":
         ({"nodes": {"broker": {}}}, "nodes.broker: the chart uses this name"),
         ({"nodes": {"server": {}, "server-1": {}}}, "nodes.server-1: a process of the node server"),
         ({"nodes": {"server1": {"hots": "example.org"}}}, "hots"),
+        ({"broker": {"urls": ["rabbitmq:1883"]}}, "urls"),
+        ({"broker": {"passwordSecret": "mqtt"}}, "broker.passwordSecret needs broker.urls"),
         ({"processes": 1}, "processes"),
         ({"trustedProxies": ["ingress"]}, "trustedProxies"),
     ],
@@ -337,3 +339,18 @@ def test_a_nodes_settings_replace_the_common_ones() -> None:
         assert env[0]["valueFrom"]["secretKeyRef"] == {"name": secret, "key": "uri"}
         assert [each["value"] for each in env if each["name"] == "RECARGA_LOG_LEVEL"] == [level]
         assert (pod["enableServiceLinks"], pod["automountServiceAccountToken"]) == (False, False)
+
+
+def test_a_broker_cluster_replaces_mosquitto() -> None:
+    urls = ["mqtt://{id}@one:1883", "mqtt://{id}@two:1883"]
+    done = _template({"broker": {"urls": urls, "passwordSecret": "mqtt"}})
+    found = {(each["kind"], each["metadata"]["name"]): each for each in YAML(typ="safe").load_all(done.stdout) if each}
+    pod = found["StatefulSet", "recarga-server1"]["spec"]["template"]["spec"]
+    env = {variable["name"]: variable.get("value") for variable in pod["containers"][0]["env"]}
+    assert env["RECARGA_BROKER"] == "mqtt://server1@one:1883 mqtt://server1@two:1883"
+    assert env["RECARGA_BROKER_PASSWORD_FILE"] == "/run/broker/password"
+    (secret,) = (volume["secret"] for volume in pod["volumes"] if volume["name"] == "broker-password")
+    assert (secret["secretName"], secret["items"]) == ("mqtt", [{"key": "server1", "path": "password"}])
+    containers = found["Deployment", "recarga-broker"]["spec"]["template"]["spec"]["containers"]
+    assert [container["name"] for container in containers] == ["keeper"]
+    assert ("Service", "recarga-broker") not in found

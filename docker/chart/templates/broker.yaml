@@ -1,6 +1,6 @@
 {{- /*
 Mosquitto, and beside it the keeper, which writes its access list. One pod without a disruption budget: nodes serve
-without it, and publish everything again when it is back.
+without it, and publish everything again when it is back. With broker.urls, the pod has only the keeper.
 */}}
 {{- $name := printf "%s-broker" .Release.Name }}
 {{- $these := list $ "broker" "" }}
@@ -60,6 +60,7 @@ spec:
             - {name: broker-access, mountPath: /access/broker}
             - {name: account, mountPath: /run/kubernetes, readOnly: true}
             - {name: keeper-tmp, mountPath: /tmp}
+        {{- if not .Values.broker.urls }}
         - name: mosquitto
           image: {{ quote .Values.broker.image }}
           command: [sh, /mosquitto/config/run]
@@ -86,6 +87,7 @@ spec:
             - {name: config, mountPath: /mosquitto/config, readOnly: true}
             - {name: broker-access, mountPath: /access, readOnly: true}
             - {name: broker-tmp, mountPath: /tmp}
+        {{- end }}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
         - {name: keys, emptyDir: {medium: Memory}}
@@ -101,6 +103,7 @@ spec:
               - configMap: {name: kube-root-ca.crt}
               - downwardAPI:
                   items: [{path: namespace, fieldRef: {fieldPath: metadata.namespace}}]
+{{- if not .Values.broker.urls }}
 ---
 apiVersion: v1
 kind: Service
@@ -113,3 +116,4 @@ spec:
     - {name: nodes, port: 1883, targetPort: nodes}
     - {name: feed, port: 1884, targetPort: feed}
     - {name: websocket, port: 9001, targetPort: websocket}
+{{- end }}

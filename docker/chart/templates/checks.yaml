@@ -8,6 +8,9 @@
 {{- if and .Values.history.keep (not .Values.history.archiveClaim) }}
 {{- fail "history.keep needs history.archiveClaim: the archives would be lost with their pod" }}
 {{- end }}
+{{- if and .Values.broker.passwordSecret (not .Values.broker.urls) }}
+{{- fail "broker.passwordSecret needs broker.urls: the chart's own Mosquitto takes only the keeper's passwords" }}
+{{- end }}
 {{- range $id, $node := .Values.nodes }}
 {{- if not (dig "database" "secret" $.Values.database.secret $node) }}
 {{- fail (printf "database.secret is missing: name the Secret with the URL of the PostgreSQL of %s" $id) }}

@@ -23,6 +23,8 @@ probes don't depend on the database, so that no pod is restarted while it is awa
   "RECARGA_KEEP_HISTORY" $.Values.history.keep
   "RECARGA_LOG_LEVEL" "info"
   "RECARGA_LOG_FORMAT" "json" }}
+{{- with $.Values.broker.urls }}{{ $_ := set $env "RECARGA_BROKER" (join " " . | replace "{id}" $id) }}{{ end }}
+{{- if $.Values.broker.passwordSecret }}{{ $_ := set $env "RECARGA_BROKER_PASSWORD_FILE" "/run/broker/password" }}{{ end }}
 {{- if $node.points }}{{ $_ := set $env "RECARGA_POINTS" "/points/points.yaml" }}{{ end }}
 {{- if $.Values.history.archiveClaim }}{{ $_ := set $env "RECARGA_ARCHIVE" (printf "/archive/%s" $id) }}{{ end }}
 ---
@@ -89,6 +91,9 @@ spec:
           volumeMounts:
             - {name: access, mountPath: /run/recarga, readOnly: true}
             - {name: tmp, mountPath: /tmp}
+            {{- if $.Values.broker.passwordSecret }}
+            - {name: broker-password, mountPath: /run/broker, readOnly: true}
+            {{- end }}
             {{- if $node.points }}
             - {name: points, mountPath: /points, readOnly: true}
             {{- end }}
@@ -106,6 +111,10 @@ spec:
             defaultMode: 0440
             items: [{key: keys.json, path: keys.json}, {key: password, path: password}]
         - {name: tmp, emptyDir: {}}
+        {{- with $.Values.broker.passwordSecret }}
+        - name: broker-password
+          secret: {secretName: {{ quote . }}, defaultMode: 0440, items: [{key: {{ quote $id }}, path: password}]}
+        {{- end }}
         {{- if $node.points }}
         - {name: points, configMap: {name: {{ $name }}-points}}
         {{- end }}
