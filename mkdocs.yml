@@ -81,6 +81,7 @@ nav:
       - Run servers:
           - guides/deploy.md
           - guides/join_nodes.md
+          - guides/use_a_broker_cluster.md
           - guides/manage_keys_and_tokens.md
           - guides/add_a_proxy_and_tls.md
           - guides/use_postgresql.md
