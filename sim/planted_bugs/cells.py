@@ -42,8 +42,9 @@ def moved_point_twice(_original: Callable[..., object], _results: Results, item:
 @planted_bug(
     "nodes.cells.search:NetworkSearch._is_rival", "P7", budget_seeds=10, needs_companies=True, lies=("searches",)
 )
-def rival_holder_trusted(_original: Callable[..., bool], _search: NetworkSearch, _node_id: str) -> bool:
+def rival_holder_trusted(_original: Callable[..., bool], _search: NetworkSearch, node_id: str) -> bool:
     """A search relies on a competitor that holds a cell, and doesn't ask the nodes of its own company. Reported as
     ``point-omitted``.
     """
+    del node_id
     return False

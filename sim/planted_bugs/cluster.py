@@ -169,8 +169,9 @@ def gap_not_noticed(original: Callable[..., None], view: View, node: NodeView) -
     node.is_missing = node.digest is None
 
 
-def _ignore_position(_original: Callable[..., None], _view: View, _node_id: str, _position: Witness) -> None:
+def _ignore_position(_original: Callable[..., None], _view: View, node_id: str, position: Witness) -> None:
     """Take no notice of a ping that has no points hash."""
+    del node_id, position
 
 
 @planted_bug(
