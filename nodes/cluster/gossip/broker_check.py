@@ -44,7 +44,7 @@ class CheckClient:
         self._last_filter = topic_filter
         async with self._reporting_hang_up():
             if await self.connection.subscribe([topic_filter]):
-                raise NotDelivered(f"the broker has refused the subscription to {topic_filter}")
+                raise NotDelivered(f"it has refused the subscription to {topic_filter}")
 
     async def send(self, topic: str, size_bytes: int = 0, *, retain: bool = False) -> bytes:
         """Publish a message of at least that size, and return its unique payload. Raises like ``subscribe``."""
@@ -71,7 +71,7 @@ class CheckClient:
             await self.subscribe(self._last_filter)  # shows whether the broker has hung up, or is only slow
             message = await self._wait_for(payload)
         if message is None:
-            raise NotDelivered("the broker has dropped the message")
+            raise NotDelivered("it has dropped the message")
         return message
 
     async def _wait_for(self, payload: bytes) -> Message | None:
@@ -89,7 +89,7 @@ class CheckClient:
             yield
         except MqttError as error:
             if self.connection.ended.done():
-                raise NotDelivered("the broker has closed the connection") from error
+                raise NotDelivered("it has closed the connection") from error
             raise
 
 
@@ -125,18 +125,18 @@ async def check_fit(client: CheckClient, topics: tuple[str, str], limits: Limits
         await client.subscribe(plain_topic)
         await client.receive(await client.send(plain_topic))
     except NotDelivered as error:
-        return BrokerFit(BrokerRefusal(Refused.MESSAGES, f"a message on {plain_topic}: {error}"))
+        return BrokerFit(BrokerRefusal(Refused.MESSAGES, f"{error} in a test of {plain_topic}"))
 
     try:
         await client.subscribe(dotted_topic)
         echo = await client.receive(await client.send(dotted_topic))
     except NotDelivered as error:
-        return BrokerFit(BrokerRefusal(Refused.TOPICS, f"a topic with a dot: {error}"))
+        return BrokerFit(BrokerRefusal(Refused.TOPICS, str(error)))
     splits_dots = echo.topic != dotted_topic
 
     for size_bytes in (_POINT_BYTES, limits.gossip_bytes_max):
         try:
             await client.receive(await client.send(plain_topic, size_bytes))
         except NotDelivered as error:
-            return BrokerFit(BrokerRefusal(Refused.SIZE, f"a message of {size_bytes:,} bytes: {error}"), splits_dots)
+            return BrokerFit(BrokerRefusal(Refused.SIZE, f"{error} at {size_bytes:,} bytes"), splits_dots)
     return BrokerFit(None, splits_dots)

@@ -11,6 +11,7 @@ _ECHO_S = 10.0
 """Time for an own message to come back: twice that in which the broker must acknowledge it."""
 _HANG_UPS_MIN = 3
 """So many connections in a row must end early before the broker counts as refusing them. A broker's restart ends one or two."""
+_KINDS_OF_MESSAGES = {Refused.TOPICS: "topics with a dot", Refused.SIZE: "large messages"}
 _ADVICE = {
     Refused.LOGIN: "check the user and password in --broker and --broker-password-file",
     Refused.SUBSCRIPTION: "allow this node's user to read these topics",
@@ -26,7 +27,8 @@ _log = logging.getLogger(__name__)
 
 def explain(refusal: BrokerRefusal) -> str:
     """Return what a broker refuses, and what to do about it, as the rest of a sentence that begins with the broker."""
-    return f"refuses the {refusal.what} ({refusal.detail}): {_ADVICE[refusal.what]}"
+    what = _KINDS_OF_MESSAGES.get(refusal.what, f"the {refusal.what}")
+    return f"refuses {what} ({refusal.detail}): {_ADVICE[refusal.what]}"
 
 
 class RefusalTracker:

@@ -83,7 +83,7 @@ async def _test_member(
         try:
             payload = await client.send(plain_topic, retain=True)
         except NotDelivered as error:
-            yield Outcome.FAILED, f"A retained message fails: {error}. Allow this user to publish retained messages."
+            yield Outcome.FAILED, f"The broker refuses retained messages ({error}): allow this user to publish them."
             return
         client.connection.qos = 0
         root, cluster, _, last = plain_topic.split("/")

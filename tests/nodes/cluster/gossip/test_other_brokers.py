@@ -63,7 +63,10 @@ async def test_changes_arrive_by_gossip_where_dots_become_slashes(gate, tmp_path
 
 @pytest.mark.parametrize(
     ("rule", "what", "cause"),
-    [(forbid_dots, "topics", "a topic with a dot"), (limit_size, "size", "a message of 65,536 bytes")],
+    [
+        (forbid_dots, "topics", "topics with a dot (it has closed the connection)"),
+        (limit_size, "size", "large messages (it has closed the connection at 65,536 bytes)"),
+    ],
 )
 async def test_a_broker_that_does_not_fit_opens_an_alert_until_it_is_mended(
     gate, tmp_path, monkeypatch, rule, what, cause
@@ -76,7 +79,7 @@ async def test_a_broker_that_does_not_fit_opens_an_alert_until_it_is_mended(
         await until(lambda: index.connected and client.node.alerts._alerts)
         (alert,) = (await ok(client, "GET", "/v1/alerts"))["items"]
         assert alert["kind"] == "broker_failing"
-        assert f"refuses the {what} ({cause}: the broker has closed the connection)" in alert["text"]
+        assert f"refuses {cause}" in alert["text"]
         assert index.receives_gossip == (what == "size")
         gate.rule = lambda _type, body: body
         gate.hang_up()
