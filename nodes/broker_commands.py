@@ -7,7 +7,6 @@ import typer
 from nodes.command_line import Json, checked_node_id, errors, say
 from nodes.server_options import (
     BrokerCert,
-    BrokerClientId,
     BrokerKey,
     BrokerPasswordFile,
     Orphan,
@@ -75,10 +74,13 @@ def check(
     broker_password_file: BrokerPasswordFile = None,
     broker_cert: BrokerCert = None,
     broker_key: BrokerKey = None,
-    broker_client_id: BrokerClientId = None,
+    broker_client_id: Annotated[
+        str | None,
+        typer.Option(help="MQTT client id, by default a random one. The broker disconnects a node that has the same."),
+    ] = None,
     json: Json = False,
 ) -> None:
-    """Test whether a broker can carry the nodes' gossip. The exit code is 1 if it can't.
+    """Test whether a broker can carry the nodes' gossip. The exit code is 1 if a test fails at any member.
 
     The test messages go to `recarga/CLUSTER/ID/check` and `…/check.dot`, which no node reads.
     """
@@ -95,6 +97,6 @@ def check(
     for finding in findings:
         say(json, f"{finding.broker}  {finding.outcome:<6}  {finding.message}", event="finding", **finding._asdict())
     is_fit = all(finding.outcome is not Outcome.FAILED for finding in findings)
-    verdict = "Nodes can use this broker." if is_fit else "Gossip would fail here. Mend what is marked FAILED."
+    verdict = "No test has failed. The rights to pontos/… were not tested." if is_fit else "Mend what is marked FAILED."
     say(json, verdict, event="checked", is_fit=is_fit)
     raise typer.Exit(0 if is_fit else 1)

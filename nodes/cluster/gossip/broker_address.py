@@ -13,8 +13,8 @@ from nodes.redaction import redacted_url
 
 _PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
 """Default port by URL scheme (IANA)."""
-_BETWEEN_URLS = re.compile(r"[\s,]+(?=\w+://)")
-"""Spaces or commas separate URLs only before a scheme, because a password may contain both."""
+_COMMA_BETWEEN_URLS = re.compile(r",\s*(?=\w+://|$)")
+"""A comma separates URLs only before a scheme, because a password or a query may contain commas."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,7 +98,7 @@ def read_addresses(
     urls: str, password_file: Path | None = None, certificate: Path | None = None, key: Path | None = None
 ) -> Sequence[BrokerAddress]:
     """Return the addresses of the members of a broker cluster, each with the same login. Raises ``ConfigError``."""
-    addresses = [BrokerAddress.parse(url) for url in _BETWEEN_URLS.split(urls.strip())]
+    addresses = [BrokerAddress.parse(url) for url in _split_urls(urls)]
     if password_file is not None:
         addresses = [address.with_password_of(password_file) for address in addresses]
     if certificate is not None:
@@ -106,6 +106,25 @@ def read_addresses(
     if key is not None:
         raise ConfigError("--broker-key needs --broker-cert")
     return addresses
+
+
+def _split_urls(text: str) -> list[str]:
+    """Split a list of URLs. A word continues the URL before it if that is incomplete, as when a password has a space."""
+    urls: list[str] = []
+    for word in _COMMA_BETWEEN_URLS.sub(" ", text).split():
+        if urls and "://" not in word and not _is_valid(urls[-1]):
+            urls[-1] += f" {word}"
+        else:
+            urls.append(word)
+    return urls or [text]
+
+
+def _is_valid(url: str) -> bool:
+    try:
+        BrokerAddress.parse(url)
+    except ConfigError:
+        return False
+    return True
 
 
 def random_client_id(node_id: str) -> str:

@@ -13,12 +13,12 @@ _HANG_UPS_MIN = 3
 """So many connections in a row must end early before the broker counts as refusing them. A broker's restart ends one or two."""
 _KINDS_OF_MESSAGES = {Refused.TOPICS: "topics with a dot", Refused.SIZE: "large messages"}
 _ADVICE = {
-    Refused.LOGIN: "check the user and password in --broker and --broker-password-file",
+    Refused.LOGIN: "check the user and password in the broker's URL and in --broker-password-file",
     Refused.SUBSCRIPTION: "allow this node's user to read these topics",
     Refused.MESSAGES: "allow this node's user to read and write this topic",
     Refused.TOPICS: "every point's topic has a dot, so use a broker that allows dots, or a later version of this one",
     Refused.SIZE: "raise the broker's limit for packets to 128 kB (in Mosquitto, max_packet_size and message_size_limit)",
-    Refused.CONNECTION: "look for the reason in the broker's log: a missing right, a limit, or two clients with one id",
+    Refused.CONNECTION: "look for the reason in the broker's log: a missing right, a limit, no retained messages, or two clients with one id",
 }
 """What an operator should do about each kind of refusal."""
 
@@ -43,6 +43,7 @@ class RefusalTracker:
         """The name of the broker in the log. In a cluster, it is that of the member in use."""
         self._refusal: BrokerRefusal | None = None
         """What the broker refuses on the present connection."""
+        self._refused_by = broker
         self._misfit: BrokerRefusal | None = None
         """What the last check of the broker has found."""
         self._hang_ups = 0
@@ -94,7 +95,8 @@ class RefusalTracker:
 
     def on_failed(self, reason: str, *, is_lasting: bool) -> None:
         """There is no connection, for another reason. Only a lasting failure is a warning: brokers are restarted."""
-        self._refusal = None
+        if self.broker == self._refused_by:  # another member's absence doesn't mend a wrong password
+            self._refusal = None
         if is_lasting and not isinstance(self._logged, str):
             self._logged = reason
             _log.warning("broker %s: no connection, trying again: %s", self.broker, reason)
@@ -142,6 +144,7 @@ class RefusalTracker:
 
     def _refuse(self, what: Refused, detail: str) -> None:
         self._refusal = BrokerRefusal(what, detail)
+        self._refused_by = self.broker
         if self._refusal != self._logged:
             self._logged = self._refusal
             self._log_refusal(self._refusal)

@@ -25,6 +25,7 @@ _NO_RETAINED = (
     "A subscription with a wildcard gets no retained messages. Nodes ask each other instead; "
     "readers of the public feed get only changes, and read the present states from /v1/points."
 )
+_CLUSTER_UNTESTED = "Whether this member is in one cluster with the others was not tested: that needs two client ids."
 
 
 class Outcome(StrEnum):
@@ -32,7 +33,7 @@ class Outcome(StrEnum):
 
     OK = "ok"
     NOTE = "note"
-    """The broker differs from Mosquitto, but gossip works."""
+    """Nothing has failed, but the broker differs from Mosquitto, or a test was not possible."""
     FAILED = "FAILED"
 
 
@@ -56,8 +57,10 @@ async def survey(members: Sequence[BrokerAddress], topics: tuple[str, str], clie
                 continue
             if first_working is None:
                 first_working = member
-            elif client_id is None:  # the test needs two connections at once
+            elif client_id is None:
                 findings.append(Finding(member.name, *await _test_cluster(first_working, member, topics[0])))
+            else:
+                findings.append(Finding(member.name, Outcome.NOTE, _CLUSTER_UNTESTED))
         except (MqttError, OSError, NotDelivered) as error:
             findings.append(Finding(member.name, Outcome.FAILED, _text_of(error)))
     return findings
@@ -83,7 +86,10 @@ async def _test_member(
         try:
             payload = await client.send(plain_topic, retain=True)
         except NotDelivered as error:
-            yield Outcome.FAILED, f"The broker refuses retained messages ({error}): allow this user to publish them."
+            yield (
+                Outcome.FAILED,
+                f"The broker refuses retained messages ({error}): enable them (in Mosquitto, retain_available), and allow them to this user.",
+            )
             return
         client.connection.qos = 0
         root, cluster, _, last = plain_topic.split("/")
@@ -117,4 +123,4 @@ def _text_of(error: Exception) -> str:
     text = f"There is no connection: {str(error) or 'the broker does not respond'}."
     if isinstance(error, ssl.SSLCertVerificationError):
         return f"{text} If the broker has an authority of its own, name its certificate in SSL_CERT_FILE."
-    return text
+    return f"{text} Check the host and the port, whether the port has TLS, and that the broker runs."

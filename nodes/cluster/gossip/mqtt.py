@@ -1,6 +1,7 @@
 """The ``Bus`` port over MQTT 3.1.1 (aiomqtt), for one broker or the members of a broker cluster."""
 
 import asyncio
+import logging
 import ssl
 from collections import deque
 from collections.abc import Sequence
@@ -28,6 +29,8 @@ _HOSTED_FILTERS_MAX = 50
 _CROWDED_TRIES = 2
 """After so many failures in a row to subscribe to more filters than that, the bus uses wildcards instead."""
 
+_log = logging.getLogger(__name__)
+
 
 class MqttBus:
     """A connection to a broker that is made again whenever it ends, or the broker is silent for too long.
@@ -53,8 +56,9 @@ class MqttBus:
         self._rng = rng
         self._limits = limits
         self._check_topics = check_topics
-        self._is_checked = False
-        """Whether the broker has passed the check, and has ended no connection early since."""
+        self._checked: set[BrokerAddress] = set()
+        """The members that have passed the check, and have ended no connection early since."""
+        self._last_used: BrokerAddress | None = None
         self._splits_dots = False
         self._crowded_failures = 0
         self._connection: BrokerConnection | None = None
@@ -120,7 +124,7 @@ class MqttBus:
                 failures = 0
                 pause_ms = first_ms
             elif self._logged_in_s is not None:
-                self._is_checked = False
+                self._checked.discard(self._members[0])
                 self._refusals.on_ended_early(self._unconfirmed)
             failures += 1
             self._members.rotate(-1)
@@ -133,8 +137,10 @@ class MqttBus:
         self._logged_in_s = None
         self._unconfirmed = None
         try:
-            if self._check_topics is not None and not self._is_checked:
+            if self._check_topics is not None and address not in self._checked:
                 await self._check(address, self._check_topics)
+            else:
+                self._refusals.on_checked(None)
             await self._serve(address, listener)
         except LoginRefused as error:
             self._refusals.on_login_refused(str(error))
@@ -153,12 +159,15 @@ class MqttBus:
         """Find out how the broker treats gossip. Raises ``MqttError`` or ``OSError`` if it can't be reached."""
         async with connected(address, self._client_id, self._limits) as client:
             fit = await check_fit(client, topics, self._limits)
+        # If the next login fails, the broker has refused what only that one has, such as the retained last will.
+        self._logged_in_s = asyncio.get_running_loop().time()
         # An access list may forbid the check's topics and allow all gossip. The echo of the node's birth shows the truth.
         is_forbidden = fit.refusal is not None and fit.refusal.what is Refused.MESSAGES
         if not is_forbidden:
             self._splits_dots = fit.splits_dots
         self._refusals.on_checked(None if is_forbidden else fit.refusal)
-        self._is_checked = fit.refusal is None
+        if fit.refusal is None:
+            self._checked.add(address)
 
     async def _serve(self, address: BrokerAddress, listener: BusListener) -> None:
         """Connect and deliver messages until the connection ends. Raises ``MqttError`` or ``OSError`` then."""
@@ -190,6 +199,9 @@ class MqttBus:
             self._logged_in_s = asyncio.get_running_loop().time()
             await self._subscribe(connection, is_new=True)
             self.connects += 1
+            if self._last_used not in (None, address):
+                _log.warning("broker %s: this node now uses this member of the cluster", address.name)
+            self._last_used = address
             self._connection = connection
             listener.on_connected()
             try:

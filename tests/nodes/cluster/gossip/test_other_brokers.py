@@ -11,6 +11,7 @@ from nodes.alerts.broker import BrokerConditions
 from nodes.auth.dev_ca import dev_ca
 from nodes.cluster.gossip import broker_check, mqtt
 from nodes.cluster.gossip.broker_address import BrokerAddress, read_addresses
+from nodes.cluster.gossip.broker_refusals import RefusalTracker
 from nodes.cluster.gossip.broker_survey import Outcome, survey
 from nodes.cluster.gossip.topics import check_topics
 from nodes.config import Limits
@@ -143,12 +144,36 @@ async def test_a_node_moves_to_the_next_member_with_its_fixed_client_id(gate, tm
             assert (set(logins["first"]), logins["second"]) == ({b"thing-7"}, [])
             gate.hang_up()
             await until(lambda: logins["second"] and client.node.point_index.connected)
+            assert len(logins["second"]) == 2, "the second member is checked as well"
 
 
 @pytest.mark.parametrize("between", [" ", ",", ", ", "\n"])
 def test_members_are_separated_by_spaces_or_commas_which_a_password_may_contain(between):
-    addresses = read_addresses(f"mqtt://me:a, b@one{between}mqtts://two:9")
+    addresses = read_addresses(f"mqtt://me:a, b@one{between}mqtts://two:9{between}")
     assert [(address.name, address.password) for address in addresses] == [("one:1883", "a, b"), ("two:9", None)]
+
+
+def test_a_member_without_a_scheme_is_refused_and_gets_no_other_members_password():
+    with pytest.raises(ConfigError, match="two:1883"):
+        read_addresses("mqtt://me:first@one:1883 me:second@two:1883")
+
+
+async def test_a_broker_that_refuses_the_retained_last_will_is_reported(gate, tmp_path):
+    will_retain = 0x20
+    gate.rule = lambda kind, body: None if kind == CONNECT and body[7] & will_retain else body
+    async with running_node(tmp_path, limits=Limits(broker_retry_ms=(10, 60_000)), broker=gate.url) as client:
+        await until(lambda: client.node.point_index.refusal)
+        assert client.node.point_index.refusal.what == "connection"
+
+
+def test_a_refused_login_stays_while_another_member_is_down():
+    tracker = RefusalTracker("one")
+    tracker.on_login_refused("not authorized")
+    tracker.broker = "two"
+    tracker.on_failed("connection refused", is_lasting=False)
+    assert tracker.refusal.what == "login"
+    tracker.on_subscribed([])
+    assert tracker.refusal is None
 
 
 def test_a_certificate_that_cannot_be_used_is_refused_at_the_start(tmp_path):
