@@ -65,7 +65,8 @@ async def locate_stops(
             return problem(AREA_MISSING, found.missing[0]["detail"], retry_after_s=5)
         point_ids = [point["id"] for point in found.items]
         # The company's nearest point is tried second at the latest, so that invented points can't use up the trip's time.
-        if (own_id := next(filter(search.is_of_company, point_ids), None)) not in (None, *point_ids[:1]):
+        own_id = next(filter(search.is_of_company, point_ids), None)
+        if own_id is not None and own_id != point_ids[0]:
             point_ids.remove(own_id)
             point_ids.insert(1, own_id)
         return replace(stop, points=tuple(point_ids))

@@ -38,8 +38,8 @@ def reserve_now(server: Process) -> None:
     assert reply.status == 201, reply.json
 
 
-def publish_status(broker: WebSocketBroker, server: Process, **changes: Any) -> None:
-    """Publish the point's status as its node does, with ``changes`` of the message."""
+def publish_status(broker: WebSocketBroker, server: Process, levels: str = POINT, **changes: Any) -> None:
+    """Publish the point's status as its node does, with ``changes`` of the message. ``levels``: the id in the topic."""
     point = ask(f"{server.url}/v1/points/{POINT}").json
     epoch, pointseq = point.pop("witness")
     event = {
@@ -53,7 +53,7 @@ def publish_status(broker: WebSocketBroker, server: Process, **changes: Any) -> 
         "data": point | {"status": "OUTOFORDER"},
     }
     payload = json.dumps(event | changes)
-    paho.mqtt.publish.single(f"pontos/{POINT}/disponibilidade", payload, 1, hostname="127.0.0.1", port=broker.port)
+    paho.mqtt.publish.single(f"pontos/{levels}/disponibilidade", payload, 1, hostname="127.0.0.1", port=broker.port)
 
 
 @pytest.mark.system
@@ -82,7 +82,8 @@ def test_the_broker_updates_statuses_while_the_server_is_down(
         reserve_now(second)
         wait_until(page, f"{STATUS} !== 'AVAILABLE'")
         assert page.evaluate(STATUS) == "RESERVED"
-        publish_status(broker, second)  # the same message without a flaw counts
+        # The same message without a flaw counts, also with the topic as RabbitMQ delivers it.
+        publish_status(broker, second, POINT.replace(".", "/"))
         wait_until(page, f"{STATUS} === 'OUTOFORDER'")
         second.kill()
         over = json.dumps({"node": "server2", "data": {"valid_until_ms": 0}})
