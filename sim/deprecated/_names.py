@@ -61,6 +61,7 @@ NAMES: dict[str, dict[str, str]] = {
     "sim.measure.ways": {"way_spreads": "latency_breakdown"},
     "sim.worlds.calm": {"Seen": "PointVersions", "calm": "wait_for_convergence"},
     "sim.worlds.credentials": {"minting": "token_issuer"},
+    "sim.worlds.local": {"T": "sim.worlds.process:T"},
     "sim.worlds.look_path": {"look_path": "point_search_path"},
     "sim.worlds.process_use": {"process_use": "resource_usage"},
     "sim.worlds.virtual.agreement": {"agreement": "measure_convergence"},

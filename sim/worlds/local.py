@@ -4,10 +4,10 @@ namespace.
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Iterable, Sequence
+from collections.abc import Awaitable, Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import aiohttp
 import orjson
@@ -19,10 +19,17 @@ from sim.fleet.power_setup import own_schedulers
 from sim.processes.python import usable_cores
 from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition
 from sim.worlds.namespaces import Namespaces
-from sim.worlds.process import BrokerKind, Child, ChildError, Mosquitto, find_mosquitto, free_port, resource_usage
+from sim.worlds.process import (
+    BrokerKind,
+    Child,
+    ChildError,
+    Mosquitto,
+    find_mosquitto,
+    free_port,
+    gather_all,
+    resource_usage,
+)
 from sim.worlds.rabbitmq import RabbitCluster
-
-T = TypeVar("T")
 
 _HEAD_START_S = 0.5
 _STARTS_PER_CORE = 2
@@ -63,8 +70,7 @@ class LocalWorld:
         self._keep_history_s = keep_history_s
         self._brokers: list[Child] = []
         """The broker, or the members of its cluster."""
-        self._port_mapper: Child | None = None
-        """The process by which the members of a RabbitMQ cluster find each other."""
+        self._rabbitmq: RabbitCluster | None = None
         self._nodes: dict[str, Child] = {}
         self._watchers: list[asyncio.Task[None]] = []
 
@@ -133,9 +139,9 @@ class LocalWorld:
             return
         children = self._hit_by(fault)
         if fault.kind in ("crash", "broker_crash"):
-            await _gather_all(child.kill() for child in children)
+            await gather_all(child.kill() for child in children)
             await hold()
-            await _gather_all(child.start() for child in children)
+            await gather_all(child.start() for child in children)
             return
         for child in children:
             child.pause()
@@ -150,11 +156,11 @@ class LocalWorld:
         for watcher in self._watchers:
             watcher.cancel()
         await asyncio.gather(*self._watchers, return_exceptions=True)
-        codes = dict(zip(self._nodes, await _gather_all(child.stop() for child in self._nodes.values()), strict=True))
-        if self._port_mapper is None:
-            await _gather_all(broker.stop() for broker in self._brokers)
-        else:  # members that stop together wait for each other, and their data is of no use
-            await _gather_all(child.kill() for child in (*self._brokers, self._port_mapper))
+        codes = dict(zip(self._nodes, await gather_all(child.stop() for child in self._nodes.values()), strict=True))
+        if self._rabbitmq is not None:
+            await self._rabbitmq.stop()
+        elif self._brokers:
+            await self._brokers[0].stop()
         return codes
 
     def resource_usage(self) -> dict[str, Any]:
@@ -195,16 +201,15 @@ class LocalWorld:
     async def _start_broker(self) -> list[int]:
         """Start the broker, or all members of its cluster, and return their ports."""
         if self._kind is BrokerKind.RABBITMQ:
-            cluster = RabbitCluster(self._address("broker"), self._folder / "rabbitmq", self._command_prefix("broker"))
-            ports = cluster.ports
-            self._brokers = cluster.members
-            self._port_mapper = cluster.port_mapper
-            await self._port_mapper.start()
-        else:
-            ports = [free_port()]
-            self._brokers = [self._create_broker(ports[0])]
-        await _gather_all(broker.start() for broker in self._brokers)
-        return ports
+            folder = self._folder / "rabbitmq"
+            self._rabbitmq = RabbitCluster(self._address("broker"), folder, self._command_prefix("broker"))
+            self._brokers = self._rabbitmq.members
+            await self._rabbitmq.start()
+            return self._rabbitmq.ports
+        port = free_port()
+        self._brokers = [self._create_broker(port)]
+        await self._brokers[0].start()
+        return [port]
 
     def _create_broker(self, port: int) -> Child:
         address = self._address("broker")
@@ -225,7 +230,7 @@ class LocalWorld:
         children = list(self._nodes.values())
         wave = _STARTS_PER_CORE * usable_cores()
         for first in range(0, len(children), wave):
-            await _gather_all(child.start() for child in children[first : first + wave])
+            await gather_all(child.start() for child in children[first : first + wave])
             self.on_started(min(first + wave, len(children)))
 
     def _prepare_node(self, node_id: str, broker_urls: Sequence[str]) -> list[str]:
@@ -252,15 +257,6 @@ class LocalWorld:
         if self._civil_time.exists():
             arguments += ["--civil-time", str(self._civil_time)]
         return arguments
-
-
-async def _gather_all(steps: Iterable[Awaitable[T]]) -> list[T]:
-    """Await all concurrently, also if one fails; then raise the first exception."""
-    results = await asyncio.gather(*steps, return_exceptions=True)
-    for result in results:
-        if isinstance(result, BaseException):
-            raise result
-    return [result for result in results if not isinstance(result, BaseException)]
 
 
 async def _has_its_share(session: aiohttp.ClientSession, url: str, nodes: int, points: int) -> bool:

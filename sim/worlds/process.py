@@ -5,15 +5,17 @@ import os
 import shutil
 import signal
 import socket
-from collections.abc import Sequence
+from collections.abc import Awaitable, Iterable, Sequence
 from contextlib import suppress
 from enum import StrEnum
 from pathlib import Path
 from random import SystemRandom
-from typing import Any
+from typing import Any, TypeVar
 
 from sim.errors import LaboratoryError
 from sim.processes.python import child_environment, module_command
+
+T = TypeVar("T")
 
 _PORT_MIN = 10_240
 _PORT_MAX = 32_767
@@ -240,3 +242,12 @@ async def wait_until_listening(process: asyncio.subprocess.Process, host: str, p
             return True
         await asyncio.sleep(_CONNECT_RETRY_S)
     return False
+
+
+async def gather_all(steps: Iterable[Awaitable[T]]) -> list[T]:
+    """Await all concurrently, also if one fails; then raise the first exception."""
+    results = await asyncio.gather(*steps, return_exceptions=True)
+    for result in results:
+        if isinstance(result, BaseException):
+            raise result
+    return [result for result in results if not isinstance(result, BaseException)]

@@ -6,7 +6,7 @@ import shutil
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
-from sim.worlds.process import Child, ChildError, ending_with_parent, free_port, wait_until_listening
+from sim.worlds.process import Child, ChildError, ending_with_parent, free_port, gather_all, wait_until_listening
 
 MEMBERS = 3
 _PLUGINS = "[rabbitmq_mqtt]."
@@ -46,7 +46,7 @@ class _Server(Child):
 
 
 class RabbitCluster:
-    """The processes of a cluster, not started yet. The port mapper must start before the members.
+    """The processes of a cluster, not started yet: its members, and the port mapper by which they find each other.
 
     ``folder`` gets their configuration, data and logs. ``prefix`` is put before each command.
     """
@@ -68,9 +68,19 @@ class RabbitCluster:
 
         self._mapper_port = free_port()
         command = [mapper_program, "-address", host, "-port", str(self._mapper_port)]
-        self.port_mapper: Child = _Server("epmd", command, host, self._mapper_port, folder / "epmd.log", prefix)
+        self._port_mapper = _Server("epmd", command, host, self._mapper_port, folder / "epmd.log", prefix)
         self.ports = [free_port() for _ in range(MEMBERS)]
         self.members = [self._member(number, port) for number, port in enumerate(self.ports, 1)]
+
+    async def start(self) -> None:
+        """Start the port mapper, and then all members. Raises ``ChildError``; ``stop`` must follow all the same."""
+        await self._port_mapper.start()
+        await gather_all(member.start() for member in self.members)
+
+    async def stop(self) -> None:
+        """Kill the processes, because members that stop together wait for each other, and remove their data."""
+        await gather_all(child.kill() for child in (*self.members, self._port_mapper))
+        await asyncio.to_thread(shutil.rmtree, self._folder / "data", ignore_errors=True)
 
     def _member(self, number: int, port: int) -> Child:
         name = f"broker{number}"
@@ -101,7 +111,7 @@ class RabbitCluster:
             "RABBITMQ_DIST_PORT": free_port(),
             "RABBITMQ_CONFIG_FILE": folder / f"{name}.conf",
             "RABBITMQ_ENABLED_PLUGINS_FILE": folder / "plugins",
-            "RABBITMQ_MNESIA_BASE": folder / name,
+            "RABBITMQ_MNESIA_BASE": folder / "data",
             "RABBITMQ_LOG_BASE": folder,
             "RABBITMQ_SERVER_ADDITIONAL_ERL_ARGS": f"{_ERLANG_OPTIONS} -kernel net_ticktime {_TICK_S}",
         }
