@@ -44,7 +44,8 @@ def test_a_users_hash_is_that_of_the_nodes_password(definitions, tmp_path):
     assert salted_hash[4:] == hashlib.sha256(salted_hash[:4] + password).digest()
 
 
-def test_the_cookie_outlasts_a_restart_of_the_keeper(definitions, tmp_path):
+@pytest.mark.usefixtures("definitions")
+def test_the_cookie_outlasts_a_restart_of_the_keeper(tmp_path):
     cookie = tmp_path / "broker" / "erlang_cookie"
     before = cookie.read_text()
     AccessFolder(tmp_path, "north").write_passwords(["server1"])
