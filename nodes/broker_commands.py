@@ -15,7 +15,10 @@ from nodes.server_options import (
     survive_hangups,
 )
 
-broker_app = typer.Typer(invoke_without_command=True)
+broker_app = typer.Typer(
+    invoke_without_command=True,
+    help="Run the embedded MQTT broker (amqtt) until Ctrl-C or SIGTERM, for trials on one machine; or check another broker.",
+)
 _Host = Annotated[str, typer.Option(help="Loopback address to listen on.")]
 _Port = Annotated[int, typer.Option(envvar="RECARGA_BROKER_PORT", min=1, max=65_535, help="Port to listen on.")]
 
@@ -28,7 +31,6 @@ def _broker_unless_subcommand(
     json: Json = False,
     stop_with_parent: Orphan = False,
 ) -> None:
-    """Run the embedded MQTT broker (amqtt) until Ctrl-C or SIGTERM, for trials on one machine; or check another broker."""
     if context.invoked_subcommand is None:
         broker(host, port, json, stop_with_parent)
 
@@ -64,7 +66,7 @@ def check(
         typer.Argument(
             metavar="URL...",
             envvar="RECARGA_BROKER",
-            help="The broker, or each member of a cluster, as for 'recarga node --broker'.",
+            help="The broker, or each member of a cluster: mqtt://host:port, mqtts://user@host:port, ws:// or wss://.",
         ),
     ],
     node_id: Annotated[

@@ -3,12 +3,10 @@
 import typer
 
 from nodes.auth import commands as auth_commands
-from nodes.broker_commands import broker, broker_app
+from nodes.broker_commands import broker_app
 from nodes.runtime.commands import node
 from nodes.store import commands as store_commands
 from nodes.web.commands import web
-
-__all__ = ["app", "broker", "node", "web"]
 
 app = typer.Typer(no_args_is_help=True, add_completion=False, pretty_exceptions_enable=False)
 app.add_typer(auth_commands.keys, name="keys")

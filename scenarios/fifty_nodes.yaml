@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# For --mode local: fifty real nodes on a broker cluster, with kills.
+# For --mode local: fifty real nodes on a broker cluster.
 # recarga run fifty_nodes --mode local --broker rabbitmq
 # It needs about 8 GB of memory, and RabbitMQ (docs/guides/use_a_broker_cluster.md).
 name: fifty_nodes

@@ -30,6 +30,7 @@ _RELEASED_PAGES = """
 """The pages directly in ``docs`` that the messages and files of 0.3.0 name."""
 _PRODUCT = ("nodes", "sim", "recarga", "bench", "docker", "scenarios")
 _NOT_IN_THE_CODE = {
+    "use_a_broker_cluster.md": {"max_mqueue_len", "rabbitmq_web_mqtt"},
     "connect_a_station.md": {"TxStartedMeasurands", *Action},
     "join_nodes.md": {"remote_username", "remote_password"},  # of Mosquitto
     "ocpp.md": set(Action),

@@ -62,7 +62,10 @@ NAMES: dict[str, dict[str, str]] = {
     "nodes.auth.rates": {"Rate": "RateLimit", "Rates": "RateLimiter"},
     "nodes.buggify": {"PLACES": "nodes.util.fault_points:FAULT_POINTS"},
     "nodes.catalogue": {"Catalogue": "PointIndex"},
-    "nodes.cli": dict.fromkeys(("RootPath", "TlsCert", "TlsKey", "WebBroker"), "nodes.server_options:"),
+    "nodes.cli": {
+        **dict.fromkeys(("Orphan", "RootPath", "TlsCert", "TlsKey", "WebBroker"), "nodes.server_options:"),
+        "broker": "nodes.broker_commands:",
+    },
     "nodes.clients.amounts": {
         "currency_from": "parse_currency",
         "degrees_from": "parse_degrees",

@@ -46,12 +46,11 @@ def check_view_ages(audit_input: AuditInput, ends: Mapping[str, Sequence[int]], 
         change = changes[old_enough - 1]
         since_line = change.end_index or 0
         disturbances = list(_faults_between(faults, since_line, view.end_index or 0))
-        if any(fault.kind in _STOPPING_FAULTS for fault in disturbances):
+        both_nodes = view.node or "", owner_of(view)
+        if any(fault.kind in _STOPPING_FAULTS and fault.node in both_nodes for fault in disturbances):
             continue
         has_restarted = any(
-            since_line < line < (view.end_index or 0)
-            for node_id in (view.node or "", owner_of(view))
-            for line in ends.get(node_id, ())
+            since_line < line < (view.end_index or 0) for node_id in both_nodes for line in ends.get(node_id, ())
         )
         if is_marked and (has_restarted or not all(map(_disturbs_only_gossip, disturbances))):
             continue

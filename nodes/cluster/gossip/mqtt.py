@@ -20,8 +20,6 @@ from nodes.ports import BrokerRefusal, BusListener, Clock, Message, Rng
 from nodes.util.backoff import backoff
 from nodes.util.tasks import end
 
-__all__ = ["BrokerAddress", "MqttBus"]
-
 _KEEPALIVE_S = 10
 """MQTT keep-alive. A node counts as gone after a silence of one and a half of these, a broker after one to two."""
 _HOSTED_FILTERS_MAX = 50

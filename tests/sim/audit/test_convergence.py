@@ -10,8 +10,15 @@ from tests.sim.audit.run_folder import NODE, POINT, RunFolder
 from tests.sim.audit.scripted_run import A, B, C, D, at, scripted_run
 
 
-def healed() -> RunFolder:
+def with_old_views() -> RunFolder:
+    """Return a run whose views may have any age, because a node stands still. ``test_view_age.py`` tests their age."""
     run = scripted_run().copy().run
+    run.add_line("nemesis", "pause", node="server2", value={"state": "broken"})
+    return run
+
+
+def healed() -> RunFolder:
+    run = with_old_views()
     run.add_line("run", "heal")
     return run
 
@@ -163,7 +170,7 @@ def test_a_view_that_converges_too_late(tmp_path: Path, after_ms: int | None):
 
 def test_without_an_end_of_all_faults_final_views_are_not_compared(tmp_path: Path):
     """Views can't agree during a partition."""
-    run = scripted_run().copy().run
+    run = with_old_views()
     run.add_view("server2", A, [1, 5], last=True)
     promise = run.audit_in(tmp_path).promises["P7"]
     assert promise.verdict is Verdict.PASS

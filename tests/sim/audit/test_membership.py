@@ -8,7 +8,7 @@ import pytest
 from sim.audit import Verdict
 from sim.audit.verdicts import PromiseResult
 from tests.sim.audit.mutation import expect
-from tests.sim.audit.run_folder import NODE, RunFolder
+from tests.sim.audit.run_folder import NODE, POINT, RunFolder
 from tests.sim.audit.scripted_run import A, C, scripted_run
 
 S = 1_000_000_000
@@ -81,7 +81,7 @@ def down(run: RunFolder, node_id: str, *, asked_after_s: float, stale: bool, pau
     if paused:
         run.add_line("nemesis", "pause", node=other, value={"state": "broken"})
     later(run, asked_after_s)
-    run.add_view(other, point, [1, 3], stale=stale)
+    run.add_view(other, point, [run.nodes[node_id][NODE][0]["epoch"], run.row(POINT, point)["seq"]], stale=stale)
     run.add_line("nemesis", "crash", node=node_id, value={"state": "mending"})
 
 

@@ -27,7 +27,7 @@ def test_a_view_that_lacks_a_change(tmp_path, age_s, is_marked, fault, expected)
     run = scripted_run().copy().run
     if fault is not None:
         kind, members = fault
-        run.add_line("nemesis", kind, value={"state": "broken"} | members)
+        run.add_line("nemesis", kind, node="server2" if kind == "pause" else None, value={"state": "broken"} | members)
     reservation = run.rows("reservation")[0]
     run.acknowledge(reservation | {"point_id": A, "epoch": 9})
     run.lines[-1]["time_ns"] += age_s * 1_000_000_000
