@@ -187,7 +187,8 @@ async def test_run_client_opens_the_terminal_client_in_which_a_driver_reserves(t
         terminal.type(f"{when:%H:%M}")
         terminal.wait_for(f"{when:%H:%M}".encode())
         terminal.type("\r")
-        terminal.wait_for(b"reserved: Ubatuba 2, ")  # followed by "tomorrow" from 22:00 on
+        # The list shows the reservation for good. On a busy machine, its notification can expire before it is drawn.
+        terminal.wait_for(f"\N{RIGHTWARDS ARROW} {when:%H:%M}".encode())
         terminal.type("2")
         terminal.wait_for(f"{when:%H:%M}\N{EN DASH}".encode())
         async with session() as http:
