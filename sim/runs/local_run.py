@@ -47,6 +47,8 @@ from sim.worlds.standbys import StandbyWorld
 _UNPLUG_S = 30.0
 """Wall-clock seconds that vehicles have to unplug after ``closing``."""
 _PROGRESS_S = 0.25
+_QUICK_START_NODES = 8
+"""A network of up to this many nodes starts within seconds, and reports no progress of its start."""
 _CONCURRENT_READS = 50
 _OTHER_FILES = 256
 """Open files besides the vehicles' connections: history, logs, pipes of the processes."""
@@ -160,7 +162,7 @@ class LocalRun:
         vehicles = self._fleet.size
         self._on_progress(Progress("starting the network", vehicles=vehicles))
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
-        if isinstance(self._world, LocalWorld):
+        if isinstance(self._world, LocalWorld) and len(self._fleet.city.node_ids) > _QUICK_START_NODES:
             self._world.on_started = self._show_started
         await self._world.start(civil_ms=start_ms)
         # A connection that can't be opened would look like a node that is down.

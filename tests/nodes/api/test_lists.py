@@ -135,7 +135,8 @@ async def test_a_node_that_is_down_is_named_and_the_others_items_are_listed(tmp_
         assert ids(await alone.get("/v1/reservations?driver_id=ana")) == [made[0]]
         one = await alone.get("/v1/reservations?driver_id=ana&node=server2")
         assert (one.status, one.problem) == (503, "owner-unreachable")
-        assert (await alone.get("/v1/reservations?driver_id=ana&node=server9")).problem == "unknown-node"
+        # The node has restarted, and may have known that node before.
+        assert (await alone.get("/v1/reservations?driver_id=ana&node=server9")).problem == "owner-unreachable"
 
 
 async def test_a_hanging_node_delays_the_list_by_the_limit_only(tmp_path: Path) -> None:
