@@ -220,7 +220,10 @@ async def _a_node_has_its_own_key_only(release: Release) -> None:
         keys = json.loads(await node.execute("cat", "/run/recarga/keys.json"))["keys"]
         assert [key["recarga_sub"] for key in keys if "d" in key] == [node.env["RECARGA_ID"]]
         assert await node.execute("ls", "/run/recarga/") == "keys.json\npassword"
-    assert await release.pods("broker")[0].containers["mosquitto"].execute("ls", "/access/") == "acl\nerlang_cookie\npasswords\nrabbitmq.json"
+    assert (
+        await release.pods("broker")[0].containers["mosquitto"].execute("ls", "/access/")
+        == "acl\nerlang_cookie\npasswords\nrabbitmq.json"
+    )
     link = await release.keeper.execute("recarga", "invite", "--sub", "me")
     assert link.startswith("https://server1.example.org/ui/#/invite/server1.")
 
