@@ -12,7 +12,7 @@ from typing import Any
 import aiomqtt
 import orjson
 
-from nodes.cluster.gossip.mqtt import BrokerAddress
+from nodes.cluster.gossip.broker_address import BrokerAddress
 from nodes.errors import ConfigError
 from nodes.util.tasks import end
 from sim.errors import TargetError
