@@ -1,5 +1,6 @@
 """What a search asks another node, and how the nodes' results become one page."""
 
+import math
 from collections.abc import Callable
 from dataclasses import dataclass
 from heapq import nsmallest
@@ -136,7 +137,9 @@ class Results:
         if not self.has_asked_rival or self.search.after:
             return Page([hit.item for hit in hits], [])
         of_company = (hit for hit in self._found.values() if self._is_of_company(hit.item["id"]))
-        kept = nsmallest(int(_COMPANY_SHARE * self.search.limit), of_company, key=_order_of)
+        # The nearest point of all always stays, because the next page begins after the points that are in order.
+        places_kept = math.ceil(_COMPANY_SHARE * (self.search.limit - 1))
+        kept = nsmallest(places_kept, of_company, key=_order_of)
         while True:
             ahead = [hit for hit in kept if hit.order > hits[-1].order]
             if len(hits) + len(ahead) <= self.search.limit:

@@ -83,7 +83,7 @@ class NetworkSearch:
         self._turns = count()
         self._cursors: dict[str, Coordinates] = {}
         self._listed_ahead: dict[HeldSearch, frozenset[str]] = {}
-        """For the search of a later page, the ids of the points that the first page has listed ahead of their turn."""
+        """Ids of the points that a first page has listed ahead of their turn, by the search for the following page."""
 
     @property
     def is_needed(self) -> bool:

@@ -48,6 +48,8 @@ class Companies:
     """A node, and ``fenced``, ``forked`` or ``not serving at the end``. Processes that had been replaced are left out."""
     ends: list[tuple[str, str, int]] = field(default_factory=list)
     """A node, the partner whose agreement it has ended, and its clock then."""
+    search_liars: list[str] = field(default_factory=list)
+    """The nodes of the companies that the scenario lets falsify their replies to searches."""
 
     def revealed(self, value: Any) -> Any:
         """Return rows or JSON data with names in place of contract ids, and with the drivers' own idempotency keys."""

@@ -1,7 +1,7 @@
 """P7, continued: in a large network a search lists each point of its circle once, or says that something is missing.
 
-After the last fault, nothing is missing. If a company lies, this holds for the points of the searching node's own company, and
-invented points must not push these off the page.
+After the last fault, nothing is missing. If a company falsifies its replies to searches, this holds for the points of the
+searching node's own company, and invented points must not push these off the page.
 """
 
 import math
@@ -28,7 +28,7 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
     states = {point_id: list(filter(_describes, log.events)) for point_id, log in audit_input.logs.items() if searches}
     by_lat = sorted((lat, point_id) for point_id, events in states.items() if (lat := _last_lat(events)) is not None)
     is_forged = "gossip_forge" in history.metadata.kinds()
-    has_liars = audit_input.companies is not None and bool(audit_input.companies.liars)
+    has_liars = audit_input.companies is not None and bool(audit_input.companies.search_liars)
     for search in searches:
         findings.checked += 1
         is_last = search.asked.get("last") is True and history.metadata.heal_ns is not None
@@ -62,7 +62,7 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
 def _is_promised(audit_input: AuditInput, search: Operation, point_id: str) -> bool:
     """Whether a search must list a point in its circle. A lying holder can hide those of other companies than the searcher's."""
     companies = audit_input.companies
-    if companies is None or not companies.liars:
+    if companies is None or not companies.search_liars:
         return True
     owner = point_id.partition(".")[0]
     return companies.nodes.get(owner) == companies.nodes.get(search.node or "")
@@ -72,7 +72,7 @@ def _has_room(audit_input: AuditInput, search: Operation, listed: Collection[str
     """Whether a search's page could have listed a further point that is promised."""
     limit: int = search.asked["limit"]
     promised = sum(_is_promised(audit_input, search, point_id) for point_id in listed)
-    return len(listed) < limit or promised < int(_COMPANY_SHARE * limit)
+    return len(listed) < limit or promised < math.ceil(_COMPANY_SHARE * (limit - 1))
 
 
 def _describes(event: Event) -> bool:

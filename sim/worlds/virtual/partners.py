@@ -107,6 +107,9 @@ class PartnerOperators:
             "contracts": {each.id: (each.driver_id, each.partner, each.secret) for each in contracts},
             "drained_ms": self._drained_ms,
             "liars": [node_id for node_id, company in self._companies.of_node.items() if company.lies],
+            "search_liars": [
+                node_id for node_id, company in self._companies.of_node.items() if "searches" in company.lies
+            ],
             "renamed": self._proxy.renamed,
             "alerts": self._alerts,
             "stops": self._stops,
