@@ -118,12 +118,10 @@ def _has_two_claimants(audit_input: AuditInput, transaction: Transaction, row: S
     """
     if row.driver_id != f"card:{row.id_tag}" or transaction.reason != "DeAuthorized":
         return False
+    at_point = (session for session in audit_input.sessions.values() if session.point_id == row.point_id)
+    failed_starts = (start for start in at_point if start.station_id is None and start.energy_wh == 0)
     claimants = {
-        session.driver_id
-        for session in audit_input.sessions.values()
-        if session.point_id == row.point_id
-        and session.station_id is None
-        and 0 <= row.started_ms - session.started_ms <= _WAITS_FOR_CAR_MS
+        start.driver_id for start in failed_starts if 0 <= row.started_ms - start.started_ms <= _WAITS_FOR_CAR_MS
     }
     return len(claimants) > 1
 

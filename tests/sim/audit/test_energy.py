@@ -156,3 +156,36 @@ def test_a_session_ends_with_its_charge(folder: Path, noted: dict[str, Any], exp
     """The point has version 1 before the session, and less than 10,000 after it."""
     change(folder, lambda content: longest(content).update(noted))
     assert checks(folder) == expected
+
+
+@pytest.mark.parametrize(
+    ("reason", "starts", "is_excused"),
+    [
+        ("DeAuthorized", [("ana", 60_000, 0), ("bia", 30_000, 0)], True),
+        ("Local", [("ana", 60_000, 0), ("bia", 30_000, 0)], False),
+        ("DeAuthorized", [("ana", 60_000, 0), ("ana", 30_000, 0)], False),
+        ("DeAuthorized", [("ana", 900_001, 0), ("bia", 30_000, 0)], False),
+        ("DeAuthorized", [("ana", 60_000, 500), ("bia", 30_000, 0)], False),
+    ],
+    ids=["two failed starts", "charge not refused", "one driver", "one start long ago", "one start has charged"],
+)
+def test_nobody_pays_only_for_a_refused_charge_after_the_failed_starts_of_two_drivers(
+    folder: Path, reason: str, starts: list[tuple[str, int, int]], is_excused: bool
+) -> None:
+    change(folder, lambda content: longest(content).update(reason=reason))
+    with closing(sqlite3.connect(folder / "nodes" / "server1.db")) as database, database:
+        (charge,) = database.execute("select id from session order by energy_wh desc limit 1").fetchone()
+        database.execute("update session set driver_id = 'card:' || id_tag where id = ?", [charge])
+        columns = [row[1] for row in database.execute("pragma table_info(session)")]
+        for number, (driver, earlier_ms, energy_wh) in enumerate(starts):
+            changed = {
+                "id": f"id || '{number}'",
+                "driver_id": f"'{driver}'",
+                "started_ms": f"started_ms - {earlier_ms}",
+                "energy_wh": str(energy_wh),
+                "station_id": "null",
+                "transaction_id": "null",
+            }
+            values = ", ".join(changed.get(name, name) for name in columns)
+            database.execute(f"insert into session select {values} from session where id = ?", [charge])
+    assert ("wrong-driver" not in checks(folder)) == is_excused
