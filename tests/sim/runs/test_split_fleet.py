@@ -23,7 +23,7 @@ from sim.worlds.credentials import Credentials
 from tests.sim.runs.split_scenario import SCENARIO
 
 AHEAD_NS = 7_200 * 10**9
-WAY_BACK_S = 0.2
+WAY_BACK_S = 1.0
 
 
 class FarLink(Child):
@@ -42,10 +42,13 @@ class FarLink(Child):
 
 @pytest.mark.long
 async def test_a_clock_that_cannot_be_measured_well_causes_no_violation(tmp_path: Path, monkeypatch) -> None:
-    """The far worker's times are a tenth of a second off, so that the history's order is wrong."""
+    """The far worker's times are half a second off, so that the history's order is wrong.
+
+    The order is wrong only for requests that take less time than that error, so the load is light.
+    """
     monkeypatch.setattr(workers_module, "_CLOCK_READINGS", 2)
     (tmp_path / "split.yaml").write_text(SCENARIO)
-    loaded = load_scenario(tmp_path / "split.yaml", ["fleet.vehicles=300"])
+    loaded = load_scenario(tmp_path / "split.yaml", ["time.duration_s=4"])
     folder = RunFolder(tmp_path / "run")
     workers = [Worker(1, Child(workers_module._MODULE)), Worker(2, FarLink(workers_module._MODULE))]
     try:
