@@ -163,8 +163,9 @@ class LocalRun:
         self._on_progress(Progress("starting the network", vehicles=vehicles))
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
         if isinstance(self._world, LocalWorld) and len(self._fleet.city.node_ids) > _QUICK_START_NODES:
-            self._world.on_started = self._show_started
-        await self._world.start(civil_ms=start_ms)
+            await self._world.start(civil_ms=start_ms, on_started=self._show_started)
+        else:
+            await self._world.start(civil_ms=start_ms)
         # A connection that can't be opened would look like a node that is down.
         allow_open_files(len(self._world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
         target = HttpTarget(self._world.urls, self._scenario.client.connections_max, self._credentials)

@@ -92,8 +92,8 @@ class BrokerFault(BaseFault):
     """Base of faults that affect the broker."""
 
     member: Annotated[int, Field(ge=1, le=3)] | None = None
-    """With ``--broker rabbitmq``: the one member of the cluster that is affected. Default: all. Every other broker is a single
-    process, which is affected in any case."""
+    """The member of the cluster that the fault affects, with ``--broker rabbitmq``. Default: all members. Every other broker is a
+    single process, which is affected in any case."""
 
 
 class BrokerCrash(BrokerFault):

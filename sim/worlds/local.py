@@ -36,7 +36,7 @@ _STARTS_PER_CORE = 2
 """Nodes that start at the same time for each core. Each has a time limit, so it must not wait for all the others."""
 _MEETING_S = 30.0
 _MEETING_PER_NODE_S = 3.0
-"""In a large network the nodes get this time for each of them to learn their points, because each asks every other."""
+"""Time limit per node for a large network's nodes to learn their points. It grows because each node asks every other."""
 
 
 class LocalWorld:
@@ -58,8 +58,6 @@ class LocalWorld:
         keep_history_s: int | None = None,
     ) -> None:
         self.urls: dict[str, str] = {}
-        self.on_started: Callable[[int], None] = lambda _count: None
-        """Called with the number of nodes that have started so far."""
         self._city = city
         self._folder = folder
         self._civil_time = folder / "civil_time.json"
@@ -74,11 +72,13 @@ class LocalWorld:
         self._nodes: dict[str, Child] = {}
         self._watchers: list[asyncio.Task[None]] = []
 
-    async def start(self, *, civil_ms: int | None = None, ports: Sequence[int] = ()) -> None:
+    async def start(
+        self, *, civil_ms: int | None = None, ports: Sequence[int] = (), on_started: Callable[[int], None] | None = None
+    ) -> None:
         """Start the broker, then all nodes. Raises ``ChildError`` after stopping everything again.
 
         With ``civil_ms`` the nodes' civil time is stopped at that value until ``start_clock``; without, it is the
-        machine's.
+        machine's. ``on_started`` is called after each wave, with the number of nodes that have started.
         """
         self._folder.mkdir(parents=True, exist_ok=True)
         if civil_ms is not None:
@@ -91,7 +91,7 @@ class LocalWorld:
                 for node_id, port in zip(self._city.node_ids, chosen, strict=True)
             }
             ports_by_node = dict(zip(self._city.node_ids, chosen, strict=True))
-            await self._start_nodes(ports_by_node, broker_urls)
+            await self._start_nodes(ports_by_node, broker_urls, on_started)
         except BaseException:
             await self.stop()
             raise
@@ -222,7 +222,9 @@ class LocalWorld:
             raise ChildError("mosquitto is not installed")
         return Mosquitto(program, address, port, self._folder, prefix)
 
-    async def _start_nodes(self, ports: dict[str, int], broker_urls: Sequence[str]) -> None:
+    async def _start_nodes(
+        self, ports: dict[str, int], broker_urls: Sequence[str], on_started: Callable[[int], None] | None
+    ) -> None:
         for node_id, port in ports.items():
             arguments = [*self._prepare_node(node_id, broker_urls), "--port", str(port)]
             log = self._folder / f"{node_id}.log"
@@ -231,7 +233,8 @@ class LocalWorld:
         wave = _STARTS_PER_CORE * usable_cores()
         for first in range(0, len(children), wave):
             await gather_all(child.start() for child in children[first : first + wave])
-            self.on_started(min(first + wave, len(children)))
+            if on_started is not None:
+                on_started(min(first + wave, len(children)))
 
     def _prepare_node(self, node_id: str, broker_urls: Sequence[str]) -> list[str]:
         """Write a node's points file, and return its arguments, without the port."""

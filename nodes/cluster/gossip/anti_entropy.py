@@ -126,9 +126,8 @@ class AntiEntropy:
             return
         count = self._view.count_points(node_id)
         if node.is_missing and self._view.is_connected:
-            node.is_unheard = (
-                True  # before the question, because the message through the broker may overtake the response
-            )
+            # The mark is set before the request, because a message through the broker may overtake the response.
+            node.is_unheard = True
         try:
             async with asyncio.timeout(_RIVAL_PULL_S if self._view.is_rival(node_id) else None):
                 await self._pull(node, self._view.area)

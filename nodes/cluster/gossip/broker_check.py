@@ -24,6 +24,8 @@ _ECHO_S = 1.0
 """Time for a message to come back from a broker that responds."""
 _POINT_BYTES = 2_000
 """Size of the state of a point that has many reservations."""
+_ARRIVED_MAX = 100
+"""Maximum number of unread messages. Only one test message is under way at a time, but others can write to its topic."""
 
 
 class NotDelivered(Exception):
@@ -34,8 +36,8 @@ class CheckClient:
     """A connection to a broker that sends test messages, and waits for them to arrive."""
 
     def __init__(self, address: BrokerAddress, client_id: str, limits: Limits) -> None:
-        self._arrived: asyncio.Queue[Message] = asyncio.Queue()
-        self.connection = BrokerConnection.to(address, self._arrived.put_nowait, limits, identifier=client_id)
+        self._arrived: asyncio.Queue[Message] = asyncio.Queue(_ARRIVED_MAX)
+        self.connection = BrokerConnection.to(address, self._on_message, limits, identifier=client_id)
         self.connection.qos = 0
         self._last_filter = ""
 
@@ -74,6 +76,11 @@ class CheckClient:
             raise NotDelivered("it has dropped the message")
         return message
 
+    def _on_message(self, message: Message) -> None:
+        if self._arrived.full():
+            self._arrived.get_nowait()
+        self._arrived.put_nowait(message)
+
     async def _wait_for(self, payload: bytes) -> Message | None:
         with suppress(TimeoutError):
             async with asyncio.timeout(_ECHO_S):
@@ -95,7 +102,7 @@ class CheckClient:
 
 @asynccontextmanager
 async def connected(address: BrokerAddress, client_id: str, limits: Limits) -> AsyncIterator[CheckClient]:
-    """Have a test client that has logged in. Raises ``MqttError``, such as ``LoginRefused``, or ``OSError``."""
+    """Provide a test client that has logged in. Raises ``MqttError``, such as ``LoginRefused``, or ``OSError``."""
     client = CheckClient(address, client_id, limits)
     try:
         async with asyncio.timeout(limits.broker_timeout_s):
@@ -107,7 +114,7 @@ async def connected(address: BrokerAddress, client_id: str, limits: Limits) -> A
 
 @dataclass(frozen=True, slots=True)
 class BrokerFit:
-    """What the round trips of the test messages have shown."""
+    """The result of a broker's test: which messages the broker refuses, and how it treats topics."""
 
     refusal: BrokerRefusal | None = None
     """The first kind of message that the broker has not delivered."""

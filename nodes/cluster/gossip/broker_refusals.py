@@ -10,7 +10,7 @@ from nodes.ports import BrokerRefusal, Message
 _ECHO_S = 10.0
 """Time for an own message to come back: twice that in which the broker must acknowledge it."""
 _HANG_UPS_MIN = 3
-"""So many connections in a row must end early before the broker counts as refusing them. A broker's restart ends one or two."""
+"""Number of connections in a row that must end early to count as a refusal. A broker's restart ends one or two."""
 _KINDS_OF_MESSAGES = {Refused.TOPICS: "topics with a dot", Refused.SIZE: "large messages"}
 _ADVICE = {
     Refused.LOGIN: "check the user and password in the broker's URL and in --broker-password-file",
@@ -20,7 +20,7 @@ _ADVICE = {
     Refused.SIZE: "raise the broker's limit for packets to 128 kB (in Mosquitto, max_packet_size and message_size_limit)",
     Refused.CONNECTION: "look for the reason in the broker's log: a missing right, a limit, no retained messages, or two clients with one id",
 }
-"""What an operator should do about each kind of refusal."""
+"""Advice to the operator for each kind of refusal."""
 
 _log = logging.getLogger(__name__)
 
@@ -42,10 +42,10 @@ class RefusalTracker:
         self.broker = broker
         """The name of the broker in the log. In a cluster, it is that of the member in use."""
         self._refusal: BrokerRefusal | None = None
-        """What the broker refuses on the present connection."""
+        """The refusal that was seen on the present connection."""
         self._refused_by = broker
         self._misfit: BrokerRefusal | None = None
-        """What the last check of the broker has found."""
+        """The refusal that the last check of the broker has found."""
         self._hang_ups = 0
         """Connections in a row that have ended early."""
         self._hanging_up: BrokerRefusal | None = None
@@ -60,7 +60,7 @@ class RefusalTracker:
 
     @property
     def refusal(self) -> BrokerRefusal | None:
-        """What the broker refuses at present. The result of a check comes first, because it names a cause."""
+        """The broker's present refusal, if any. The result of a check comes first, because it names a cause."""
         return self._misfit or self._refusal or self._hanging_up
 
     def on_checked(self, misfit: BrokerRefusal | None) -> None:

@@ -73,8 +73,10 @@ async def _test_member(
         yield Outcome.OK, "The broker accepts the login."
         fit = await check_fit(client, topics, _LIMITS)
         if fit.refusal is not None:
-            hint = " If the user may write only one node's topics, name that node with --id."
-            yield Outcome.FAILED, f"The broker {explain(fit.refusal)}.{hint * (fit.refusal.what is Refused.MESSAGES)}"
+            message = f"The broker {explain(fit.refusal)}."
+            if fit.refusal.what is Refused.MESSAGES:
+                message += " If the user may write only one node's topics, name that node with --id."
+            yield Outcome.FAILED, message
             return
         yield Outcome.OK, f"Messages of up to {_LIMITS.gossip_bytes_max:,} bytes come back."
         yield (Outcome.NOTE, _SPLITS_DOTS) if fit.splits_dots else (Outcome.OK, "Topics with a dot arrive unchanged.")

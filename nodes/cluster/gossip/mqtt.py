@@ -45,7 +45,7 @@ class MqttBus:
         limits: Limits,
         check_topics: tuple[str, str] | None = None,
     ) -> None:
-        """With ``check_topics``, the bus tests on these topics whether the broker fits, before it connects."""
+        """Create a bus that is not connected yet. It tests each broker on ``check_topics``, if these are given."""
         self.connects = 0
         self._members = deque([address] if isinstance(address, BrokerAddress) else address)
         """The member in use comes first."""
@@ -59,6 +59,8 @@ class MqttBus:
         self._last_used: BrokerAddress | None = None
         self._splits_dots = False
         self._crowded_failures = 0
+        self._uses_wildcards = False
+        """Whether wildcards have ever replaced the filters of single points, which is logged once."""
         self._connection: BrokerConnection | None = None
         self._logged_in_s: float | None = None
         """When the broker accepted the login of the present attempt."""
@@ -217,6 +219,12 @@ class MqttBus:
         """Return the wanted topic filters in the form that this broker needs."""
         filters = list(self._wanted)
         if len(filters) > _HOSTED_FILTERS_MAX and self._crowded_failures >= _CROWDED_TRIES:
+            if not self._uses_wildcards:
+                message = (
+                    "broker %s: it has not granted %d topic filters, so this node subscribes to all points' topics"
+                )
+                _log.warning(message, self._members[0].name, len(filters))
+            self._uses_wildcards = True
             filters = list(dict.fromkeys(map(for_all_points, filters)))
         return list(map(with_split_ids, filters)) if self._splits_dots else filters
 
@@ -240,7 +248,8 @@ class MqttBus:
     async def _add_filters(self, connection: BrokerConnection, filters: Sequence[str], total: int) -> list[str]:
         """Subscribe, and return the refused filters. Counts a failure if the connection would have many filters in ``total``."""
         is_crowded = bool(filters) and total > _HOSTED_FILTERS_MAX
-        self._crowded_failures += is_crowded  # in advance, because the broker may close the connection
+        if is_crowded:
+            self._crowded_failures += 1  # in advance, because the broker may close the connection
         refused = await connection.subscribe(filters) if filters else []
         if is_crowded and not refused:
             self._crowded_failures = 0

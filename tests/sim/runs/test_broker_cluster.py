@@ -24,8 +24,7 @@ async def test_nodes_gossip_through_the_cluster_also_while_a_member_is_down(tmp_
     city = Fleet(loaded.scenario, loaded.problem).city
     world = LocalWorld(city, tmp_path, broker=BrokerKind.RABBITMQ)
     started = []
-    world.on_started = started.append
-    await world.start()
+    await world.start(on_started=started.append)
     try:
         await world.wait_until_ready(180)
         await seconds_until_gossip_flows(world, city)
