@@ -148,7 +148,9 @@ class StandbyWorld(LocalWorld):
             await self._in_thread(self._remove_database)
         return codes
 
-    async def _start_nodes(self, ports: dict[str, int], broker_urls: Sequence[str]) -> None:
+    async def _start_nodes(
+        self, ports: dict[str, int], broker_urls: Sequence[str], on_started: Callable[[int], None] | None
+    ) -> None:
         await self._in_thread(self._start_database)
         for node_id in ports:
             arguments = [*self._prepare_node(node_id, broker_urls), "--url", self.urls[node_id], "--standby"]
@@ -162,8 +164,10 @@ class StandbyWorld(LocalWorld):
         self._nodes = {process.name: process for pair in self._pairs.values() for process in pair}
         for process in self._nodes.values():
             await process.start()
-        for node_id in ports:
+        for started, node_id in enumerate(ports, 1):
             await self._serving(node_id, is_supervised=False)
+            if on_started is not None:
+                on_started(started)
 
     def _children(self) -> list[Child]:
         return [*super()._children(), *([self._proxy] if self._proxy else [])]
