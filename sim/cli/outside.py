@@ -10,6 +10,7 @@ from rich.text import Text
 from nodes.redaction import is_http_url
 from sim.cli.terminal import BadOption, ExitCode, console, say, stopping_in_order, warn
 from sim.errors import ReportError
+from sim.outside.http import TCP
 from sim.outside.report import RaceReport, write_report
 from sim.outside.run import run_races
 from sim.outside.seed import is_seed_server
@@ -27,7 +28,9 @@ def check_race_options(scenario: Scenario, targets: Sequence[str], words: Sequen
     assert scenario.race is not None
     name = scenario.name
     urls = {*targets, *(server.url for server in scenario.race.servers)}
-    if not 0 < len(urls) <= _TARGETS_MAX or not all(map(is_http_url, urls)):
+    is_seed_api = scenario.race.adapter is None
+    as_http = (url if is_seed_api else url.replace(TCP, "http://", 1) for url in urls)
+    if not 0 < len(urls) <= _TARGETS_MAX or not all(map(is_http_url, as_http)):
         expected = f"expected 1 to {_TARGETS_MAX} options such as --target http://127.0.0.1:8000"
         raise BadOption(f"{name} tests servers that already run: {expected}, or race.servers")
     if others := [word for word in words[::2] if word != "--target"]:
@@ -76,6 +79,7 @@ def _print(report: RaceReport, folder: RunFolder) -> None:
     for example in report.violations:
         lines += ["", example.diagram.summary]
         lines += (f"{step.at_ms:9.1f} ms  {step.text}" for step in example.diagram.steps)
+        lines += ["", f"Usual cause: {example.cause}", f"Remedy: {example.remedy}"]
         if example.curl:
             lines += ["", "Repeat it on a free point (a race may need several tries):", *example.curl]
     lines += ["", *(f"not tested: {what}" for what in report.untested)]

@@ -39,6 +39,7 @@ if TYPE_CHECKING:
 
 CLUSTER = "recarga"
 """Default name of a cluster."""
+_TCP = "tcp://"
 _WEBSOCKETS = ("ws://", "wss://")
 
 
@@ -186,6 +187,8 @@ def run(
             from sim.cli.outside import check_race_options
 
             check_race_options(loaded.scenario, remote.targets, [*remote.words(), *spread.words()])
+        elif any(url.startswith(_TCP) for url in remote.targets):
+            raise BadOption(f"--target {_TCP}… needs an adapter: recarga init my_server --from adapter")
         if mode is Mode.LOCAL:
             check_local(loaded)
         if control:
@@ -231,7 +234,7 @@ def _mode(mode: Mode, targets: Sequence[str]) -> Mode:
     if targets and mode in (Mode.LOCAL, Mode.MODEL):
         raise BadOption(f"--target is for remote runs, not for --mode {mode.value}")
     for url in targets:
-        if not url.startswith(_WEBSOCKETS) and (not url.startswith(("http://", "https://")) or "@" in url):
+        if not url.startswith(_WEBSOCKETS) and (not url.startswith(("http://", "https://", _TCP)) or "@" in url):
             raise BadOption("--target: expected http://host:port or https://host:port, or ws://… of a central system")
     return Mode.REMOTE if targets else mode
 

@@ -12,11 +12,16 @@
 ``processes``  starts and kills the servers that a scenario has commands for
 ``supply``     finds points with a free place
 ``trial``      finds out what the servers can do, before any load
-``races``      plays probes, crowds, churn and trips
+``races``      plays probes, crowds, handovers and churn
+``routes``     chooses stops that a server takes as a trip
+``trips``      plays the races that have trips
+``recount``    counts a point's taken places by booking the free ones
 ``hangs``      tells a server that has hung from a slow one
 ``crashes``    kills a server during bookings, and checks what is left
 ``run``        plays all of that within a time limit
 ``checks``     finds violations in the record
+``gaps``       finds what was asked for, but not decided
+``advice``     the usual cause and the remedy of each violation
 ``evidence``   a violation as a diagram and as ``curl`` lines
 ``report``     ``report.json``, ``report.html`` and ``history.jsonl``
 ``capacity``   plays races at rising rates

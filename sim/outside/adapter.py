@@ -3,7 +3,7 @@
 import ast
 import runpy
 import traceback
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from inspect import iscoroutinefunction, isfunction, signature
 from pathlib import Path
@@ -21,6 +21,13 @@ _PARAMETERS = {
     "cancel": ("http", "point", "reservation"),
     "trip": ("http", "points", "driver"),
 }
+
+
+class Driver(str):
+    """A driver's name, as adapters get it. ``number`` is for servers that identify drivers by numbers."""
+
+    __slots__ = ("number",)
+    number: int
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +49,12 @@ class Adapter:
     """Like ``reserve``, for all points or none."""
     calls_login_itself: bool = False
     """Whether the adapter's ``login`` is a helper of its own, which the run doesn't call."""
+    is_route: Callable[[Any, Any], Any] | None = None
+    """Tells from the ids of two existing points whether a trip may have these stops, in this order."""
+    refusals: frozenset[int] = frozenset()
+    """Statuses outside 4xx with which the server refuses, from the adapter's ``REFUSALS``."""
+    has_imports: bool = False
+    """Whether the adapter imports anything. Without an import, it can reach a server only through ``http``."""
 
     @property
     def has_windows(self) -> bool:
@@ -77,11 +90,42 @@ def load_adapter(file: str) -> Adapter:
     for name in {*functions, "reserve"}:
         if not _fits(name, functions.get(name)):
             raise TargetError(f"{file}: expected a function {_heading(name)}")
-    return Adapter(file, **functions, calls_login_itself=has_own_login)
+    return Adapter(
+        file,
+        **functions,
+        calls_login_itself=has_own_login,
+        is_route=None if "create" in functions else _route_test(file, found.get("is_route")),
+        refusals=_refusals(file, found.get("REFUSALS")),
+        has_imports=any(isinstance(node, ast.Import | ast.ImportFrom) for node in _syntax_nodes(file)),
+    )
+
+
+def _syntax_nodes(file: str) -> Iterator[ast.AST]:
+    return ast.walk(ast.parse(Path(file).read_bytes()))
 
 
 def _is_called(file: str, name: str) -> bool:
-    return any(isinstance(node, ast.Name) and node.id == name for node in ast.walk(ast.parse(Path(file).read_bytes())))
+    """Whether the adapter's own code reads a name."""
+    names = (node for node in _syntax_nodes(file) if isinstance(node, ast.Name))
+    return any(node.id == name and isinstance(node.ctx, ast.Load) for node in names)
+
+
+def _route_test(file: str, function: Any) -> Callable[[Any, Any], Any] | None:
+    """Return the adapter's ``is_route``. A helper of the adapter that only has that name is ignored."""
+    if isfunction(function) and not iscoroutinefunction(function) and len(signature(function).parameters) == 2:
+        return function
+    if function is None or _is_called(file, "is_route"):
+        return None
+    raise TargetError(f"{file}: expected a function 'def is_route(first, second)', without async")
+
+
+def _refusals(file: str, statuses: Any) -> frozenset[int]:
+    """Return the adapter's ``REFUSALS``. Other data of the adapter that only has that name is ignored."""
+    if isinstance(statuses, list | tuple | set | frozenset) and all(type(status) is int for status in statuses):
+        return frozenset(statuses)
+    if statuses is None or _is_called(file, "REFUSALS"):
+        return frozenset()
+    raise TargetError(f"{file}: expected REFUSALS to be a list of statuses, such as [503]")
 
 
 def _fits(name: str, function: Any) -> bool:

@@ -16,6 +16,7 @@ class Check(StrEnum):
 
     CHECKED = "a taken point is refused when nobody else is asking"
     ONE_WINNER = "at most one driver wins a point"
+    RELEASED_ONCE = "a cancellation doesn't free the next driver's place"
     NO_HANG = "the server keeps answering"
     DURABLE = "an acknowledged booking survives a crash"
     WHOLE_TRIPS = "a trip gets all of its points or none"
@@ -29,7 +30,7 @@ class Check(StrEnum):
     @property
     def unit(self) -> str:
         """The kind of attempt that tests this promise, as reports count it."""
-        if self is Check.CHECKED:
+        if self in (Check.CHECKED, Check.RELEASED_ONCE):
             return "probe"
         return "kill" if self in _OF_CRASHES else "race"
 
@@ -81,11 +82,18 @@ def _of_grants(race: Race) -> Iterator[Violation]:
         what = "a trip with a stop" if last.function == "trip" else "a point"
         when = "" if last.window is Window.EQUAL else f", for an {last.window.name.lower()} window"
         if holders[0].window not in (Window.EQUAL, last.window):
-            when = f", for {_hours(last)} beside one for {_hours(holders[0])}"
+            when = f", for {last.window.words} beside one for {holders[0].window.words}"
         summary = (
             f"No check: a driver was granted {what} {taken}{when}. Nothing else was under way, so this is no race."
         )
         yield Violation(Check.CHECKED, summary, race, holders)
+    elif race.kind is Kind.HANDOVER and (handover := _handover_before(race, last)):
+        won, cancellation = handover
+        summary = (
+            f"Released twice: a driver got a place that another had cancelled. {_since(holders[-2], last)} later that place "
+            "was free again, and a third driver was granted it."
+        )
+        yield Violation(Check.RELEASED_ONCE, summary, race, [*holders[:-2], won, cancellation, *holders[-2:]])
     elif race.kind is Kind.CRASH and race.killed_s is not None and last.sent_s > race.killed_s:
         summary = f"Lost in a crash: after its restart, {race.owner} granted a point {taken} before."
         yield Violation(Check.DURABLE, summary, race, holders)
@@ -99,8 +107,10 @@ def _of_grants(race: Race) -> Iterator[Violation]:
         )
 
 
-def _hours(call: Call) -> str:
-    return " to ".join(f"{hour}:00" for hour in call.window.value)
+def _handover_before(race: Race, grant: Call) -> tuple[Call, Call] | None:
+    """Return the reservation of a race that was cancelled before a grant, and its cancellation."""
+    cancelled = (won for won in race.winners if won.given_up_s < grant.sent_s)
+    return next(((won, won.cancellations[won.points[0]]) for won in cancelled if won.cancellations), None)
 
 
 def _places(point: Point) -> str:
@@ -136,6 +146,8 @@ def _of_lists(race: Race) -> Iterator[Violation]:
             return
     for reading in race.in_the_end:
         yield from _of_last_list(race, reading)
+    for reading in race.recounts:
+        yield from _of_kept_stop(race, reading)
     yield from _of_cancellations(race)
 
 
@@ -155,8 +167,13 @@ def _of_last_list(race: Race, reading: Reading) -> Iterator[Violation]:
         else:
             summary = f"{target} listed a point {_too_free(point)} {late}."
             yield Violation(Check.SYNCED, summary, race, [*reading.holders, reading.call])
+    yield from _of_kept_stop(race, reading)
+
+
+def _of_kept_stop(race: Race, reading: Reading) -> Iterator[Violation]:
+    point = reading.point
     refused = [call for call in race.attempts if call.function == "trip" and call.is_refused and point in call.points]
-    if reading.shows_too_many and refused and target == point.owner:
+    if reading.shows_too_many and refused and reading.call.target == point.owner:
         summary = f"A refused trip still held one of its points after {_since(refused[0], reading.call)}."
         yield Violation(Check.WHOLE_TRIPS, summary, race, [*race.winners[:1], refused[0], reading.call])
 
@@ -192,16 +209,20 @@ def _of_crash(race: Race) -> Iterator[Violation]:
 
 
 def half_trips(race: Race) -> Iterator[tuple[Call, list[Reading]]]:
-    """Yield the trips of a crash that weren't granted, and of which the lists show one stop as taken and one as free."""
+    """Yield the trips of a crash that weren't granted, and of which one stop is taken and one is free."""
     for trip in race.attempts:
-        readings = [reading for reading in race.in_the_end if reading.point.bookings and reading.point in trip.points]
+        readings = [reading for reading in (*race.in_the_end, *race.recounts) if reading.point in trip.points]
         # A taken stop proves something only if nobody else can hold it.
-        is_alone = all(
-            reading.most <= 1 and not reading.point.is_doubtful and not reading.holders for reading in readings
-        )
+        is_alone = all(map(_has_no_other_holder, readings))
         is_half_taken = {True, False} <= {reading.is_taken for reading in readings}
         if not trip.is_accepted and is_alone and is_half_taken:
             yield trip, readings
+
+
+def _has_no_other_holder(reading: Reading) -> bool:
+    """Whether only one unconfirmed booking could hold a place of a point when the point was read."""
+    was_doubtful = reading.point.is_doubtful and reading.most == reading.point.room
+    return reading.most <= 1 and not reading.holders and not was_doubtful
 
 
 def _of_hang(race: Race) -> Iterator[Violation]:
@@ -221,6 +242,7 @@ def _of_hang(race: Race) -> Iterator[Violation]:
 _FINDERS = {
     Kind.PROBE: _of_lists,
     Kind.CROWD: _of_crowd,
+    Kind.HANDOVER: _of_cancellations,
     Kind.CHURN: _of_cancellations,
     Kind.CRASH: _of_crash,
     Kind.ALONE: _of_hang,
@@ -258,8 +280,9 @@ def tested_by(race: Race) -> list[Check]:
     tested = {
         Check.CHECKED: race.kind is Kind.PROBE and any(map(_is_turned_away, race.attempts)),
         Check.ONE_WINNER: is_contested,
+        Check.RELEASED_ONCE: race.kind is Kind.HANDOVER and _is_kept_after_handover(race),
         Check.NO_HANG: is_race and not any(call.is_unanswered for call in race.attempts),
-        Check.WHOLE_TRIPS: race.has_trips and listed,
+        Check.WHOLE_TRIPS: _could_keep_a_stop(race),
         Check.FAIR_REFUSAL: is_decided(race) and _must_have_a_winner(race),
         Check.LISTED: any(reading.shown is not None for reading in race.at_once),
         Check.SYNCED: is_listed_elsewhere,
@@ -267,6 +290,18 @@ def tested_by(race: Race) -> list[Check]:
         Check.NO_CRASH: race.kind is Kind.CROWD and is_decided(race) and race.winners,
     }
     return [check for check, is_tested in tested.items() if is_tested]
+
+
+def _could_keep_a_stop(race: Race) -> bool:
+    """Whether a stop of a refused trip was counted, and had to have a free place."""
+    stops = {stop for call in race.attempts if call.function == "trip" and call.is_refused for stop in call.points}
+    counted = (reading for reading in (*race.in_the_end, *race.recounts) if reading.shown is not None)
+    return any(reading.point in stops and reading.most < reading.point.room for reading in counted)
+
+
+def _is_kept_after_handover(race: Race) -> bool:
+    """Whether the last driver was turned away from a point that had been cancelled and taken again."""
+    return any(_is_turned_away(call) and _handover_before(race, call) for call in race.attempts[-1:])
 
 
 def _is_turned_away(call: Call) -> bool:
@@ -280,9 +315,10 @@ def _tested_by_crash(race: Race) -> list[Check]:
         return []
     killed_s = race.killed_s
     interrupted = [call for call in race.attempts if call.sent_s < killed_s < call.done_s]
+    has_counts = any(reading.shown is not None for reading in (*race.in_the_end, *race.recounts))
     tested = {
         Check.DURABLE: any(call.done_s <= killed_s for call in race.winners),
-        Check.WHOLE_AFTER_CRASH: race.in_the_end and any(call.function == "trip" for call in interrupted),
+        Check.WHOLE_AFTER_CRASH: has_counts and any(call.function == "trip" for call in interrupted),
     }
     return [check for check, is_tested in tested.items() if is_tested]
 

@@ -10,19 +10,23 @@ from sim.outside.checks import half_trips
 from sim.outside.processes import Process
 from sim.outside.races import Racer
 from sim.outside.record import Call, Kind, Point, Race, Reading, letter
+from sim.outside.recount import recount_stops
 from sim.outside.servers import together
 from sim.outside.trial import Bench
+from sim.outside.trips import TripRacer
 
 BOOKINGS = 24
 """The bookings around one kill. Each has points of its own, so that the lists show what has become of it."""
+_POINTS_MIN = 5
+"""A kill gets this many of an owner's last free points, even if later kills then get none: two trips and a reservation."""
 _POLL_S = 0.5
 
 
-async def play_crash(victim: Process, racer: Racer, bench: Bench) -> Race | None:
-    """Play one kill. None: there are too few free points for it."""
+async def play_crash(victim: Process, racer: Racer, trips: TripRacer, bench: Bench, kills_left: int) -> Race | None:
+    """Play one kill, with its share of the free points. None: there are too few free points for it."""
     lists_tell = bench.servers.adapter.has_lists and not bench.servers.hides_full_points
-    spare = [] if lists_tell else await _free_points(victim.url, 1, bench)
-    calls = await _planned(victim.url, racer, bench, spare)
+    spare = [] if lists_tell else (await _free_points(victim.url, 1, bench))[:1]
+    calls = await _planned(victim.url, trips, bench, spare, kills_left)
     if not calls:
         return None
     race = racer.begin(Kind.CRASH, victim.url, [point for call in calls for point in call.points])
@@ -30,7 +34,7 @@ async def play_crash(victim: Process, racer: Racer, bench: Bench) -> Race | None
     await _book_and_kill(race, calls, victim, bench)
     await victim.wait_until_gone()
     try:
-        await victim.start()
+        await victim.restart()
     except TargetError as error:
         race.restart_error = str(error).removeprefix("race.servers: ")
         return race
@@ -40,13 +44,13 @@ async def play_crash(victim: Process, racer: Racer, bench: Bench) -> Race | None
         await _watch_lists(race, bench)
     else:
         await _book_again(race, spare, bench)
-    await bench.servers.release(race.winners)
+    await racer.release(race.winners)
     return race
 
 
 async def _free_points(owner: str, count: int, bench: Bench) -> list[Point]:
-    """Return points of which nobody can hold a place, and that the list has, if there is one."""
-    points = [point for point in await bench.supply.take(owner, count) if not point.most_holders()]
+    """Return points to choose ``count`` from: nobody can hold a place of these, and the list has them, if there is one."""
+    points = [point for point in await bench.supply.offer(owner, count) if not point.most_holders()]
     if not points or not bench.servers.adapter.has_lists:
         return points
     await bench.servers.watch(owner, points[-1])
@@ -54,40 +58,55 @@ async def _free_points(owner: str, count: int, bench: Bench) -> list[Point]:
     return [point for point in points if Reading.of(listed, point).is_right]
 
 
-async def _planned(victim: str, racer: Racer, bench: Bench, spare: list[Point]) -> list[Call]:
-    """Return bookings that involve the victim: trips across servers, or else its own, and reservations."""
-    trips = [pair for pair in racer.trips if victim in pair]
-    across_servers = [pair for pair in trips if len(set(pair)) > 1]
-    routes: list[tuple[str, ...]] = [*(across_servers or trips) * 2, (victim,)]
+async def _planned(victim: str, trips: TripRacer, bench: Bench, spare: list[Point], kills_left: int) -> list[Call]:
+    """Return bookings that involve the victim: trips across servers, or else its own trips, and reservations."""
+    if victim not in bench.owners:
+        return []
+    pairs = [pair for pair in trips.pairs if victim in pair]
+    across_servers = [pair for pair in pairs if len(set(pair)) > 1]
+    plans: list[tuple[str, ...]] = [*(across_servers or pairs) * 2, (victim,)]
     stock = {}
-    for owner in dict.fromkeys(owner for route in routes for owner in route):
-        points = await _free_points(owner, BOOKINGS, bench) if owner in bench.owners else []
-        stock[owner] = [point for point in points if point not in spare]
+    allowance = {}
+    all_owners = {owner for owners in plans for owner in owners}
+    bench.supply.add_day(all_owners)
+    for owner in all_owners:
+        stock[owner] = [point for point in await _free_points(owner, BOOKINGS, bench) if point not in spare]
+        allowance[owner] = max(_POINTS_MIN, bench.supply.free_count(owner) / kills_left)
+
     calls: list[Call] = []
-    for route in islice(cycle(routes), BOOKINGS):
-        if all(len(stock[owner]) >= route.count(owner) for owner in route):
-            points = [stock[owner].pop() for owner in route]
-            if len({point.day for point in points}) == 1:
-                calls.append(Call("trip" if len(route) > 1 else "reserve", route[0], points, letter(len(calls))))
+    for owners in islice(cycle(plans), BOOKINGS):
+        if any(allowance[owner] < owners.count(owner) for owner in owners):
+            continue
+        is_trip = len(owners) > 1
+        points = trips.routes.choose(*(stock[owner] for owner in owners)) if is_trip else stock[victim][-1:]
+        if not points:
+            continue
+        for point in points:
+            stock[point.owner].remove(point)
+            allowance[point.owner] -= 1
+        calls.append(Call("trip" if is_trip else "reserve", owners[0], list(points), letter(len(calls))))
     return calls
 
 
 async def _book_and_kill(race: Race, calls: list[Call], victim: Process, bench: Bench) -> None:
-    """Send the bookings, a crowd at a time, and kill the victim when some of them have ended."""
+    """Send the bookings, a crowd at a time, and kill the victim when some of them have been granted, or else at the end."""
     waiting = iter(calls)
-    left = random.randint(1, max(1, len(calls) // 2))  # noqa: S311 - no secret
+    grants = random.randint(1, max(1, len(calls) // 2))  # noqa: S311 - no secret
+
+    def kill() -> None:
+        if race.killed_s is None:
+            victim.kill()
+            race.killed_s = time.perf_counter()
 
     async def drive() -> None:
-        nonlocal left
         for call in waiting:
             race.attempts.append(call)
             await bench.servers.book(call)
-            left -= 1
-            if left == 0:
-                victim.kill()
-                race.killed_s = time.perf_counter()
+            if len(race.winners) >= grants:
+                kill()
 
     await together(drive() for _ in range(bench.servers.settings.crowd))
+    kill()
 
 
 async def _watch_lists(race: Race, bench: Bench) -> None:
@@ -107,8 +126,13 @@ async def _watch_lists(race: Race, bench: Bench) -> None:
 
 
 async def _book_again(race: Race, spare: list[Point], bench: Bench) -> None:
-    """Try to overbook what was won. A refusal proves nothing unless a point that stayed free is still granted."""
+    """Recount the stops of unconfirmed trips, and try to overbook what was won.
+
+    A refusal proves nothing unless a point that stayed free is still granted.
+    """
     await asyncio.sleep(bench.servers.settings.sync_s)
+    unconfirmed = [call for call in race.attempts if call.function == "trip" and not call.is_accepted]
+    race.recounts += await recount_stops(unconfirmed, bench)
     for point in [point for call in race.winners for point in call.points]:
         race.attempts += await bench.overfill(point, point.owner)
     controls = [await bench.servers.book(Call("reserve", point.owner, [point], "A")) for point in spare]

@@ -3,18 +3,19 @@
 import re
 import shlex
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 
-from sim.outside.checks import Violation
+from sim.outside.checks import Check, Violation
 from sim.outside.hiding import HIDDEN, SECRET_HEADER
-from sim.outside.http import Exchange
+from sim.outside.http import OWN_PROTOCOL, Exchange
 from sim.outside.mqtt import METHOD
 from sim.outside.record import Call, Kind, Point
-from sim.report.diagram import Diagram, Draft, Lane, Step
-from sim.wording import numeral
+from sim.report.diagram import BookedWindow, Diagram, Draft, Lane, Step
+from sim.wording import count, numeral
 
-_CALLS_MAX = 5
-"""Of a diagram. A point with many places has more holders."""
+_CALLS_MAX = 8
+"""Most calls in a diagram: more lanes don't fit a phone. A point with many places has more holders."""
 _READER = "?"
 """The lane of whoever reads a list."""
 
@@ -27,6 +28,12 @@ def diagram_of(violation: Violation) -> Diagram:
     targets = sorted({call.target for call in calls} | ({race.owner} if race.killed_s else set()))
     lanes = [Lane(name, is_node=False) for name in clients]
     draft = Draft(lanes + [Lane(re.sub(r".*//(127.0.0.1|localhost)?", "", url), is_node=True) for url in targets])
+    if left_out := violation.calls[:-_CALLS_MAX]:
+        grants = count(sum(call.is_accepted for call in left_out), "grant")
+        note = Step(
+            f"Not shown: {count(len(left_out), 'further request')}, with {grants}", [], "heading", is_inferred=False
+        )
+        draft.add(int(min(call.write.sent_s for call in calls) * 1e9), note)
     for call in calls:
         client = clients.index(call.driver or _READER)
         server = len(clients) + targets.index(call.target)
@@ -36,12 +43,21 @@ def diagram_of(violation: Violation) -> Diagram:
         answer = call.last.answer if call.driver else _list_words(violation, call)
         outcome = call.outcome.word if call.driver else ""
         got = Step(f"{who} gets {answer}", [server, client], "response", outcome, is_inferred=False)
+        if call is _breaking_call(violation):
+            got = replace(got, is_violation=True)
         draft.bar("client", client, 0, first, draft.add(int(call.done_s * 1e9), got))
     if race.killed_s is not None:
         lane = len(clients) + targets.index(race.owner)
         killed = Step(f"{race.owner} is killed, and started again", [lane], "fault", is_inferred=False)
         draft.add(int(race.killed_s * 1e9), killed)
+    if violation.check in (Check.CHECKED, Check.ONE_WINNER) and calls[-1].points[0].day is not None:
+        draft.windows = [BookedWindow(f"{call.driver}: {call.window.words}", *call.window.value) for call in calls]
     return draft.finish("race", f"Broken: {violation.check}", violation.summary)
+
+
+def _breaking_call(violation: Violation) -> Call | None:
+    """Return the call whose response breaks the promise, if there is one such call."""
+    return None if violation.check is Check.FAIR_REFUSAL or violation.race.restart_error else violation.calls[-1]
 
 
 def _asked_words(call: Call) -> str:
@@ -50,11 +66,11 @@ def _asked_words(call: Call) -> str:
         return ""
     first = call.points[0]
     words = f" for {' and '.join(point.name for point in call.points)}" if call.function == "trip" else ""
-    return words + ("" if first.day is None else ", from {}:00 to {}:00".format(*call.window.value))
+    return words + ("" if first.day is None else f", from {call.window.words}")
 
 
 def _list_words(violation: Violation, call: Call) -> str:
-    points = [point for point in _points(violation) if point.id in call.result]
+    points = [point for point in _points(violation) if point.id in (call.result or ())]
     own = [point for point in points if point.owner == call.target] or points
     return "a list with " + ", ".join(f"{point.name} {_state_word(call, point)}" for point in own)
 
@@ -79,7 +95,8 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
     """
     race = violation.race
     lines = []
-    if race.kind not in (Kind.PROBE, Kind.CROWD):
+    is_own_protocol = any(call.write.method == OWN_PROTOCOL for call in violation.calls)
+    if race.kind not in (Kind.PROBE, Kind.CROWD) or is_own_protocol:
         return []
 
     # Create the points again under new names. Shell variables stand for their names and ids in all later commands.
@@ -104,7 +121,7 @@ def curl_lines(violation: Violation, wait_s: float) -> list[str]:
 
     # Repeat the calls in their order. The crowd's go out together, in the place of its first.
     crowd = [call for call in bookings if call in race.attempts and race.kind is Kind.CROWD]
-    late = [*race.rebookings, *(reading.call for reading in (*race.in_the_end, *race.after_cancelling))]
+    late = [*race.rebookings, *(reading.call for reading in (*race.in_the_end, *race.recounts, *race.after_cancelling))]
     for call in violation.calls:
         if call in crowd[:1]:
             lines += _at_once(crowd, variables)

@@ -3,7 +3,7 @@
 import copy
 import errno
 import time
-from collections.abc import Hashable, Mapping
+from collections.abc import Awaitable, Collection, Hashable, Mapping
 from dataclasses import dataclass, field
 from functools import partialmethod
 from http.cookies import SimpleCookie
@@ -23,6 +23,10 @@ BODY_BYTES_MAX = 16_000_000
 KEPT_CHARS = 1_000
 """The characters of a response that are recorded. They are few, because a run reads hundreds of lists."""
 OPTIONS = "json=, data=, params=, headers= and follow_redirects="
+OWN_PROTOCOL = "CALL"
+"""The method in the record of a call in which the adapter has talked to the server by itself."""
+TCP = "tcp://"
+"""The beginning of the address of a server that doesn't speak HTTP."""
 _EXCERPT_CHARS = 160
 _REDIRECTS_MAX = 5
 _BUSY = (408, 429)
@@ -84,13 +88,16 @@ class Exchange(Response):
     @property
     def request(self) -> str:
         """The method and the address, without the query."""
+        if self.method == OWN_PROTOCOL:
+            return f"{self.path.removeprefix('/')} to {self.target}"
         return f"{self.method} {self.target}{self.path.partition('?')[0]}"
 
     @property
     def answer(self) -> str:
         """The status and the start of the body, on one line and without control characters."""
         excerpt = "".join(char if char.isprintable() else " " for char in self.text[:_EXCERPT_CHARS])
-        return f"{self.status or ''} {' '.join(excerpt.split())}".strip()
+        status = self.status if self.status and self.method != OWN_PROTOCOL else ""
+        return f"{status} {' '.join(excerpt.split())}".strip()
 
     def hide(self, secrets: Secrets) -> None:
         """Replace its passwords and tokens."""
@@ -114,10 +121,20 @@ class Http:
     """One driver's client for one target. It keeps cookies, default headers, and the attributes that an adapter sets."""
 
     def __init__(
-        self, session: aiohttp.ClientSession, target: str, timeout_s: float, broker: Broker | None = None
+        self,
+        session: aiohttp.ClientSession,
+        target: str,
+        timeout_s: float,
+        broker: Broker | None = None,
+        refusals: Collection[int] = (),
     ) -> None:
+        """``refusals`` are the statuses outside 4xx with which the server refuses."""
         self.session = session
         self.target = target
+        self.host = URL(target).host
+        self.port = URL(target).port
+        self.was_used = False
+        """Whether the adapter has begun a request. If none is recorded all the same, an ``await`` is missing."""
         self.headers: dict[str, str] = {}
         self.exchanges: list[Exchange] = []
         self.chosen: list[Any] | None = None
@@ -127,6 +144,7 @@ class Http:
         """Whether a redirect is a decision, as after a form to sign in."""
         self._cookies: dict[str, str] = {}
         self._broker = broker
+        self._refusals = refusals
 
     def for_call(self, exchanges: list[Exchange], timeout_s: float) -> "Http":
         """Return the same client with a record of its own, because one driver's calls may overlap."""
@@ -134,6 +152,7 @@ class Http:
         http.exchanges = exchanges
         http.timeout_s = timeout_s
         http.chosen = None
+        http.was_used = False
         http.accepts_redirects = False
         return http
 
@@ -148,6 +167,7 @@ class Http:
         """Sends requests over the scenario's broker."""
         if self._broker is None:
             raise TargetError("http.mqtt needs race.broker in the scenario, such as mqtt://127.0.0.1:1883")
+        self.was_used = True
         return self._broker.asker(self.exchanges, self.timeout_s)
 
     async def request(
@@ -161,7 +181,9 @@ class Http:
         headers: dict[str, str] | None = None,
         follow_redirects: bool = False,
     ) -> Response:
-        """Send a request. Raises ``NoDecision`` unless the status is 2xx or a refusal."""
+        """Send a request. Raises ``NoDecision`` unless the status is 2xx, 3xx or a refusal."""
+        if self.target.startswith(TCP):
+            raise TargetError(f"{self.target} doesn't speak HTTP; connect to http.host and http.port, or use http://")
         if not path.startswith("/"):  # anything else could continue the target's host name
             raise TargetError(f"expected a path that begins with /, found {path!r}")
         url = URL(self.target + path).extend_query(params)
@@ -177,16 +199,23 @@ class Http:
                 method = "GET"
                 body, body_headers = _encoded(None, None)
             response = await self._send(method, url, body, body_headers | (headers or {}))
-        is_accepted_redirect = response.is_redirect and self.accepts_redirects
-        if not (response.ok or response.is_refusal or is_accepted_redirect):
+        if not (response.ok or response.is_redirect or self.is_refusal(response)):
             raise NoDecision(self.exchanges[-1])
         return response
 
-    get = partialmethod(request, "GET")
-    post = partialmethod(request, "POST")
-    put = partialmethod(request, "PUT")
-    patch = partialmethod(request, "PATCH")
-    delete = partialmethod(request, "DELETE")
+    def is_refusal(self, response: Response) -> bool:
+        """Whether a response's status means that the server has done nothing."""
+        return response.is_refusal or response.status in self._refusals
+
+    def _begin(self, method: str, *arguments: Any, **options: Any) -> Awaitable[Response]:
+        self.was_used = True
+        return self.request(method, *arguments, **options)
+
+    get = partialmethod(_begin, "GET")
+    post = partialmethod(_begin, "POST")
+    put = partialmethod(_begin, "PUT")
+    patch = partialmethod(_begin, "PATCH")
+    delete = partialmethod(_begin, "DELETE")
 
     async def _send(self, method: str, url: URL, body: str | None, own_headers: dict[str, str]) -> Response:
         cookies = "; ".join(f"{name}={value}" for name, value in self._cookies.items())
@@ -212,6 +241,8 @@ class Http:
             exchange.is_connection_refused = isinstance(error, OSError) and error.errno == errno.ECONNREFUSED
         exchange.done_s = time.perf_counter()
         exchange.status = response.status
+        if "Location" in response.headers:
+            exchange.headers = {"Location": response.headers["Location"]}
         exchange.text = response.text[:KEPT_CHARS]
         return response
 
@@ -223,10 +254,15 @@ class Http:
                 self._cookies.pop(name, None)
 
 
+def json_text(value: Any) -> str:
+    """Return a value as JSON. A driver may be a key, although orjson doesn't take subclasses of ``str`` for strings there."""
+    return orjson.dumps(value, option=orjson.OPT_NON_STR_KEYS).decode()
+
+
 def _encoded(json: Any, data: Mapping[str, Any] | str | None) -> tuple[str | None, dict[str, str]]:
     """Return a request's body, and the header with its type."""
     if json is not None:
-        return orjson.dumps(json).decode(), {"Content-Type": "application/json"}
+        return json_text(json), {"Content-Type": "application/json"}
     if isinstance(data, Mapping):
         return urlencode(data, doseq=True), {"Content-Type": "application/x-www-form-urlencoded"}
     if not isinstance(data, str | None):

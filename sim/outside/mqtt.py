@@ -10,13 +10,12 @@ from dataclasses import dataclass
 from typing import Any
 
 import aiomqtt
-import orjson
 
 from nodes.cluster.gossip.broker_address import BrokerAddress
 from nodes.errors import ConfigError
 from nodes.util.tasks import end
 from sim.errors import TargetError
-from sim.outside.http import KEPT_CHARS, Exchange, NoDecision, Response
+from sim.outside.http import KEPT_CHARS, Exchange, NoDecision, Response, json_text
 
 METHOD = "PUBLISH"
 Match = Callable[[Response], Any]
@@ -75,7 +74,7 @@ class Asker:
         if match is None and any(wait.topic == reply_topic for wait in broker.waits):
             raise TargetError(f"several drivers wait on {reply_topic}; tell their replies apart with match=")
         text = payload.decode() if isinstance(payload, bytes) else payload
-        body = text if isinstance(text, str) else orjson.dumps(text).decode()
+        body = text if isinstance(text, str) else json_text(text)
         headers = {"Reply-To": reply_topic}
         exchange = Exchange(method=METHOD, target=broker.url, path=f"/{topic}", body=body, sent_headers=headers)
         self.exchanges.append(exchange)

@@ -12,11 +12,15 @@ from pathlib import Path
 import aiohttp
 
 from sim.errors import TargetError
-from sim.outside.http import Http, NoDecision
+from sim.outside.http import TCP, Http, NoDecision
 from sim.scenario.race import StartedServer
 
 START_S = 60.0
 """How long a server may take until it answers."""
+_PORT_BLOCKED_S = 130.0
+"""Longest time for which closed connections keep a port from a server that doesn't set ``SO_REUSEADDR``."""
+_PORT_RETRY_S = 2.0
+_LOG_END_BYTES = 1_000
 _END_S = 5.0
 _POLL_S = 0.1
 
@@ -55,9 +59,29 @@ class Process:
         while not await self._answers():
             code = self._shell.poll()
             if code is not None or time.monotonic() > until_s:
-                what = f"doesn't answer after {START_S:.0f} s" if code is None else f"has ended with exit code {code}"
+                silent = f"doesn't answer after {START_S:.0f} s (a server without HTTP needs {TCP} in its url)"
+                what = silent if code is None else f"has ended with exit code {code}"
                 raise TargetError(f"race.servers: the command of {self.url} {what}; its output is in {self._log}")
             await asyncio.sleep(_POLL_S)
+
+    async def restart(self) -> None:
+        """Start the server after a kill. A port that the old connections still block is waited for. Raises ``TargetError``."""
+        until_s = time.monotonic() + _PORT_BLOCKED_S
+        while True:
+            logged_bytes = self._log.stat().st_size
+            try:
+                return await self.start()
+            except TargetError:
+                if b"already in use" not in self._log_end(logged_bytes) or time.monotonic() > until_s:
+                    raise
+            self.kill()
+            await asyncio.sleep(_PORT_RETRY_S)
+
+    def _log_end(self, from_byte: int) -> bytes:
+        """Return the end of what the server has written since the log had that size."""
+        with self._log.open("rb") as log:
+            log.seek(max(from_byte, self._log.stat().st_size - _LOG_END_BYTES))
+            return log.read()
 
     def kill(self) -> None:
         """End all of its processes at once, as ``kill -9`` does."""
@@ -92,6 +116,18 @@ class Process:
 
     async def _answers(self) -> bool:
         http = Http(self._session, self.url, _END_S)
+        if self.url.startswith(TCP):
+            return await _accepts_connections(http.host, http.port)
         with suppress(NoDecision):
             await http.request("OPTIONS", "/")
         return http.exchanges[-1].status != 0
+
+
+async def _accepts_connections(host: str | None, port: int | None) -> bool:
+    try:
+        async with asyncio.timeout(_END_S):
+            _, writer = await asyncio.open_connection(host, port)
+    except OSError:  # also TimeoutError
+        return False
+    writer.close()
+    return True

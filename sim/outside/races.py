@@ -1,4 +1,4 @@
-"""Plays the load: probes with one request at a time, crowds, churn, and trips."""
+"""Plays the load: probes with one request at a time, crowds, handovers and churn."""
 
 import asyncio
 import random
@@ -9,12 +9,15 @@ from http import HTTPStatus
 from itertools import cycle, islice
 
 from sim.outside.record import CONFLICTING, Call, Kind, Point, Race, Reading, Window, letter
+from sim.outside.recount import recount_stops
 from sim.outside.servers import together
 from sim.outside.trial import Bench
 
-_TRIP_CROWD = 4
 _CHURN_POINTS = 3
 _CHURN_CALLS_MAX = 3_000
+_HANDOVER_PAUSE_S = 0.01
+"""Pause between the tries of the driver who waits for a cancelled place."""
+_HANDOVER_CHECKS = 10
 
 
 class Racer:
@@ -25,13 +28,12 @@ class Racer:
 
     def __init__(self, bench: Bench) -> None:
         self.races: list[Race] = []
-        self.trips: list[tuple[str, str]] = []
-        """Pairs of a server that takes trips, and the owner of their other stop."""
+        self.turn = asyncio.Lock()
+        """Held by the race that writes."""
         self._bench = bench
         self._servers = bench.servers
         self._supply = bench.supply
         self._adapter = bench.servers.adapter
-        self._turn = asyncio.Lock()
 
     def begin(self, kind: Kind, owner: str, points: Sequence[Point] = (), through: Sequence[str] = ()) -> Race:
         """Return a new race."""
@@ -69,7 +71,7 @@ class Racer:
 
     async def crowd(self, owner: str, through: Sequence[str], size: int) -> Race | None:
         """Let drivers race for a point: ``size`` of them for its last place. None: the owner has no point left."""
-        async with self._turn:
+        async with self.turn:
             points = await self._supply.take(owner)
         if not points:
             return None
@@ -78,17 +80,18 @@ class Racer:
         race = self.begin(Kind.CROWD, owner, points, list(islice(cycle(through), size)))
         windows = cycle(CONFLICTING)
         calls = [Call("reserve", target, points, window=next(windows)) for target in race.through]
-        await self._play_crowd(race, calls)
+        await self.play_crowd(race, calls)
         return race
 
-    async def _play_crowd(self, race: Race, calls: list[Call]) -> None:
+    async def play_crowd(self, race: Race, calls: list[Call]) -> None:
+        """Send the calls of a race at the same moment, and check what becomes of its points."""
         contested = race.points[0]
         holders = {call.driver for call in contested.holders()}
         drivers = (driver for driver in map(letter, range(len(calls) + len(holders))) if driver not in holders)
         for call, driver in zip(calls, drivers, strict=False):
             call.driver = driver
-        if await self._are_listed(race):
-            async with self._turn:
+        if await self.are_listed(race):
+            async with self.turn:
                 race.was_free = _is_bookable(contested) and self._has_place(contested)
                 await self._release_crowd(race, calls)
                 await self._read_at_once(race)
@@ -96,7 +99,7 @@ class Racer:
                     race.was_free = await self._was_due(calls[0])
             if not race.winners and not race.has_trips:
                 self._supply.drop(contested)
-            await self._follow(race)
+            await self.follow(race)
         race.is_finished = True
 
     def _has_place(self, point: Point) -> bool:
@@ -117,7 +120,7 @@ class Racer:
             self._bench.warnings.append(f"a point was refused to a crowd, and to one driver alone: {call.last.answer}")
         return call.is_accepted and refused.last.status != HTTPStatus.UNAUTHORIZED
 
-    async def _are_listed(self, race: Race) -> bool:
+    async def are_listed(self, race: Race) -> bool:
         """Wait until the asked servers list a race's new points. False if one doesn't."""
         newest = {point.owner: point for point in race.points if point.creation is not None}.values()
         readings = await together(
@@ -153,10 +156,13 @@ class Racer:
                 call = await self._servers.read_list(target, points)
                 race.at_once += [Reading.of(call, point) for point in points]
 
-    async def _follow(self, race: Race) -> None:
-        """Watch the lists for what was won and refused, and then for what is cancelled."""
+    async def follow(self, race: Race) -> None:
+        """Check what was won and refused, by the lists or else by recounts. Then cancel the race's bookings."""
         if not race.overbookings():
             race.in_the_end += await self._watch(race, everywhere=bool(race.winners))
+            refused = [call for call in race.attempts if call.function == "trip" and call.is_refused]
+            if not self._adapter.has_lists:
+                race.recounts += await recount_stops(refused, self._bench, self._servers.settings.sync_s)
         await self._cancel_all(race, rebooks=False)
 
     async def _watch(self, race: Race, *, everywhere: bool) -> list[Reading]:
@@ -169,18 +175,23 @@ class Racer:
             if target == point.owner or (everywhere and any(call.is_accepted for call in point.bookings))
         )
 
+    async def release(self, bookings: Sequence[Call]) -> None:
+        """Cancel bookings. Without lists, the stops of trips are then recounted, because ``cancel`` may not free these."""
+        await self._servers.release(bookings)
+        if not self._adapter.has_lists:
+            await recount_stops(
+                (call for call in bookings if call.function == "trip" and call.cancellations), self._bench
+            )
+
     async def _cancel_all(self, race: Race, *, rebooks: bool) -> None:
         """Cancel a race's bookings, and check that its points are free again. A trip's cancellation isn't checked."""
-        async with self._turn:
-            await self._servers.release(race.winners)
+        async with self.turn:
+            await self.release(race.winners)
         cancelled = [call for call in race.winners if call.cancellations]
         if not cancelled or race.overbookings():
             return
         readings = await self._watch(race, everywhere=True)
         if race.has_trips:
-            if not self._adapter.has_lists:
-                for point in race.points:
-                    point.is_doubtful = True
             return
         race.after_cancelling += readings
         if not rebooks:
@@ -204,7 +215,50 @@ class Racer:
         """Return the servers whose lists show a point."""
         return [target for target in self._servers.targets if (point.owner, target) in self._bench.lists]
 
-    # Churn
+    # Cancellations
+
+    async def hand_over(self, owner: str, hold_s: float) -> Race | None:
+        """Let a driver take a place as soon as it is cancelled, and keep it. A second release lets a third driver in."""
+        points = await self._supply.take(owner)
+        if not points:
+            return None
+        (point,) = points
+        race = self.begin(Kind.HANDOVER, owner, points)
+        if await self.are_listed(race):
+            race.attempts += await self._bench.overfill(point, owner)
+        if race.winners and len(point.holders()) == point.room and not self._servers.chooses_points:
+            is_cancelled = asyncio.Event()
+            steps = self._give_up(race.winners[-1], is_cancelled), self._take_over(race, is_cancelled)
+            has_successor = all(await together(steps))
+            intruder = self._servers.new_driver()
+            for _ in range(_HANDOVER_CHECKS if has_successor else 0):
+                await asyncio.sleep(hold_s / _HANDOVER_CHECKS)
+                if not (await self._attempt(race, intruder)).is_refused:
+                    break
+        await self._cancel_all(race, rebooks=False)
+        race.is_finished = True
+        return race
+
+    async def _give_up(self, won: Call, is_cancelled: asyncio.Event) -> bool:
+        """Cancel a reservation, and then set the event. Returns whether the server has confirmed the cancellation."""
+        (cancellation,) = await self._servers.cancel(won)
+        is_cancelled.set()
+        return cancellation.is_accepted
+
+    async def _take_over(self, race: Race, is_cancelled: asyncio.Event) -> bool:
+        """Ask for a point again and again during a cancellation, and once after it. Returns whether the point was granted."""
+        successor = self._servers.new_driver()
+        while True:
+            is_last = is_cancelled.is_set()
+            await asyncio.sleep(_HANDOVER_PAUSE_S)
+            call = await self._attempt(race, successor)
+            if is_last or not call.is_refused:
+                return call.is_accepted
+
+    async def _attempt(self, race: Race, driver: str) -> Call:
+        """Reserve a race's point at its owner."""
+        race.attempts.append(Call("reserve", race.owner, race.points[:1], driver))
+        return await self._servers.book(race.attempts[-1])
 
     async def churn(self, owner: str, through: Sequence[str], for_s: float) -> Race | None:
         """Let drivers reserve and cancel a few points, so that cancellations meet reservations."""
@@ -212,7 +266,7 @@ class Racer:
         if not points:
             return None
         race = self.begin(Kind.CHURN, owner, points, through)
-        if await self._are_listed(race):
+        if await self.are_listed(race):
             until_s = time.perf_counter() + for_s
             drivers = range(self._servers.settings.crowd + max(point.room for point in points) - 1)
             await together(self._come_and_go(race, letter(number), until_s) for number in drivers)
@@ -234,73 +288,6 @@ class Racer:
                     return
             elif not call.is_refused and not call.is_crashed:
                 return
-
-    # Trips
-
-    async def try_trip(self, asked: str, other: str) -> None:
-        """Find out whether a server takes trips with a stop of its own and one of ``other``. If so, probe them."""
-        what = f"trips through {asked} with a stop of {other}"
-        stops = await self._stops(asked, other, 1) if self._bench.can_spare(other) else []
-        if not stops:
-            self._bench.untested.append(f"{what}: there are too few free points")
-            return
-        await self._are_listed(Race(Kind.PROBE, asked, [asked], stops))
-        call = await self._servers.book(Call("trip", asked, stops, "A"))
-        others = [point for point in call.points if point.owner != asked] if call.is_accepted else []
-        is_known = not others or (other, asked) in self._bench.reserves or await self._bench.is_held_at_owner(others[0])
-        await self._servers.release([call])
-        if not call.is_accepted:
-            self._bench.untested.append(f"{what}: it answered {call.last.answer}")
-        elif not is_known:
-            self._bench.untested.append(f"{what}: that server doesn't show the stop, so its id may mean another point")
-        else:
-            self.trips.append((asked, other))
-            await self._probe_trip(asked, other)
-
-    async def _probe_trip(self, asked: str, other: str) -> None:
-        """Ask for a trip with one full stop, in both orders: it must be refused, and leave the other stop free."""
-        stops = await self._stops(asked, other, 1) if self._bench.can_spare(other) else []
-        if not stops:
-            return
-        free, full = stops
-        race = self.begin(Kind.PROBE, full.owner, [full, free], [asked])
-        if await self._are_listed(race):
-            race.attempts += await self._bench.overfill(full, full.owner)
-            for number, route in enumerate(([free, full], [full, free]), full.room + 1):
-                if len(full.holders()) == full.room:
-                    race.attempts.append(await self._servers.book(Call("trip", asked, route, letter(number))))
-            await self._follow(race)
-        race.is_finished = True
-
-    async def trip_crowd(self, asked: str, other: str, *, shares_stops: bool) -> Race | None:
-        """Let trips race for one stop, in both orders. Each has a further stop of its own, or all have the same."""
-        async with self._turn:
-            stops = await self._stops(asked, other, 1 if shares_stops else _TRIP_CROWD)
-        if not stops:
-            return None
-        contested, *further = stops
-        size = min(self._servers.settings.crowd, _TRIP_CROWD) + contested.room - 1
-        through = [asked, other] if (other, asked) in self.trips else [asked]
-        race = self.begin(Kind.CROWD, asked, stops, list(islice(cycle(through), size)))
-        calls = []
-        for number, (target, stop) in enumerate(zip(race.through, cycle(further), strict=False)):
-            # Servers often want their own stop first. The last two trips of each four have it last.
-            wants_own_first = number % 4 < 2
-            owns_contested = target == asked
-            route = [contested, stop] if owns_contested == wants_own_first else [stop, contested]
-            calls.append(Call("trip", target, route))
-        await self._play_crowd(race, calls)
-        return race
-
-    async def _stops(self, owner: str, other: str, count: int) -> list[Point]:
-        """Return a point of the owner and up to ``count`` of the other, for the same day; none if there are no two."""
-        if owner == other:
-            points = await self._supply.take(owner, 1 + count)
-        else:
-            first = await self._supply.take(owner)
-            points = first and first + await self._supply.take(other, count)
-        points = [point for point in points if point.day == points[0].day]
-        return points if len(points) > 1 else []
 
 
 def _is_bookable(point: Point) -> bool:

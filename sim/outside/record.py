@@ -24,6 +24,11 @@ class Window(Enum):
     ENCLOSING = (9, 13)
     TOUCHING = (12, 14)
 
+    @property
+    def words(self) -> str:
+        """The hours as reports give them: ``10:00 to 12:00``."""
+        return " to ".join(f"{hour}:00" for hour in self.value)
+
 
 CONFLICTING = (Window.EQUAL, Window.OVERLAPPING, Window.ENCLOSING)
 
@@ -62,6 +67,17 @@ class Point:
             return self.room
         possible = (call for call in self.bookings if call.outcome is not Outcome.REFUSED and call.sent_s <= to_s)
         return sum(not call.was_cancelled(self, from_s) for call in possible)
+
+    @property
+    def is_certain(self) -> bool:
+        """Whether the record tells exactly how many of its places are taken."""
+        return not self.is_doubtful and self.most_holders() == len(self.holders())
+
+    @property
+    def was_filled(self) -> bool:
+        """Whether this run has ever held all of its places at once."""
+        grants = (call for call in self.bookings if call.is_accepted)
+        return any(len(self.holders(grant.done_s, grant.done_s)) >= self.room for grant in grants)
 
     def overbookings(self) -> Iterator[list["Call"]]:
         """Yield the certain holders, the newest last, each time that a grant made them more than there is room for."""
@@ -145,7 +161,10 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What a list showed of a point, and the bounds of that at the time. All counts are without ``taken_before``."""
+    """The taken places of a point, as a list or a recount has shown them, and their bounds at the time.
+
+    All counts are without ``taken_before``.
+    """
 
     call: Call
     point: Point
@@ -194,6 +213,8 @@ class Kind(StrEnum):
     PROBE = auto()
     """One request at a time."""
     CROWD = auto()
+    HANDOVER = auto()
+    """A driver gets a point while its cancellation is under way, and a third driver then asks for that point."""
     CHURN = auto()
     CRASH = auto()
     ALONE = auto()
@@ -217,6 +238,8 @@ class Race:
     """The lists of the owner and of the winner's server, right after the race."""
     in_the_end: list[Reading] = field(default_factory=list)
     """Each list when it showed what it should, or else after ``sync_s``."""
+    recounts: list[Reading] = field(default_factory=list)
+    """Without lists: the stops of trips that were not granted, counted by booking their places."""
     after_cancelling: list[Reading] = field(default_factory=list)
     rebookings: list[Call] = field(default_factory=list)
     """For each point that was certainly free after a cancellation, the last try to book it within ``sync_s``."""

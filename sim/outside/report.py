@@ -16,6 +16,7 @@ from sim.errors import ReportError
 from sim.experiments.page import page_environment, style_of_pages
 from sim.files import replace_file
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
+from sim.outside.advice import ADVICE
 from sim.outside.checks import Check, is_decided, tested_by, violations_of, warnings_of
 from sim.outside.evidence import curl_lines, diagram_of
 from sim.outside.record import Kind, Race
@@ -55,6 +56,9 @@ class Example:
 
     diagram: Diagram
     curl: list[str]
+    cause: str
+    """The usual cause of such a violation."""
+    remedy: str
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -64,7 +68,7 @@ class RaceReport:
     schema_version: int = 1
     name: str
     verdict: str
-    """``PASS``, ``FAIL``, or ``INVALID``: no race was decided."""
+    """``PASS``, ``FAIL``, or ``INVALID``: no race was decided, or there are ``gaps``."""
     sentence: str
     targets: list[str]
     outcomes: dict[str, int]
@@ -81,13 +85,15 @@ class RaceReport:
     warnings: list[str]
     untested: list[str]
     """What these servers or this adapter don't allow to test."""
+    gaps: Sequence[str] = ()
+    """What the scenario or the adapter asks for but the run has not decided, with what would help."""
     not_from_outside: Sequence[str] = _NOT_FROM_OUTSIDE
     left_behind: str
     command: str
 
 
-def build_report(name: str, command: str, bench: Bench, races: Sequence[Race]) -> RaceReport:
-    """Check the races, and return the result."""
+def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], gaps: Sequence[str] = ()) -> RaceReport:
+    """Check the races, and return the result. With ``gaps``, the verdict is not ``PASS``."""
     servers = bench.servers
     violations = violations_of(races)
     tested = {race: tested_by(race) for race in races}
@@ -99,7 +105,7 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race]) -
         tried = broken | {race for race in races if check in tested[race]}
         if own:
             verdict = FAIL
-            examples.append(Example(diagram_of(own[0]), curl_lines(own[0], servers.settings.sync_s)))
+            examples.append(Example(diagram_of(own[0]), curl_lines(own[0], servers.settings.sync_s), *ADVICE[check]))
         else:
             verdict = PASS if tried else NO_DATA
         checks.append(CheckResult(check, verdict, len(tried), len(broken), check.unit))
@@ -113,12 +119,17 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race]) -
     if violations:
         verdict = FAIL
         sentence = violations[0].summary + (overlap if bookings else "")
+    elif decided and gaps:
+        verdict = INVALID
+        sentence = f"No violation in {count(len(decided), 'race')}, but the test is incomplete. {' '.join(gaps)}"
     elif decided:
         verdict = PASS
         sentence = f"No violation in {count(len(decided), 'race')}.{overlap}{_advice(bench, decided)}"
     else:
         verdict = INVALID
         sentence = f"This run proves nothing: {bench.failure or 'no race was decided'}."
+        if not bench.failure:
+            sentence = " ".join([sentence, *gaps])
     return RaceReport(
         name=name,
         verdict=verdict,
@@ -130,7 +141,12 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race]) -
         checks=checks,
         violations=examples,
         listed_within_s=_listed_within_s(crowds),
-        warnings=[*warnings_of(races), *_warnings(bench, crowds)],
+        warnings=[
+            *warnings_of(races),
+            *_warnings(bench, crowds),
+            *(() if violations else _refused_cancellations(bench)),
+        ],
+        gaps=[] if violations else gaps,
         untested=[*_shortened(bench.untested), *_untested(bench)],
         left_behind=left_behind(bench),
         command=redacted(command),
@@ -151,11 +167,15 @@ def _warnings(bench: Bench, crowds: Sequence[Race]) -> Iterator[str]:
     yield from dict.fromkeys(bench.warnings)
     if unplayed := sum(not (race.is_finished and race.attempts) for race in crowds):
         yield f"races that were not completed, because time ran out or their point didn't appear: {unplayed}"
+
+
+def _refused_cancellations(bench: Bench) -> Iterator[str]:
+    """Yield a warning if cancellations were refused. After a violation they say nothing, because a booking may be lost."""
     reservations = [call for call in bench.servers.history if call.function == "reserve"]
     cancellations = [cancellation for call in reservations for cancellation in call.cancellations.values()]
     refused = [cancellation for cancellation in cancellations if cancellation.is_refused]
     if refused:
-        yield f"{count(len(refused), 'cancellation')} failed, so check the adapter's cancel: {refused[0].last}"
+        yield f"{count(len(refused), 'cancellation')} failed although the first one worked, such as {refused[0].last}"
 
 
 def _shortened(notes: list[str]) -> Iterator[str]:

@@ -1,4 +1,4 @@
-"""Plays a scenario's probes, crowds, churn and trips within about a minute, and then its crashes."""
+"""Plays a scenario's probes, handovers, crowds, churn and trips within about a minute, and then its crashes."""
 
 import asyncio
 import time
@@ -10,6 +10,7 @@ from pathlib import Path
 
 from sim.outside.checks import Check, violations_of
 from sim.outside.crashes import play_crash
+from sim.outside.gaps import Phase, gaps_of
 from sim.outside.hangs import check_alone, stall_after
 from sim.outside.http import NoDecision
 from sim.outside.races import Racer
@@ -17,6 +18,7 @@ from sim.outside.record import CONFLICTING, Call, Kind, Race, Window
 from sim.outside.report import RaceReport, build_report, write_history
 from sim.outside.servers import together
 from sim.outside.trial import Bench, tried_servers
+from sim.outside.trips import POINTS_PER_RACE, TripRacer
 from sim.scenario.schema import Scenario
 
 _RACES_UNTIL_S = 40.0
@@ -46,7 +48,7 @@ async def run_races(scenario: Scenario, targets: Sequence[str], command: str, fo
         finally:
             await servers.release(servers.held(), _RELEASE_S)
         write_history(servers, run.racer.races, folder)
-        return build_report(scenario.name, command, bench, run.racer.races)
+        return build_report(scenario.name, command, bench, run.racer.races, run.gaps())
 
 
 class _Run:
@@ -54,6 +56,7 @@ class _Run:
 
     def __init__(self, bench: Bench, duration_s: float) -> None:
         self.racer = Racer(bench)
+        self._trip_racer = TripRacer(self.racer, bench)
         self._bench = bench
         self._servers = bench.servers
         self._adapter = bench.servers.adapter
@@ -63,6 +66,18 @@ class _Run:
         self._races_s = min(duration_s, left_s)
         self._stall: list[Call] | None = None
         self._is_overbooked = False
+        self._phases = [phase for phase in Phase if self._lack_for(phase) is None]
+
+    def gaps(self) -> list[str]:
+        """Return what the run was asked to test but has not decided, with what would help."""
+        if self._bench.failure:
+            return [f"The run ended early: {self._bench.failure}."]
+        has_asked_for_kills = "kills" in self._settings.model_fields_set and self._settings.kills
+        phases = {*self._phases, Phase.CRASHES} if has_asked_for_kills else self._phases
+        gaps = list(gaps_of(self._bench, self.racer.races, phases))
+        if gaps and self._stall is not None:
+            return ["The run ended early, because a server was too slow. Raise race.timeout_ms, or lower race.crowd."]
+        return gaps
 
     @property
     def _is_over(self) -> bool:
@@ -74,33 +89,43 @@ class _Run:
         await self._servers.sign_in(self._settings.crowd + places + 1)
         if not bench.supply.is_scarce:
             await self._probes()
+        if Phase.CHURN in self._phases:
+            await self._handovers()
+        if Phase.TRIPS in self._phases and bench.supply.is_scarce:
+            self._trip_racer.keep_routes()
+        self._set_points_aside(self._phases)
         await self._crowds()
         if bench.supply.is_scarce and self._stall is None:  # now that the races have had all points
             await self._probes()
-        for name, phase in (("churn", self._churn), ("trips", self._trips), ("crashes", self._crashes)):
-            if (lack := self._lack_for(name)) is not None:
+        for phase, play_phase in zip(Phase, (self._churn, self._trips, self._crashes), strict=True):
+            if (lack := self._lack_for(phase)) is not None:
                 bench.untested.append(lack)
             elif self._is_over:
-                bench.untested.append(f"{name}: the run ended at a violation, or at a server that was too slow")
+                bench.untested.append(f"{phase}: the run ended at a violation, or at a server that was too slow")
             else:
-                await phase()
+                self._set_points_aside(self._phases[self._phases.index(phase) + 1 :])
+                await play_phase()
         if self._stall is not None:
             await check_alone(self._stall, self.racer, bench)
         else:
             await self._shrink()
 
-    def _lack_for(self, phase: str) -> str | None:
+    def _set_points_aside(self, later_phases: Sequence[Phase]) -> None:
+        """Give the phase that begins and each later phase an equal share of the free points."""
+        self._bench.supply.set_aside(len(later_phases) / (len(later_phases) + 1))
+
+    def _lack_for(self, phase: Phase) -> str | None:
         """Return why a phase can't be played, if so."""
         lacks = "the three routes have none" if self._settings.adapter is None else "the adapter has none"
-        if phase == "churn" and self._adapter.cancel is None:
+        if phase is Phase.CHURN and self._adapter.cancel is None:
             return f"cancellations: {lacks}"
-        if phase == "churn" and not self._settings.churn_s:
+        if phase is Phase.CHURN and not self._settings.churn_s:
             return "cancellations that meet reservations: race.churn_s is 0"
-        if phase == "trips" and self._adapter.trip is None:
+        if phase is Phase.TRIPS and self._adapter.trip is None:
             return f"trips: {lacks}"
-        if phase == "crashes" and not self._settings.kills:
+        if phase is Phase.CRASHES and not self._settings.kills:
             return "crashes: race.kills is 0"
-        if phase == "crashes" and not self._bench.processes:
+        if phase is Phase.CRASHES and not self._bench.processes:
             return "crashes: these need race.servers, with the commands that start the servers"
         return None
 
@@ -136,7 +161,12 @@ class _Run:
         steps = (partial(self.racer.probe, owner, window) for owner in self._bench.owners for window in windows)
         await self._play(steps, _RACES_UNTIL_S)
 
-    def _routes(self, owner: str) -> list[str]:
+    async def _handovers(self) -> None:
+        if not self._is_over:
+            steps = (partial(self.racer.hand_over, owner, self._settings.churn_s / 2) for owner in self._bench.owners)
+            await self._play(steps, _RACES_UNTIL_S, self._at_once)
+
+    def _servers_for(self, owner: str) -> list[str]:
         """Return the owner, and the servers that can reserve its points."""
         others = [target for target in self._servers.targets if target != owner]
         return [owner, *(target for target in others if (owner, target) in self._bench.reserves)]
@@ -145,39 +175,52 @@ class _Run:
         """Play races through each owner alone, and through all that can reserve its points, in turn."""
         if self._is_over:
             return
-        routes = []
+        ways = []
         for owner in self._bench.owners:
-            through = self._routes(owner)
-            routes += [[owner], through] if len(through) > 1 else [[owner]]
-        planned = islice(cycle(routes), max(self._settings.points, len(routes)))
-        steps = (partial(self.racer.crowd, route[0], route, self._settings.crowd) for route in planned)
+            through = self._servers_for(owner)
+            ways += [[owner], through] if len(through) > 1 else [[owner]]
+        planned = islice(cycle(ways), max(self._settings.points, len(ways)))
+        affordable = (way for way in planned if self._bench.supply.has_spare(way[0]))
+        steps = (partial(self.racer.crowd, way[0], way, self._settings.crowd) for way in affordable)
         share = 1 - _TRIPS_SHARE if self._adapter.trip else 1
         await self._play(steps, self._races_s * share, self._at_once)
 
     async def _churn(self) -> None:
         owners = self._bench.owners
         for_s = self._settings.churn_s / max(1, len(owners))
-        steps = (partial(self.racer.churn, owner, self._routes(owner), for_s) for owner in owners)
+        steps = (partial(self.racer.churn, owner, self._servers_for(owner), for_s) for owner in owners)
         await self._play(steps, _RACES_UNTIL_S)
         if not any(race.kind is Kind.CHURN and race.attempts for race in self.racer.races):
             self._bench.untested.append("cancellations that meet reservations: no free point was left")
 
     async def _trips(self) -> None:
-        """Try trips for each pair of owners, those across servers first, and let those race that work."""
+        """Try trips for each pair of owners, those across servers first, and let trips race where they work."""
         within_s = self._races_s * _TRIPS_SHARE
-        pairs = sorted(product(self._bench.owners, repeat=2), key=lambda pair: pair[0] == pair[1])
-        await self._play((partial(self.racer.try_trip, *pair) for pair in pairs), within_s)
-        if self.racer.trips and not self._is_over:
+        await self._play(self._first_trips(within_s), within_s)
+        if self._trip_racer.pairs and not self._is_over:
             await self._play(self._trip_crowds(), within_s, self._at_once)
-        if not any(asked != other for asked, other in self.racer.trips):
+        if not any(asked != other for asked, other in self._trip_racer.pairs):
             self._bench.untested.append("trips across servers: no two servers took one")
-        if not self._adapter.has_lists:
-            self._bench.untested.append("whether a refused trip keeps a stop: that needs a list")
+
+    def _first_trips(self, within_s: float) -> Iterator[Step]:
+        pairs = sorted(product(self._bench.owners, repeat=2), key=lambda pair: pair[0] == pair[1])
+        for asked, other in pairs:
+            if not self._trip_racer.pairs or self._can_afford_trips(asked, other):
+                yield partial(self._trip_racer.try_pair, asked, other, within_s / len(pairs))
+            else:
+                self._bench.untested.append(
+                    f"trips through {asked} with a stop of {other}: there are too few free points"
+                )
 
     def _trip_crowds(self) -> Iterator[Step]:
-        plans = [(pair, shares_stops) for shares_stops in (False, True) for pair in self.racer.trips]
+        plans = [(pair, shares_stops) for shares_stops in (False, True) for pair in self._trip_racer.pairs]
         for pair, shares_stops in islice(cycle(plans), max(self._settings.points // 2, len(plans))):
-            yield partial(self.racer.trip_crowd, *pair, shares_stops=shares_stops)
+            if self._can_afford_trips(*pair):
+                yield partial(self._trip_racer.crowd, *pair, shares_stops=shares_stops)
+
+    def _can_afford_trips(self, *owners: str) -> bool:
+        """Whether some trips between these owners leave enough points for the kills."""
+        return all(self._bench.supply.has_spare(owner, POINTS_PER_RACE) for owner in owners)
 
     async def _crashes(self) -> None:
         """Kill the servers in turn, until a kill breaks a promise. A race after each shows whether it still books."""
@@ -185,7 +228,7 @@ class _Run:
             self._bench.untested.append("crashes: the lists are wrong even without one")
             return
         for number, victim in enumerate(islice(cycle(self._bench.processes), self._settings.kills)):
-            race = await play_crash(victim, self.racer, self._bench)
+            race = await play_crash(victim, self.racer, self._trip_racer, self._bench, self._settings.kills - number)
             if race is None:
                 self._bench.untested.append(f"kill {number + 1}, of {victim.url}: it had no free point left")
             elif violations_of([race]):

@@ -16,9 +16,9 @@ import aiohttp
 
 from sim.errors import TargetError
 from sim.measure.columns import Outcome
-from sim.outside.adapter import Adapter, adapter_error, takes_window
+from sim.outside.adapter import Adapter, Driver, adapter_error, takes_window
 from sim.outside.hiding import HIDDEN, Secrets
-from sim.outside.http import OPTIONS, Broker, Http, NoDecision
+from sim.outside.http import OPTIONS, OWN_PROTOCOL, Broker, Exchange, Http, NoDecision
 from sim.outside.record import Call, Point, Reading, letter
 from sim.scenario.race import RaceSettings
 
@@ -27,6 +27,11 @@ _REQUESTS_PER_CALL = 3
 """A call may take as long as so many timeouts: an adapter may wait for something other than a response."""
 _READER = "reader"
 """The name of the user who signs in to create and list points."""
+_FIRST_EXTRA_DRIVER = 260
+"""Number of the first driver whom ``new_driver`` returns. The largest crowd at the largest point has fewer drivers."""
+_NUMBERS_PER_RUN = 1_000_000
+_NUMBER_RANGES = 2_000
+"""Each run numbers its drivers in a random one of these ranges. All fit a signed integer of 32 bits."""
 
 
 async def together(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
@@ -45,6 +50,12 @@ def _spoils_session(call: Call) -> bool:
         return False
     has_unread_page = call.outcome is Outcome.UNKNOWN and call.write is not call.last
     return has_unread_page or call.last.status == HTTPStatus.UNAUTHORIZED
+
+
+def _says_no(call: Call) -> bool:
+    """Whether the value that the adapter has returned means a refusal."""
+    is_booking = call.function in ("reserve", "trip")
+    return call.function != "create" and (call.result is False or (call.result is None and is_booking))
 
 
 class Servers:
@@ -75,6 +86,11 @@ class Servers:
         self._session = session
         self._broker = broker
         self._numbers = count(1)
+        self._extra_drivers = count(_FIRST_EXTRA_DRIVER)
+        self._first_driver_number = _NUMBERS_PER_RUN * (1 + secrets.randbelow(_NUMBER_RANGES))
+        self._drivers: dict[str, Driver] = {}
+        self._speaks_http = True
+        """False once the adapter has made a reservation without ``http``."""
         self._clients: dict[tuple[str, str], Http] = {}
         """The clients that are kept, by target and driver's name."""
         self._signing_in = asyncio.Lock()
@@ -85,6 +101,17 @@ class Servers:
     def new_name(self) -> str:
         """Return a name that no point or driver has."""
         return f"{self.prefix}-{next(self._numbers):05d}"
+
+    def new_driver(self) -> str:
+        """Return the letter of a driver who holds nothing."""
+        return letter(next(self._extra_drivers))
+
+    def _driver(self, name: str) -> Driver:
+        """Return a driver's name with a number, which is the same at every server."""
+        if name not in self._drivers:
+            driver = self._drivers[name] = Driver(name)
+            driver.number = self._first_driver_number + len(self._drivers)
+        return self._drivers[name]
 
     async def sign_in(self, drivers: int) -> None:
         """Sign that many drivers in at each server, if the adapter can. Others sign in before their first call."""
@@ -111,7 +138,7 @@ class Servers:
         else:
             call.name = f"{self.new_name()}-{call.driver}"
         ids = [point.id for point in call.points]
-        arguments = [ids if call.function == "trip" else ids[0], call.name]
+        arguments = [ids if call.function == "trip" else ids[0], self._driver(call.name)]
         if first.day is not None and takes_window(getattr(self.adapter, call.function)):
             arguments += [datetime.combine(first.day, time_of_day(hour)).astimezone() for hour in call.window.value]
         for point in call.points:
@@ -206,14 +233,15 @@ class Servers:
 
     async def warm(self, target: str) -> None:
         """Open a connection with a request that changes nothing, so that the next one leaves at once."""
-        with suppress(NoDecision):
-            await Http(self._session, target, self.timeout_s).request("OPTIONS", "/")
+        if self._speaks_http:
+            with suppress(NoDecision):
+                await Http(self._session, target, self.timeout_s).request("OPTIONS", "/")
 
     async def _client(self, target: str, name: str) -> Http:
         """Return a driver's client, signed in. Raises ``TargetError`` if the server refuses that, or else ``NoDecision``."""
         if (target, name) in self._clients:
             return self._clients[target, name]
-        http = Http(self._session, target, self.timeout_s, self._broker)
+        http = Http(self._session, target, self.timeout_s, self._broker, self.adapter.refusals)
         if self.adapter.login is None:
             return http
         async with self._signing_in:
@@ -221,7 +249,7 @@ class Servers:
                 call = Call("login", target, name=name)
                 http = http.for_call(call.exchanges, self.timeout_s)
                 http.accepts_redirects = True
-                await self._run(call, http, name)
+                await self._run(call, http, self._driver(name))
                 for exchange in call.exchanges:  # their secrets may have any name
                     exchange.body = exchange.body and HIDDEN
                 if call.is_refused:
@@ -268,26 +296,54 @@ class Servers:
 
         # The order matters: a refusal counts even if the adapter has failed on it, but not after a timeout.
         if not call.exchanges:
-            self._check_without_request(call, failure)
+            self._judge_without_request(call, http, failure)
         elif isinstance(failure, (NoDecision, TimeoutError)):
             is_silent = isinstance(failure, TimeoutError) or not call.last.status
             call.is_unanswered = is_silent and not call.last.is_own_fault
-        elif call.last.is_refusal:  # ``response.json()["id"]`` fails on a refusal, which is an answer all the same
+        elif http.is_refusal(
+            call.last
+        ):  # ``response.json()["id"]`` fails on a refusal, which is an answer all the same
             call.outcome = Outcome.REFUSED
+        elif call.last.is_redirect and not http.accepts_redirects:
+            # A redirect may lead to a page for signing in, so it proves no grant. A later redirect may follow a grant.
+            if failure is None and _says_no(call) and call.last is call.write:
+                call.outcome = Outcome.REFUSED
         elif failure is not None:
             raise self._error(call, failure) from failure
-        elif call.last.ok or (call.last.is_redirect and http.accepts_redirects):
-            is_booking = call.function in ("reserve", "trip")
-            says_no = call.result is False or (call.result is None and is_booking)
-            call.outcome = Outcome.REFUSED if says_no and call.function != "create" else Outcome.ACCEPTED
+        elif call.last.ok or call.last.is_redirect:
+            call.outcome = Outcome.REFUSED if _says_no(call) else Outcome.ACCEPTED
 
-    def _check_without_request(self, call: Call, failure: Exception | None) -> None:
-        """Accept a call that needs no request, such as a fixed list of points. Raises ``TargetError`` for others."""
-        if failure is not None:
+    def _judge_without_request(self, call: Call, http: Http, failure: Exception | None) -> None:
+        """Record a call in which the adapter has talked to the server by itself, or needed no server.
+
+        Raises ``TargetError`` for the adapter's own exceptions, and if the adapter can't have reached the server.
+        """
+        is_lost = isinstance(failure, OSError | EOFError) and not isinstance(failure, FileNotFoundError)
+        if failure is not None and not is_lost:
             raise self._error(call, failure) from failure
-        if call.function not in ("points", "login"):
+        needs_no_server = call.function in ("points", "login") or (call.function == "trip" and _says_no(call))
+        if http.was_used or not (self.adapter.has_imports or needs_no_server):
             raise TargetError(f"{self.adapter.file}: {call.function} sent no request; is an await missing?")
-        call.outcome = Outcome.ACCEPTED
+        exchange = Exchange(
+            method=OWN_PROTOCOL,
+            target=call.target,
+            path=f"/{call.function}",
+            body=None,
+            sent_headers={},
+            sent_s=call.sent_s,
+            done_s=call.done_s,
+        )
+        call.exchanges.append(exchange)
+        if call.function == "reserve":
+            self._speaks_http = False
+        if is_lost:
+            exchange.text = f"no response: {str(failure) or type(failure).__name__}"
+            exchange.is_connection_refused = isinstance(failure, ConnectionRefusedError)
+            call.is_unanswered = True
+        else:
+            call.outcome = Outcome.REFUSED if _says_no(call) else Outcome.ACCEPTED
+            exchange.status = HTTPStatus.CONFLICT.value if call.is_refused else HTTPStatus.OK.value
+            exchange.text = "a refusal" if call.is_refused else "a confirmation"
 
     def _error(self, call: Call, error: Exception) -> TargetError:
         if call.exchanges and isinstance(error, ValueError) and call.last.text.lstrip().startswith("<"):

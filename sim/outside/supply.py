@@ -1,8 +1,10 @@
 """Finds points with a free place: new ones if the adapter can create them, and else the servers' own."""
 
 from collections import defaultdict
+from collections.abc import Collection
 from dataclasses import replace
 from datetime import date, datetime, timedelta
+from math import inf
 from typing import Any
 
 from sim.errors import TargetError
@@ -17,6 +19,8 @@ EXISTING_MAX = 500
 _FIRST_DAY = 2
 _LAST_DAY = 90
 _SATURDAY = 5
+_OFFERED_MAX = 100
+"""Most points of an owner among which the stops of trips are chosen. The number of pairs grows with its square."""
 
 
 class Supply:
@@ -35,11 +39,33 @@ class Supply:
         """By owner: the last day of which its points were added."""
         self._first_day = _weekday_after(datetime.now().astimezone().date() + timedelta(_FIRST_DAY - 1))
         self._offered: dict[str, list[Point]] = {}
+        self._set_aside: dict[str, int] = {}
+        """By owner: the number of free points that are kept for later phases."""
 
     @property
     def is_scarce(self) -> bool:
         """Whether each point can be used only once."""
         return self._adapter.create is None and self._adapter.cancel is None and not self._adapter.has_windows
+
+    def free_count(self, owner: str) -> float:
+        """Return how many more points an owner can hand out. That is infinite if points can be created or cancelled."""
+        if self._adapter.create is not None or self._adapter.cancel is not None:
+            return inf
+        return len(self._free(owner)) + len(self._days_left(owner)) * len(self._offered[owner])
+
+    def set_aside(self, share: float) -> None:
+        """Keep a share of each owner's free points for later phases, if the points can run out."""
+        counts = {owner: self.free_count(owner) for owner in self.existing}
+        self._set_aside = {owner: int(share * free) for owner, free in counts.items() if free < inf}
+
+    def has_spare(self, owner: str, count: int = 1) -> bool:
+        """Whether an owner has that many free points besides those that are set aside."""
+        return self.free_count(owner) - count >= self._set_aside.get(owner, 0)
+
+    def use_last(self, point: Point) -> None:
+        """Hand out an existing point only after all others of its owner."""
+        self.existing[point.owner].remove(point)
+        self.existing[point.owner].append(point)
 
     async def create(self, target: str) -> Point:
         """Ask for a point with a new name. Its ``creation`` says whether it exists."""
@@ -103,36 +129,74 @@ class Supply:
         self.existing[owner] += points
         self._servers.points += points
 
-    def _add_day(self, owner: str) -> bool:
-        """Offer an owner's points on a further day. False: there is none."""
-        day = _weekday_after(self._days[owner]) if owner in self._days else self._first_day
-        if not self._adapter.has_windows or (day - self._first_day).days > _LAST_DAY - _FIRST_DAY:
+    def _days_left(self, owner: str) -> list[date]:
+        """Return the days on which an owner's points can still be offered. Without time windows, there are none."""
+        days = (self._first_day + timedelta(later) for later in range(_LAST_DAY - _FIRST_DAY + 1))
+        last_used = self._days.get(owner, date.min)
+        return [day for day in days if self._adapter.has_windows and day.weekday() < _SATURDAY and day > last_used]
+
+    def add_day(self, owners: Collection[str]) -> bool:
+        """Offer the existing points of some owners on a further day, the same for all. False: there is no such day."""
+        days = min(map(self._days_left, owners), key=len)
+        if not days or self._adapter.create is not None:
             return False
-        self._days[owner] = day
-        self._add(owner, [replace(point, day=day, bookings=[]) for point in self._offered[owner]])
+        for owner in owners:
+            self._days[owner] = days[0]
+            self._add(owner, [replace(point, day=days[0], bookings=[]) for point in self._offered[owner]])
         return True
 
     async def take(self, owner: str, count: int = 1) -> list[Point]:
         """Return that many points, or as many as there are."""
         if self._adapter.create is not None:
-            points = []
-            for _ in range(count):
-                point = await self.create(owner)
-                if point.creation is None or not point.creation.is_accepted:
-                    break
-                points.append(point)
-            return points
+            return await self._create_some(owner, count)
+        chosen = (await self._find_free(owner, count))[:count]
+        self.existing[owner] = [point for point in self.existing[owner] if point not in chosen] + chosen
+        return chosen
+
+    async def offer(self, owner: str, count: int) -> list[Point]:
+        """Return points to choose ``count`` from. The record tells exactly how many of their places are taken."""
+        if self._adapter.create is not None:
+            return await self._create_some(owner, count)
+        return self.certainly_free(owner) if await self._find_free(owner, count) else []
+
+    def certainly_free(self, owner: str) -> list[Point]:
+        """Return existing points of an owner that have a free place by the record, and no booking without a decision."""
+        return [point for point in self._free(owner) if point.is_certain][-_OFFERED_MAX:]
+
+    def full_points(self, owner: str) -> list[Point]:
+        """Return existing points of an owner whose places this run holds."""
+        existing = (point for point in self._servers.points if point.owner == owner and point.creation is None)
+        return [point for point in existing if len(point.holders()) == point.room][-_OFFERED_MAX:]
+
+    def was_free(self, point: Point) -> bool:
+        """Whether nobody held a place of a point before the run, as far as bookings tell.
+
+        An existing point counts as free if the run has filled that point, or every point that has refused a driver.
+        """
+        if point.creation is not None or point.was_filled:
+            return True
+        return not any(map(_has_other_holders, self._servers.points))
+
+    async def _create_some(self, owner: str, count: int) -> list[Point]:
+        points = []
+        for _ in range(count):
+            point = await self.create(owner)
+            if point.creation is None or not point.creation.is_accepted:
+                break
+            points.append(point)
+        return points
+
+    async def _find_free(self, owner: str, count: int) -> list[Point]:
+        """Return an owner's existing points with a free place. Days are added until there are ``count``."""
         if self._adapter.has_lists:
             listed = await self._servers.read_list(owner, self.existing[owner])
             if not listed.is_accepted:
                 return []
             self.existing[owner] = [point for point in self.existing[owner] if _is_listed_free(listed, point)]
         free = self._free(owner)
-        while len(free) < count and self._add_day(owner):
+        while len(free) < count and self.add_day([owner]):
             free = self._free(owner)
-        chosen = free[:count]
-        self.existing[owner] = [point for point in self.existing[owner] if point not in chosen] + chosen
-        return chosen
+        return free
 
     def _free(self, owner: str) -> list[Point]:
         return [point for point in self.existing[owner] if len(point.holders()) < point.room]
@@ -168,6 +232,13 @@ def _is_listed_free(listed: Call, point: Point) -> bool:
         point.taken_before = max(0, shown[0])
         point.is_doubtful |= len(shown) > 1
     return Reading.of(listed, point).is_right
+
+
+def _has_other_holders(point: Point) -> bool:
+    """Whether a point has refused a driver although the run has never filled it. A trip's refusal may have other causes."""
+    if any(call.function == "trip" for call in point.bookings):
+        return False
+    return any(call.is_refused for call in point.bookings) and not point.was_filled
 
 
 def _weekday_after(day: date) -> date:

@@ -158,6 +158,8 @@ class _Trial:
         if call is None:
             bench.untested.append(f"the points of {target}: it has no free one")
             return
+        if call.is_crashed:
+            raise await self._server_error(call)
         if not _decided(call).is_accepted:
             raise self._error(call, "the reservation of a free point")
         bench.tried[target] = call.points[0]
@@ -199,7 +201,7 @@ class _Trial:
             if not points:
                 break
             call = await self._reserve(points[0], target)
-            if not call.is_refused:
+            if not call.is_refused or "Location" in call.last.headers:  # such a redirect may follow a grant
                 return call
             refused.append(call)
             self._supply.drop(points[0])
@@ -269,10 +271,23 @@ class _Trial:
         seed.reserve_forms[pair] = calls[call]
         return call
 
+    async def _server_error(self, call: Call) -> TargetError:
+        """Return the error for a reservation that got status 500. A list may show that the server has stored it."""
+        point = call.points[0]
+        # A server may close the connection after its failure. ``watch`` then reads the list again.
+        if self._adapter.has_lists and (await self._servers.watch(point.owner, point, _SHOWN_S)).is_taken:
+            reason = "the server has stored this reservation, and has then failed; its log should show the exception"
+            return TargetError(f"{call.write}\n{reason}")
+        return self._error(call, "the reservation of a free point")
+
     def _error(self, call: Call, expected: str) -> TargetError:
         last = call.last
         if not last.status:
             reason = "is the server running, and is this its port?"
+        elif last.status == 500:
+            reason = (
+                f"the server has failed; its log should show the exception. If the request is wrong, {self._advice}"
+            )
         elif last.is_redirect and self._seed:
             reason = "redirects are not followed; give the address of the API itself as --target, without a page such as /docs"
         elif last.is_redirect:

@@ -34,6 +34,8 @@ class Step:
     """Since the diagram's first step; None: only its place in the order is known."""
     is_inferred: bool = True
     """False: the history has this time."""
+    is_violation: bool = False
+    """Whether this step breaks the promise."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,6 +52,16 @@ class Bar:
 
 
 @dataclass(frozen=True, slots=True)
+class BookedWindow:
+    """A time window of a double booking. Its ends are in any one unit of time."""
+
+    words: str
+    """The driver, and the window's times."""
+    start: int
+    end: int
+
+
+@dataclass(frozen=True, slots=True)
 class Diagram:
     """A race, a trip or a violation."""
 
@@ -62,6 +74,8 @@ class Diagram:
     lanes: list[Lane]
     steps: list[Step]
     bars: list[Bar]
+    windows: list[BookedWindow] = field(default_factory=list)
+    """The overlapping windows of a double booking."""
 
 
 @dataclass(slots=True)
@@ -69,6 +83,7 @@ class Draft:
     """Collects steps in any order. Those at the same time keep the order in which they were added."""
 
     lanes: list[Lane]
+    windows: list[BookedWindow] = field(default_factory=list)
     _steps: list[tuple[int, Step]] = field(default_factory=list)
     _bars: list[Bar] = field(default_factory=list)
 
@@ -95,4 +110,4 @@ class Draft:
             for at_ns, step in (self._steps[number] for number in order)
         ]
         bars = [replace(bar, first=place[bar.first], last=place[bar.last]) for bar in self._bars]
-        return Diagram(kind, title, summary, begin_ns / 1e9, self.lanes, steps, bars)
+        return Diagram(kind, title, summary, begin_ns / 1e9, self.lanes, steps, bars, self.windows)

@@ -13,7 +13,7 @@ _Text = Annotated[str, Field(min_length=1, max_length=1_000)]
 class StartedServer(ScenarioModel):
     """A server that the run starts, kills and ends."""
 
-    url: Annotated[str, Field(pattern=r"^https?://[^\s@?#]+$", max_length=1_000)]
+    url: Annotated[str, Field(pattern=r"^(https?|tcp)://[^\s@?#]+$", max_length=1_000)]
     """Its address, as for `--target`."""
     start: _Text
     """Shell command that runs it in the foreground, and keeps its data. It is run with your rights."""

@@ -2,6 +2,7 @@
 
 import asyncio
 from collections import Counter
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from datetime import datetime
 from pathlib import Path
@@ -44,6 +45,17 @@ async def cancel(http, point, driver):
 async def trip(http, points, driver):
     return driver if (await http.post(f"/trips/{driver}", json=points)).ok else None
 """,
+    "window-trip": """
+async def trip(http, points, driver, start, end):
+    return driver if (await http.post(f"/trips/{driver}", json=points, params={"window": f"{start}/{end}"})).ok else None
+""",
+    "is-route": """
+def is_route(first, second):
+    return int(second) == (int(first) + 7) % 12
+""",
+    "refusals": """
+REFUSALS = [503]
+""",
     "login": """
 async def login(http, driver):
     await http.post("/login", data={"user": driver, "word": "plum-lantern"}, follow_redirects=True)
@@ -77,6 +89,8 @@ class Bays:
     fault: str = ""
     peer: "Bays | None" = None
     needs_login: bool = False
+    refusal: int = 409
+    joins: Callable[[str, str], bool] = lambda _first, _second: True
     holders: dict[str, dict[str, tuple]] = field(default_factory=dict)
     logins: list[str] = field(default_factory=list)
     _hashing: asyncio.Lock = field(default_factory=asyncio.Lock)
@@ -145,13 +159,13 @@ class Bays:
         await self.take_locks("reserve", "cancel")
         if not self.is_free(bay, window) and self.fault != "no-check":
             await asyncio.sleep(3_600 * (self.fault == "ignores-losers"))
-            return web.Response(status=409)
+            return web.Response(status=self.refusal)
         if self.fault == "race":
             await asyncio.sleep(0.5)
         self.hold(bay, driver, window)
         if self.fault == "loses-responses" and len(self.holders) > 2 and len(self.holders) % 2:
             request.transport.abort()
-        return web.Response(status=201)
+        return web.Response(status=500 if self.fault == "fails-after-storing" else 201)
 
     async def take_locks(self, own, other):
         if self.fault == "two-lock-orders":
@@ -168,6 +182,11 @@ class Bays:
             asyncio.get_running_loop().call_later(0.2, holders.pop, driver, None)
         else:
             holders.pop(driver, None)
+        if self.fault == "tidies-up-before-responding":
+            await asyncio.sleep(0.3)
+            holders.clear()
+        if self.fault == "tidies-up-after-responding":
+            asyncio.get_running_loop().call_later(0.3, holders.clear)
         return web.Response(status=204)
 
     async def reserve_any(self, request):
@@ -181,8 +200,12 @@ class Bays:
 
     async def trip(self, request):
         stops = [(self if bay in self.places else self.peer, bay) for bay in await request.json()]
-        is_free = all(owner.is_free(bay) for owner, bay in stops)
+        if not self.joins(*await request.json()):
+            return web.Response(status=400)
+        window = tuple(map(datetime.fromisoformat, request.query["window"].split("/"))) if request.query else ()
+        is_free = all(owner.is_free(bay, window) for owner, bay in stops)
         for owner, bay in stops:
-            if is_free or (self.fault == "undoes-only-at-home" and owner is not self and owner.is_free(bay)):
-                owner.hold(bay, request.match_info["driver"])
-        return web.Response(status=201 if is_free else 409)
+            is_kept = self.fault == "keeps-stops" or (self.fault == "undoes-only-at-home" and owner is not self)
+            if is_free or (is_kept and owner.is_free(bay, window)):
+                owner.hold(bay, request.match_info["driver"], window)
+        return web.Response(status=201 if is_free else self.refusal)

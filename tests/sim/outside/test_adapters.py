@@ -152,8 +152,8 @@ def test_a_driver_whose_result_page_failed_signs_in_anew() -> None:
 def test_bookings_that_a_sign_in_has_spread_are_no_race() -> None:
     write_scenario("create taken inner-login", "crowd: 2")
     said = race(Bays(fault="slow-login", needs_login=True), scenario="bays.yaml", more=("--set", "race.points=1"))
-    assert said.code == 0 and "one after the other" in said.err
-    assert Check.ONE_WINNER in with_verdict("NO DATA") and "0 of 2 bookings overlapped" in report()["sentence"]
+    assert said.code == 3 and "one after the other" in said.err
+    assert Check.ONE_WINNER in with_verdict("NO DATA") and "move that into login" in report()["sentence"]
     assert "plum-lantern" not in Path("out/history.jsonl").read_text()
 
 

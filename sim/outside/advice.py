@@ -1,0 +1,69 @@
+"""The usual cause of each kind of violation, and its remedy."""
+
+from typing import NamedTuple
+
+from sim.outside.checks import Check
+
+
+class Advice(NamedTuple):
+    """What to look for in a server that has broken a promise."""
+
+    cause: str
+    remedy: str
+
+
+ADVICE = {
+    Check.CHECKED: Advice(
+        "The server stores a booking without looking for one that conflicts with it, or its comparison misses a case.",
+        "Refuse a booking of a full point with status 409. Two time windows conflict if each begins before the other ends.",
+    ),
+    Check.ONE_WINNER: Advice(
+        "The server checks that the point is free, and stores the booking in a second step. Another request passes the check "
+        "between the two steps. With several servers, each may decide by its own copy of the point.",
+        "Make check and write one step: a conditional UPDATE or a unique constraint in the database, or one lock around both "
+        "if there is only one process. Let only the point's owner decide.",
+    ),
+    Check.RELEASED_ONCE: Advice(
+        "A timer, a clean-up or a repeated message frees the point again, without looking at who holds the point by then.",
+        "Free a place only if the cancelled reservation still holds it: compare the reservation's id in the same step.",
+    ),
+    Check.NO_HANG: Advice(
+        "Two requests take the same locks in different orders, or an exception leaves a lock held or ends the process.",
+        "Take locks in one order, release them in a with or finally block, and hold none while waiting for another server. "
+        "The server's log may show an exception.",
+    ),
+    Check.DURABLE: Advice(
+        "Bookings are only in memory, are written after the response, or are in a file that a crash leaves half written. "
+        "If the server didn't start again, its log says why.",
+        "Commit each booking to a database before the response. Replace a file by renaming a complete new one, and don't "
+        "reset the data at the start.",
+    ),
+    Check.WHOLE_TRIPS: Advice(
+        "The server books a trip's stops one after the other, and doesn't undo the earlier stops when a later one is full.",
+        "Book all stops in one transaction. Across servers, first hold every stop, and then confirm all or release all.",
+    ),
+    Check.WHOLE_AFTER_CRASH: Advice(
+        "The server that coordinates a trip keeps the trip's progress only in memory, so nobody undoes a stop after a crash.",
+        "Store the trip before its first stop is booked. At each start, complete or undo the trips that are unfinished.",
+    ),
+    Check.FAIR_REFUSAL: Advice(
+        "Every request gives way when it sees another request, or a lock is not released after a refusal.",
+        "Let a request wait for the lock or try again, and refuse a driver only if the point is booked.",
+    ),
+    Check.LISTED: Advice(
+        "The list comes from a cache or from another table, or a concurrent write has overwritten the booking.",
+        "Build the list from the data that decides bookings, and commit a booking before the response.",
+    ),
+    Check.SYNCED: Advice(
+        "A change is not sent to the other servers, or its message is lost and never repeated.",
+        "Send every change, and compare the lists with the owner's from time to time. If they are only slow, raise race.sync_s.",
+    ),
+    Check.FREED: Advice(
+        "The cancellation ends the reservation, but leaves the point's flag or counter, or the check counts cancelled reservations.",
+        "Free the place in the transaction that ends the reservation. Check that the adapter's cancel names the right one.",
+    ),
+    Check.NO_CRASH: Advice(
+        "The database rejects the second booking or is locked, and the server doesn't catch that exception.",
+        "Catch the exception, which the server's log shows, roll back, and respond with status 409.",
+    ),
+}

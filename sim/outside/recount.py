@@ -1,0 +1,44 @@
+"""Counts the taken places of a point by booking the free ones. That replaces a list, where the adapter has none."""
+
+import asyncio
+import time
+from collections.abc import Iterable
+from http import HTTPStatus
+
+from sim.outside.record import Call, Point, Reading
+from sim.outside.trial import Bench
+
+_TRIES = 4
+
+
+async def recount_stops(trips: Iterable[Call], bench: Bench, within_s: float = 0) -> list[Reading]:
+    """Count the taken places of the trips' stops, except of stops that are certainly full."""
+    stops = dict.fromkeys(stop for trip in trips for stop in trip.points)
+    return [await _recount(stop, bench, within_s) for stop in stops if len(stop.holders()) < stop.room]
+
+
+async def _recount(point: Point, bench: Bench, within_s: float) -> Reading:
+    """Book a point's places one after the other, and cancel them again.
+
+    A place that should be free is tried again for ``within_s``, because a server may undo a trip after its response.
+    """
+    servers = bench.servers
+    holders = point.holders()
+    most = point.most_holders()
+    until_s = time.perf_counter() + within_s
+    granted: list[Call] = []
+    while True:
+        call = await servers.book(Call("reserve", point.owner, [point], servers.new_driver()))
+        if call.is_accepted:
+            granted.append(call)
+        taken = point.room - len(granted)
+        if call.is_refused and taken > most and call.sent_s < until_s:
+            await asyncio.sleep(within_s / _TRIES)
+        elif not call.is_accepted or taken == len(holders):
+            break
+    await servers.release(granted)
+
+    is_full = call.is_refused and call.last.status != HTTPStatus.UNAUTHORIZED and bench.supply.was_free(point)
+    is_counted = (call.is_accepted or is_full) and not servers.chooses_points
+    point.is_doubtful |= taken > most
+    return Reading(call, point, range(taken, taken + 1) if is_counted else None, holders, most)
