@@ -117,6 +117,8 @@ class Drivers:
     """Mean number of vehicles that took energy, per bucket of ``timeline``."""
     idle: list[float] = field(default_factory=list)
     """The same of vehicles that had their energy and were still plugged in; empty in files of older versions."""
+    start_refusals: dict[str, int] = field(default_factory=dict)
+    """Vehicles with the outcome ``refused_at_start`` by the error that they got, the most frequent first."""
 
 
 def drivers(
@@ -146,6 +148,7 @@ def drivers(
         under_way=mean_number(((each.decided_ms, each.ended_ms) for each in times), *buckets),
         charging=mean_number((session for point in use.values() for session in point.charging), *buckets),
         idle=mean_number((interval for point in use.values() for interval in point.idle), *buckets),
+        start_refusals=dict(outcomes.start_refusals.most_common()),
     )
 
 

@@ -1,13 +1,14 @@
-"""Requests to reserve over time by outcome, and the latency heatmap."""
+"""Requests to reserve over time by outcome, and their latency: as percentiles and as a heatmap."""
 
 from array import array
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Sequence
 from dataclasses import dataclass, field
 from math import ceil, floor, log10
 
 from sim.measure.columns import BOOKINGS, TIMEOUTS, Operations, Outcome
 from sim.measure.recording import Recording
+from sim.statistics.samples import percentile
 
 _WIDTHS_S = (0.1, 0.5, 1, 2, 5, 10, 30, 60, 300, 600, 1_800, 3_600, 10_800, 43_200, 86_400, 604_800)
 _BUCKETS_MAX = 200
@@ -161,3 +162,48 @@ def heatmap(recording: Recording, kind: str) -> Heatmap | None:
         cells=[(column, row - lowest, count) for (column, row), count in sorted(counts.items())],
         most=max(counts.values()),
     )
+
+
+_PERCENTILE_COLUMNS = 40
+"""Most columns of the percentiles over time. With more, a column would have too few requests for its p99."""
+
+
+@dataclass(frozen=True, slots=True)
+class LatencyColumn:
+    """Percentiles of the latency of the completed requests that were intended for one period, by nearest rank."""
+
+    from_s: float
+    """Start of the period in the history's time."""
+    count: int
+    p50_ms: float
+    p95_ms: float
+    p99_ms: float
+
+
+@dataclass(frozen=True, slots=True)
+class LatencyOverTime:
+    """Percentiles of the latency from the intended time, period by period."""
+
+    kind: str
+    """Kind of request."""
+    column_s: float
+    """Length of a period in the history's time."""
+    columns: list[LatencyColumn]
+    """The periods that have a completed request, in order."""
+
+
+def latency_over_time(recording: Recording, kind: str) -> LatencyOverTime | None:
+    """Return the percentiles of one kind of request over time; None if no such request was completed."""
+    operations = recording.operations
+    width_s = bucket_width_s(recording.duration_s * _BUCKETS_MAX / _PERCENTILE_COLUMNS)
+    took_ms: defaultdict[int, list[float]] = defaultdict(list)
+    for row in operations.rows_of(kind):
+        if operations.done_ns[row] >= 0:
+            column = max(0, operations.intended_ns[row]) // round(width_s * 1e9)
+            took_ms[column].append((operations.done_ns[row] - operations.intended_ns[row]) / 1e6)
+    columns = []
+    for column, times_ms in sorted(took_ms.items()):
+        times_ms.sort()
+        percentiles_ms = (percentile(times_ms, share) for share in (0.5, 0.95, 0.99))
+        columns.append(LatencyColumn(column * width_s, len(times_ms), *percentiles_ms))
+    return LatencyOverTime(kind, width_s, columns) if columns else None

@@ -199,6 +199,8 @@ class VehicleOutcomes:
         self._too_expensive = array("b")
         self.limited_by: defaultdict[str, Counter[str]] = defaultdict(Counter)
         """For each key that limited visits: the number of vehicles by class."""
+        self.start_refusals: Counter[str] = Counter()
+        """Vehicles with a reservation that could not plug in, by the error that they got."""
         self.full_ms: dict[tuple[str, int], int] = {}
         """When a vehicle that stayed plugged in had its energy, by the session's point and start."""
 
@@ -210,6 +212,8 @@ class VehicleOutcomes:
         keys = value.get("limited_by", ())
         satisfied = is_served and is_satisfied(value["energy_wh"], value.get("wanted_wh", 0))
         sums.satisfied += satisfied
+        if value["fate"] == "refused_at_start":
+            self.start_refusals[value.get("error") or ""] += 1
         for key in keys:
             self.limited_by[key][class_name] += 1
         for point, started_ms, full_ms in value.get("full", ()):

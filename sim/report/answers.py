@@ -20,6 +20,7 @@ from sim.report.wording import (
     count,
     duration,
     listed,
+    meaning_of,
     milliseconds,
     moment,
     request_name,
@@ -43,6 +44,13 @@ OUTCOMES: Mapping[str, str] = {
     UNFINISHED: "had not finished when the run ended",
 }
 """What became of a driver, by the outcome's name."""
+_START_REFUSALS = {
+    "owner-unreachable": "arrived while the charger's server was down or cut off",
+    "reservation-over": "found that their reservation had lapsed",
+    "point-occupied": "found the previous car still plugged in",
+    "point-unavailable": "found the charger out of service",
+}
+"""Why a driver with a reservation could not plug in, by the node's error."""
 MISSED = "MISSED"
 """A limit that doesn't hold, and that the run doesn't fail by."""
 _DAYS_MAX = 14
@@ -58,6 +66,15 @@ def is_about_servers(report: Report) -> bool:
 def outcome_words(name: str) -> str:
     """Return what became of the drivers with this outcome."""
     return OUTCOMES.get(name, name.replace("_", " "))
+
+
+def start_refusal_words(report: Report) -> str:
+    """Return why drivers with a reservation could not plug in; empty if all of them could."""
+    causes = []
+    for error, number in report.drivers.start_refusals.items():
+        cause = _START_REFUSALS.get(error) or f"got the error “{meaning_of(error) or error or 'unknown'}”"
+        causes.append(f"{number:,} {cause}")
+    return f"Of the drivers who could not plug in, {listed(causes)}." if causes else ""
 
 
 def shortage(report: Report) -> list[str]:
@@ -289,15 +306,30 @@ def _about_promises(report: Report) -> Iterator[Reason]:
     if report.explanation == NOTHING_DECIDED:
         yield Reason(INVALID, NOTHING_DECIDED)
         return
-    kept = [name for name, promise in report.promises.items() if promise.verdict == PASS]
+    kept = _kept_promises(report)
+    untested = untested_sentence(report)
     if kept:
         examples = listed(_kept_words(name, report.promises[name]) for name in kept[:2])
-        promises = "The promise that was checked was kept" if len(kept) == 1 else f"{len(kept)} promises were kept"
+        promises = "The promise that was tested was kept" if len(kept) == 1 else f"{len(kept)} promises were kept"
         yield Reason(PASS, f"{promises}." if report.verdict == FAIL else f"{promises}: {examples}.")
-        if untested := untested_sentence(report):
-            yield Reason(NO_DATA, untested)
-    elif not any(promise.verdict == FAIL for promise in report.promises.values()):
+    if untested:
+        yield Reason(NO_DATA, untested)
+    if not kept and not untested and not broken_promises(report):
         yield Reason(INVALID, "No promise could be checked.")
+
+
+def _kept_promises(report: Report) -> list[str]:
+    """Return the names of the promises that were put to the test, and were kept."""
+    return [name for name, promise in report.promises.items() if promise.shown_verdict == PASS]
+
+
+def explanation_words(report: Report) -> str:
+    """Return the verdict's explanation for the page. Unlike the one in ``report.json``, it claims no untested promise."""
+    untested = untested_sentence(report)
+    if not untested or broken_promises(report) or report.verdict == INVALID:
+        return report.explanation
+    kept = listed(_kept_words(name, report.promises[name]) for name in _kept_promises(report))
+    return f"{sentence(kept)} {untested}" if kept else untested
 
 
 def _kept_words(name: str, promise: Promise) -> str:

@@ -34,7 +34,7 @@ from sim.measure.recording import OnLines, Recording
 from sim.measure.run_metadata import INVALID, PASS, VIRTUAL, generator_health
 from sim.measure.simulated_latency import has_fixed_latency
 from sim.measure.staleness import refused_by_view, staleness, staleness_figures
-from sim.measure.timeline import heatmap, timeline
+from sim.measure.timeline import heatmap, latency_over_time, timeline
 from sim.report.balance import balance_problems
 from sim.report.challenges import with_challenges
 from sim.report.control import read_control
@@ -142,6 +142,7 @@ def report_of(files: RunFiles, audit: Mapping[str, Any], *, optimum: bool = True
         operations=table,
         latency_ms=latencies(timed),
         heatmap=heatmap(recording, main_booking(table)) if recording.begin.has_nodes else None,
+        latency_over_time=latency_over_time(recording, main_booking(table)) if recording.begin.has_nodes else None,
         ways=latency_breakdown(timed),
         slowest=slowest(timed),
         timeline=series,

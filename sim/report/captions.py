@@ -237,12 +237,20 @@ def queues_caption(report: Report) -> str:
     return _title("Waiting time in mailboxes", *figures)
 
 
+def percentiles_caption(report: Report) -> str:
+    """Title the percentiles of the latency over time."""
+    assert report.latency_over_time is not None
+    highest_ms = max(column.p99_ms for column in report.latency_over_time.columns)
+    kind = request_name(report.latency_over_time.kind)
+    return _title("Latency over time", kind, f"highest p99 {milliseconds(highest_ms)} ms")
+
+
 def heatmap_caption(report: Report) -> str:
-    """Title the latency over time."""
+    """Title the heatmap of the latency."""
     assert report.heatmap is not None
     kind = report.heatmap.kind
     slowest_ms = report.latency_ms[kind][ALL].from_intended.max
-    return _title("Latency over time", request_name(kind), f"max {milliseconds(slowest_ms)} ms")
+    return _title("Latency of all requests", request_name(kind), f"max {milliseconds(slowest_ms)} ms")
 
 
 def ways_caption(report: Report) -> str:

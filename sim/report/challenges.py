@@ -4,9 +4,9 @@ from sim.measure.columns import Operations
 from sim.measure.exchanges import BUSY
 from sim.measure.race_count import Races
 from sim.measure.recording import Recording
-from sim.measure.run_metadata import NO_DATA, PASS, VIRTUAL
+from sim.measure.run_metadata import NO_DATA, VIRTUAL
 from sim.report.model import Report
-from sim.report.verdict import PROMISES, Challenge, Promise
+from sim.report.verdict import NOT_TESTED, PROMISES, Challenge, Promise
 from sim.report.wording import listed
 from sim.scenario.modes import is_ignored
 
@@ -92,7 +92,7 @@ def challenge_words(promise: Promise, mode: str) -> str:
 
 def untested_sentence(report: Report) -> str:
     """Return which promises passed although nothing put them to the test; empty if there are none."""
-    untested = [name for name, promise in report.promises.items() if promise.verdict == PASS and promise.is_untested]
+    untested = [name for name, promise in report.promises.items() if promise.shown_verdict == NOT_TESTED]
     if len(untested) == 1:
         untested = [f"{untested[0]} “{PROMISES[untested[0]].title}”"]
-    return f"Nothing put {listed(untested)} to the test." if untested else ""
+    return f"Not tested: {listed(untested)}." if untested else ""

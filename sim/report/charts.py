@@ -15,12 +15,13 @@ from sim.report import captions, wording
 from sim.report.answers import is_about_servers
 from sim.report.captions import WAY_PARTS
 from sim.report.figures.canvas import NARROW, WIDE, joined
-from sim.report.figures.demand import demand_figure, rate_of, small_strips
+from sim.report.figures.demand import demand_figure, rate_of, small_strips, strips_figure
 from sim.report.figures.distribution import heatmap_figure, lorenz_figure
 from sim.report.figures.drivers import not_charging, vehicles_figure, waiting_histogram
 from sim.report.figures.latency import latency_figure, limit_marks, nines_of, range_of
 from sim.report.figures.occupancy import occupancy_figure
 from sim.report.figures.over_time import staleness_figure, waiting_figure
+from sim.report.figures.percentiles import percentiles_figure
 from sim.report.model import Report
 from sim.report.wording import moment
 from sim.scenario.limits import parse_limit
@@ -34,10 +35,10 @@ _BESIDE_POWER = 2
 """Runs with sites have one or two charts of power among their answers."""
 _SITES_MAX = 12
 """Rows up to which the bars by site are no taller than a chart."""
-_OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "heatmap")
+_OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "percentiles")
 _OF_SITES = ("connections", "vehicles", "waiting", "sites")
-_OF_SERVERS = ("demand", "heatmap", "ways")
-_OF_BOTH = ("vehicles", "demand", "heatmap")
+_OF_SERVERS = ("demand", "percentiles", "ways")
+_OF_BOTH = ("vehicles", "demand", "percentiles")
 
 
 def chart_data(report: Report) -> Markup:
@@ -58,16 +59,13 @@ def _data(report: Report) -> dict[str, Any]:
     rate = rate_of(series)
     charts: dict[str, Any] = {}
     if report.bookings.offered:
-        outcomes = [(outcome.word, series.counts(outcome), outcome.word) for outcome in Outcome]
-        parts = [(strip.words, strip.counts, strip.fill) for strip in small_strips(report)]
-        for name, shown in (("demand", outcomes), ("parts", parts)):
-            lines = [
-                {"name": words, "ink": ink, "values": [round(count * rate.factor, _DIGITS) for count in counts]}
-                for words, counts, ink in shown
-                if any(counts)
-            ]
-            if lines:
-                charts[name] = {"unit": f"per {rate.per}", "series": lines}
+        outcomes = {outcome.word: series.counts(outcome) for outcome in Outcome}
+        lines = [
+            {"name": word, "ink": word, "values": [round(count * rate.factor, _DIGITS) for count in counts]}
+            for word, counts in outcomes.items()
+            if any(counts)
+        ]
+        charts["demand"] = {"unit": f"per {rate.per}", "series": lines}
     if any(report.drivers.under_way):
         vehicles = (
             ("charging", "charging", report.drivers.charging),
@@ -107,11 +105,12 @@ def drawings(report: Report) -> Mapping[str, object]:
         "vehicles": _vehicles(report),
         "histogram": _histogram(report),
         "demand": _demand(report),
-        "strips": small_strips(report) if report.bookings.offered else [],
+        "strips": _strips(report),
         "curves": _curves(report),
         "curve_outcomes": {outcome for pairs in report.latency_ms.values() for outcome in pairs},
         "has_marks": any(limit_marks(report.slo, name) for name in report.latency_ms),
         "occupancy": _occupancy(report),
+        "percentiles": _percentiles(report),
         "heatmap": _heatmap(report),
         "staleness": _staleness(report),
         "waiting": _waiting(report),
@@ -138,6 +137,14 @@ def _histogram(report: Report) -> Markup:
         return Markup("")
     label = f"{captions.waiting_caption(report)}. The section Drivers has the figures by class."
     return joined(waiting_histogram(found, size, label) for size in (WIDE, NARROW))
+
+
+def _percentiles(report: Report) -> Markup:
+    latency = report.latency_over_time
+    if latency is None:
+        return Markup("")
+    label = f"{captions.percentiles_caption(report)}. The section Latency has the percentiles of the whole run."
+    return joined(percentiles_figure(report, latency, size, label) for size in (WIDE, NARROW))
 
 
 def _heatmap(report: Report) -> Markup:
@@ -199,6 +206,14 @@ def _demand(report: Report) -> Markup:
     return joined(demand_figure(report, size, label) for size in (WIDE, NARROW))
 
 
+def _strips(report: Report) -> Markup:
+    strips = small_strips(report) if report.bookings.offered else []
+    if not strips:
+        return Markup("")
+    label = f"Requests to reserve over time: {wording.listed(strip.words for strip in strips)}."
+    return joined(strips_figure(report, strips, size, label) for size in (WIDE, NARROW))
+
+
 def _occupancy(report: Report) -> Markup:
     if not report.occupancy.rows:
         return Markup("")
@@ -235,7 +250,7 @@ def first_charts(report: Report) -> list[str]:
         "sites": 1 < len(report.drivers.sites) <= _SITES_MAX,
         "hours": len(report.service_by_hour) > 1,
         "demand": report.bookings.offered > 0,
-        "heatmap": report.heatmap is not None,
+        "percentiles": report.latency_over_time is not None,
         "ways": bool(report.ways),
     }
     are_stations_load = report.stations is not None and (is_about_servers(report) or not report.run.vehicles)

@@ -305,6 +305,8 @@ def _answers(report: Report) -> Mapping[str, object]:
         "answers": asked,
         "is_broken": is_broken,
         "reasons": answers.reasons(report),
+        "explanation": answers.explanation_words(report),
+        "start_refusal_words": answers.start_refusal_words(report),
         "shortage": answers.shortage(report),
         "outage_words": answers.outage_words(report),
         "random_day": random_day(report.run),

@@ -8,6 +8,7 @@ from sim.measure.run_metadata import FAIL, PASS
 from sim.report.captions import first_faults
 from sim.report.model import Report
 from sim.report.power import peak_words
+from sim.report.verdict import NOT_TESTED
 from sim.report.wording import count, energy, milliseconds, request_name, share
 
 
@@ -58,9 +59,14 @@ def faults(report: Report) -> str:
 
 def verdicts(report: Report) -> str:
     """Return how many promises were kept and how many limits held."""
-    promises = Counter(promise.verdict for promise in report.promises.values())
+    promises = Counter(promise.shown_verdict for promise in report.promises.values())
     broken = f", {promises[FAIL]} broken" if promises[FAIL] else ""
-    kept = f"{count(promises[PASS], 'promise')} kept{broken}" if report.run.has_nodes else "no promises checked"
+    not_tested = f", {promises[NOT_TESTED]} not tested" if promises[NOT_TESTED] else ""
+    kept = (
+        f"{count(promises[PASS], 'promise')} kept{broken}{not_tested}"
+        if report.run.has_nodes
+        else "no promises checked"
+    )
     tested = [limit.verdict for limit in report.slo if limit.tested]
     untested = f", {len(report.slo) - len(tested)} not tested" if len(tested) < len(report.slo) else ""
     held = f"{tested.count(PASS)} of {count(len(report.slo), 'limit')} held{untested}"

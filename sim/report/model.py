@@ -25,7 +25,7 @@ from sim.measure.power import SitePower
 from sim.measure.race_count import Races
 from sim.measure.run_metadata import MODEL, VIRTUAL, Agreed, Gauge, GeneratorHealth, ProcessUse
 from sim.measure.staleness import RefusedByView, StalenessFigures
-from sim.measure.timeline import Heatmap, Timeline
+from sim.measure.timeline import Heatmap, LatencyOverTime, Timeline
 from sim.measure.vehicle_outcomes import ClassOutcomes, HourlyService, Service
 from sim.report.control import Control
 from sim.report.diagram import Diagram
@@ -225,6 +225,8 @@ class Report(BaseModel):
     """None: the run had no nodes, or the file is of an older version."""
     control: Control | None = None
     """With ``--control``: what the same drivers cause without concurrency control."""
+    latency_over_time: LatencyOverTime | None = None
+    """p50, p95 and p99 of the same requests as in ``heatmap``. None: there were none, or the file is of an older version."""
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""

@@ -3,7 +3,7 @@
 import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
-from itertools import islice
+from itertools import combinations, islice
 from string import ascii_uppercase
 from typing import Any, NamedTuple
 
@@ -19,9 +19,9 @@ from sim.measure.races import (
     trip_events,
     typical_trip,
 )
-from sim.report.diagram import Diagram, Draft, Lane, Step
+from sim.report.diagram import BookedWindow, Diagram, Draft, Lane, Step
 from sim.report.run_files import RunFiles
-from sim.report.verdict import Promise
+from sim.report.verdict import PROMISES, Promise
 from sim.report.wording import clock, count, duration, in_zone, listed, meaning_of, milliseconds, request_name
 
 _DIAGRAMS_MAX = 3
@@ -250,15 +250,25 @@ class _Writer:
         if not shown and not events:
             return None
         draft, letters = self._draft(shown, [event.node for event in events])
-        self._add_requests(draft, letters, shown, everybody)
+        double_booking = _double_booking(shown) if promise == "P1" else ()
+        self._add_requests(draft, letters, shown, everybody, double_booking[-1] if double_booking else None)
         times_ns = [self._add_event(draft, event, shown) for event in events]
         times_ns += [at_ns for each in shown for at_ns in (each.sent_ns, each.done_ns)]
         if promise in ("P2", "P4") and shown:  # what was acknowledged is lost in the next crash
             times_ns += [at_ns for at_ns, node in ends if node == shown[-1].decider and at_ns > shown[-1].sent_ns][:1]
         self._add_faults(draft, min(times_ns), max(times_ns), ends)
+        broken = f"{promise} “{PROMISES[promise].title}” is broken"
+        if double_booking:
+            drivers = [letters[granted.client] for granted in double_booking]
+            broken = f"Double booking: {listed(drivers)} both hold {double_booking[0].point}"
+            draft.windows = list(map(self._booked_window, drivers, double_booking))
+        draft.add(max(times_ns), Step(broken, [], "heading", is_violation=True), has_time=False)
         if len(everybody) > len(shown):
             summary += f" Drawn: the last {len(shown)} of the {len(everybody):,} requests that prove it."
         return draft.finish(promise, title, summary)
+
+    def _booked_window(self, driver: str, granted: Exchange) -> BookedWindow:
+        return BookedWindow(f"{driver}: {self._window(granted)}", granted.asked["start_ms"], granted.asked["end_ms"])
 
     def _events_of(self, violation: Mapping[str, Any]) -> list[JournalEvent]:
         """Return a violation's journal events; without any, the last one of each reservation and session that it names."""
@@ -281,8 +291,14 @@ class _Writer:
         return Draft(lanes + [Lane(node, is_node=True, slots=max(1, slots[node])) for node in nodes]), letters
 
     def _add_requests(
-        self, draft: Draft, letters: Mapping[str, str], shown: Sequence[Exchange], everybody: Sequence[Exchange]
+        self,
+        draft: Draft,
+        letters: Mapping[str, str],
+        shown: Sequence[Exchange],
+        everybody: Sequence[Exchange],
+        breaking: Exchange | None = None,
     ) -> None:
+        """Add the steps of the requests in ``shown``. ``breaking`` is the request whose grant breaks a promise."""
         sent = {}
         for each in sorted(shown, key=lambda each: each.sent_ns):
             text = f"{letters[each.client]} ({each.client}) asks {each.node} {self._wish(each)}"
@@ -296,11 +312,13 @@ class _Writer:
                 last = draft.add(each.done_ns, Step(text, [client], outcome=each.outcome, is_inferred=False))
             else:
                 decision = self._decision(each, letters, everybody)
-                last = self._add_stay(draft, each, client, slots[each.decider], decision)
+                last = self._add_stay(draft, each, client, slots[each.decider], decision, is_violation=each is breaking)
                 slots[each.decider] += 1
             draft.bar("client", client, 0, sent[id(each)], last)
 
-    def _add_stay(self, draft: Draft, each: Exchange, client: int, slot: int, decision: str) -> int:
+    def _add_stay(
+        self, draft: Draft, each: Exchange, client: int, slot: int, decision: str, *, is_violation: bool
+    ) -> int:
         """Add a request's arrival at the node that decides, the decision and the response; return the last step."""
         assert each.decider is not None
         letter = draft.lanes[client].name
@@ -316,7 +334,7 @@ class _Writer:
         if each.has_timing:
             has_waited = each.queue_ns >= _NOTICEABLE_NS
             text = f"After {_ms(each.queue_ns)}, {letter} {decision}" if has_waited else f"{letter} {decision}"
-            step = Step(text, [owner], outcome=outcome, slot=slot)
+            step = Step(text, [owner], outcome=outcome, slot=slot, is_violation=is_violation)
             decided = draft.add(each.arrived_ns + each.queue_ns, step)
             if has_waited:
                 draft.bar("queue" if strategy in ("mailbox", "") else "read", owner, slot, arrived, decided)
@@ -326,7 +344,9 @@ class _Writer:
             text = f"On disk after {_ms(each.write_ns)}{', lock released' if is_locked else ''}: {letter} is answered"
         status = str(each.completion["status"])
         emphasis = "response" if each.has_timing else "refusal"
-        left = draft.add(each.left_ns, Step(text, way[::-1], emphasis, outcome, status, slot))
+        left = draft.add(
+            each.left_ns, Step(text, way[::-1], emphasis, outcome, status, slot, is_violation=is_violation)
+        )
         if each.write_ns >= _NOTICEABLE_NS:
             draft.bar("write", owner, slot, decided, left)
         if is_locked:
@@ -403,6 +423,15 @@ class _Writer:
         for at_ns, node in [end for end in ends if end[1] in nodes and first_ns <= end[0] <= last_ns][-_SHOWN_MAX:]:
             text = f"The process of {node} ends; what is not on its disk is lost"
             draft.add(at_ns, Step(text, [nodes[node]], "fault", is_inferred=False))
+
+
+def _double_booking(requests: Sequence[Exchange]) -> tuple[Exchange, ...]:
+    """Return two granted requests whose windows on one point overlap, the later grant last; nothing if there are none."""
+    granted = sorted((request for request in requests if request.is_accepted), key=lambda request: request.left_ns)
+    pairs = combinations(granted, 2)
+    return next(
+        ((first, second) for first, second in pairs if first.point == second.point and first.overlaps(second)), ()
+    )
 
 
 def _ms(duration_ns: int) -> str:

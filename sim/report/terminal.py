@@ -28,7 +28,7 @@ from sim.report.captions import first_faults, longest_fault
 from sim.report.challenges import challenge_words
 from sim.report.model import Report
 from sim.report.random_day import random_day
-from sim.report.verdict import PROMISES, Promise, limit_value, promises_from, served_sentences, story_of
+from sim.report.verdict import NOT_TESTED, PROMISES, Promise, limit_value, promises_from, served_sentences, story_of
 from sim.report.wording import (
     NOTHING,
     count,
@@ -49,7 +49,7 @@ _TAKEOVERS_MAX = 10
 _OF_SITES = ("Site", "Satisfied", "Limit", "Peak", "15 min", "Energy cost")
 """The columns that fit a terminal."""
 _VIOLATIONS_MAX = 3
-_STYLES = {"PASS": "green", "FAIL": "red", "INVALID": "yellow", NO_DATA: "dim"}
+_STYLES = {"PASS": "green", "FAIL": "red", "INVALID": "yellow", NO_DATA: "dim", NOT_TESTED: "dim"}
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +68,8 @@ def print_report(report: Report, run_dir: Path, console: Console | None = None, 
     ``details``: print the tables, the assumptions and the evidence of violations before it.
     """
     console = console or Console()
+    if report.run.description:
+        _print(console, " ".join(report.run.description.split()), style="bold")
     if details:
         for section in _tables(report):
             _print_section(console, section)
@@ -204,9 +206,9 @@ def _last_lines(report: Report, run_dir: Path, details: bool) -> Iterator[str]:
     if run.mode == "ocpp" and report.stations is not None and report.stations.transactions:
         yield f"Energy: {folder.tables / 'transactions.csv'}"
     if not details:
-        keys = dict.fromkeys(note.key.rpartition(".")[2] for note in report.notes if not note.is_warning)
-        if keys and not broken_promises(report):
-            yield f"Assumptions, by their keys: {', '.join(keys)}"
+        assumptions = sum(not note.is_warning for note in report.notes)
+        if assumptions and not broken_promises(report):
+            yield f"The report lists {count(assumptions, 'assumption')} behind these figures."
         yield f"Details: recarga show {shlex.quote(str(run_dir))}"
     yield f"Report: {folder.report_html}"
 
@@ -220,7 +222,7 @@ def _lateness(report: Report) -> str:
 
 def _promises(promises: Mapping[str, Promise], mode: str) -> _Section:
     rows = [
-        [name, PROMISES[name].title, promise.verdict, challenge_words(promise, mode)]
+        [name, PROMISES[name].title, promise.shown_verdict, challenge_words(promise, mode)]
         for name, promise in promises.items()
         if promise.verdict != NO_DATA
     ]
@@ -229,7 +231,9 @@ def _promises(promises: Mapping[str, Promise], mode: str) -> _Section:
 
 def _compared(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = ()) -> _Section:
     checked = {name: promise for name, promise in promises.items() if promise.verdict != NO_DATA}
-    rows = [[name, PROMISES[name].title, promise.verdict, _evidence(promise)] for name, promise in checked.items()]
+    rows = [
+        [name, PROMISES[name].title, promise.shown_verdict, _evidence(promise)] for name, promise in checked.items()
+    ]
     unchecked = listed(name for name in promises if name not in checked)
     title = f"Promises ({unchecked}: no data)" if unchecked else "Promises"
     title = ". ".join([title, *_partly_checked(promises)])

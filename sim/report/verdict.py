@@ -14,6 +14,7 @@ from sim.measure.vehicle_outcomes import Service
 from sim.report.wording import count, figure, listed, sentence, share, wait_words
 from sim.wording import percent
 
+NOT_TESTED = "not tested"
 _TITLES = ("title", "message", "text", "summary", "check")
 _STORIES = ("story", "lines", "steps")
 _LINES_MAX = 40
@@ -209,6 +210,11 @@ class Promise(BaseModel):
     def is_untested(self) -> bool:
         """Whether nothing put it to the test."""
         return self.challenge is not None and not self.challenge.count
+
+    @property
+    def shown_verdict(self) -> str:
+        """The verdict as people see it: a promise that has passed without any challenge is ``not tested``."""
+        return NOT_TESTED if self.verdict == PASS and self.is_untested else self.verdict
 
     @property
     def damage(self) -> str:

@@ -154,7 +154,6 @@
     columns.map((_, at) =>
       times.map((__, bucket) => columns.slice(0, at + 1).reduce((sum, column) => sum + column[bucket], 0)),
     );
-  const dash = (series, at) => (series.findIndex(({ ink }) => ink === series[at].ink) < at ? [4, 3] : undefined);
 
   // In a closed section there is no width yet.
   const widthOf = (place) => place.parentElement.clientWidth || document.querySelector("header").clientWidth;
@@ -192,7 +191,6 @@
           stroke: fixed[series[at].ink] || colour(series[at].ink),
           fill: style === "stacked" ? fixed[series[at].ink] || colour(series[at].ink) : undefined,
           width: style === "stacked" ? 0 : 1.5,
-          dash: style === "lines" ? dash(series, at) : undefined,
           paths: style === "dots" ? () => null : uPlot.paths.stepped({ align: 1 }),
           points: { show: style === "dots", size: 5 },
           value: (_, __, ___, bucket) =>

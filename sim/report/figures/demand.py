@@ -58,30 +58,6 @@ STRIPS_MAX = 9
 KIND_WORDS = {"reserve": "reservations", "trip": "trips"}
 
 
-def demand_figure(report: Report, size: Size, label: str) -> Markup:
-    """Draw the chart. The report must have requests to reserve."""
-    series = report.timeline
-    strips = small_strips(report)
-    per = rate_of(series).per
-    bottom = _TOP + _MAIN_HEIGHT + len(strips) * (_STRIP_HEAD + _STRIP_HEIGHT)
-    span_s = len(series.offered) * series.bucket_s
-    x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
-    civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
-    parts = [
-        fault_bands(report.faults, x, _TOP, bottom),
-        fault_flags(report.faults, x, _TOP - 5),
-        text(f"all, per {per}", 0, 12, "axis-name"),
-        _panel(series, _outcome_strips(series), x, _TOP, _MAIN_HEIGHT),
-    ]
-    for at, strip in enumerate(strips):
-        top = _TOP + _MAIN_HEIGHT + at * (_STRIP_HEAD + _STRIP_HEIGHT) + _STRIP_HEAD
-        parts.append(_panel(series, [strip], x, top, _STRIP_HEIGHT))
-        parts.append(text(f"{strip.words}, per {per}", _LEFT + 4, top - 6, "axis-name"))
-    parts.append(clock_axis(report.run.local_start, civil_x, bottom, scale=report.run.scale))
-    parts.append(_columns_to_point_at(report, x, _TOP, bottom))
-    return figure_svg(size, bottom + _FOOT, label, parts)
-
-
 @dataclass(frozen=True, slots=True)
 class Strip:
     """A series of a smaller panel."""
@@ -90,6 +66,49 @@ class Strip:
     counts: Sequence[int]
     fill: str
     """The colour's name."""
+
+
+def demand_figure(report: Report, size: Size, label: str) -> Markup:
+    """Draw the requests by outcome. The report must have requests to reserve."""
+    series = report.timeline
+    x = _time_scale(series, size)
+    panel = [
+        text(f"all, per {rate_of(series).per}", 0, 12, "axis-name"),
+        _panel(series, _outcome_strips(series), x, _TOP, _MAIN_HEIGHT),
+    ]
+    return _over_time(report, size, label, panel, _TOP + _MAIN_HEIGHT)
+
+
+def strips_figure(report: Report, strips: Sequence[Strip], size: Size, label: str) -> Markup:
+    """Draw a small panel for each series, with a scale of its own."""
+    series = report.timeline
+    x = _time_scale(series, size)
+    panels = []
+    bottom = _TOP
+    for strip in strips:
+        top = bottom + _STRIP_HEAD
+        bottom = top + _STRIP_HEIGHT
+        panels.append(_panel(series, [strip], x, top, _STRIP_HEIGHT))
+        panels.append(text(f"{strip.words}, per {rate_of(series).per}", _LEFT + 4, top - 6, "axis-name"))
+    return _over_time(report, size, label, panels, bottom)
+
+
+def _time_scale(series: Timeline, size: Size) -> Scale:
+    return Scale(0, len(series.offered) * series.bucket_s, _LEFT, size.width - _RIGHT)
+
+
+def _over_time(report: Report, size: Size, label: str, panels: Sequence[str], bottom: float) -> Markup:
+    """Return a chart of some panels, with the faults behind them and the time axis below."""
+    x = _time_scale(report.timeline, size)
+    civil_x = Scale(0, x.high * report.run.scale, x.at_low, x.at_high)
+    parts = [
+        fault_bands(report.faults, x, _TOP, bottom),
+        fault_flags(report.faults, x, _TOP - 5),
+        *panels,
+        clock_axis(report.run.local_start, civil_x, bottom, scale=report.run.scale),
+        _columns_to_point_at(report, x, _TOP, bottom),
+    ]
+    return figure_svg(size, bottom + _FOOT, label, parts)
 
 
 def small_strips(report: Report) -> list[Strip]:

@@ -3,19 +3,21 @@
 Rows are in order of time, but not to scale: a commit of a millisecond and a timeout of ten seconds both stay readable.
 """
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from itertools import accumulate, pairwise
 from textwrap import wrap
 
 from markupsafe import Markup, escape
 
-from sim.report.diagram import Bar, Diagram, Lane, Step
-from sim.report.figures.canvas import NARROW, WIDE, Size, figure_svg
+from sim.report.diagram import Bar, BookedWindow, Diagram, Lane, Step
+from sim.report.figures.canvas import NARROW, WIDE, Scale, Size, figure_svg
 from sim.report.wording import duration, milliseconds, typeset
 
 _LINE = 14
 _HEAD = 46
 """Height of the lanes' names."""
+_WINDOW_ROW = 40
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,7 +81,26 @@ class _Drawing:
         if not self._size.wide:
             parts.append(_text("ms", self._left - 4, _HEAD - 6, "time"))
         label = f"Sequence diagram. {diagram.title}. Its steps follow as a list."
-        return figure_svg(self._size, self._tops[-1], label, [Markup("".join(parts))])  # noqa: S704 - ``_text`` escapes
+        height = self._tops[-1]
+        if diagram.windows:
+            parts += self._windows(diagram.windows, height + _LINE)
+            height += _WINDOW_ROW * (len(diagram.windows) + 1)
+        return figure_svg(self._size, height, label, [Markup("".join(parts))])  # noqa: S704 - ``_text`` escapes
+
+    def _windows(self, windows: Sequence[BookedWindow], top: float) -> list[str]:
+        """Return a bar for each window of a double booking, with the time that they share in red."""
+        begin = min(window.start for window in windows)
+        x = Scale(begin, max(window.end for window in windows), self._left, min(self._size.width - 8, 640))
+        shared_from = x(max(window.start for window in windows))
+        shared_width = x(min(window.end for window in windows)) - shared_from
+        parts = []
+        for row, window in enumerate(windows):
+            y = top + row * _WINDOW_ROW
+            parts.append(_text(window.words, self._left, y + 10, "words strong"))
+            parts.append(_rect(x(window.start), y + 16, x(window.end) - x(window.start), _LINE, "booked"))
+            parts.append(_rect(shared_from, y + 16, shared_width, _LINE, "overlap"))
+        bottom = top + len(windows) * _WINDOW_ROW
+        return [*parts, _text("Red: the windows overlap", self._left, bottom + 8, "words")]
 
     def _x(self, lane: int, slot: int) -> float:
         return self._centres[lane] + (slot - (self._diagram.lanes[lane].slots - 1) / 2) * self._slot
@@ -129,7 +150,8 @@ class _Drawing:
             radius = 3 if not step.outcome else 5.5 if self._size.wide else 4
             parts.append(f'<circle cx="{self._x(step.lanes[0], step.slot):.1f}" cy="{y}" r="{radius}" class="dot"/>')
         parts += (_text(line, self._text_x, y + 4 + _LINE * row, font) for row, line in enumerate(self._lines[at]))
-        return f'<g class="step is-{step.kind} is-{step.outcome or "neutral"}">{"".join(parts)}</g>'
+        colour = "violation" if step.is_violation else step.outcome or "neutral"
+        return f'<g class="step is-{step.kind} is-{colour}">{"".join(parts)}</g>'
 
     def _arrow(self, step: Step, y: float) -> str:
         """Return a message, with a ring on each node that forwards it. Its end at the node that decides is in its slot."""
@@ -154,8 +176,9 @@ class _Drawing:
 
 
 def _is_strong(step: Step) -> bool:
-    """Whether a step is a decision or a heading."""
-    return step.kind in ("refusal", "heading") or (step.kind == "event" and bool(step.outcome))
+    """Whether a step is a decision, a heading or a violation."""
+    is_decision = step.kind == "refusal" or (step.kind == "event" and bool(step.outcome))
+    return is_decision or step.kind == "heading" or step.is_violation
 
 
 def _text(words: str, x: float, y: float, class_: str) -> str:

@@ -1,5 +1,6 @@
 """Where time went, and when: parts of requests, the slowest of them, and latency over time."""
 
+from dataclasses import astuple
 from pathlib import Path
 
 import pytest
@@ -7,7 +8,7 @@ import pytest
 from sim.measure.latency_breakdown import SLOWEST_MAX, latency_breakdown, queues, slowest
 from sim.measure.limits import Measured, judge_limit
 from sim.measure.recording import Recording, read_recording
-from sim.measure.timeline import heatmap, timeline
+from sim.measure.timeline import heatmap, latency_over_time, timeline
 from sim.scenario.limits import Limit
 from tests.sim.measure.made_run import MadeRun
 
@@ -92,3 +93,17 @@ def test_the_timeline_tells_reasons_timeouts_and_retries(tmp_path: Path) -> None
     assert next(iter(found.by_reason)) == "reason-0"
     assert list(found.by_reason)[-1] == "other"
     assert sum(map(sum, found.by_reason.values())) == sum(found.refused) + sum(found.unavailable)
+
+
+def test_percentiles_over_time_are_those_of_each_period(tmp_path: Path) -> None:
+    run = MadeRun(duration_s=40.0)
+    for took_ms in range(1, 101):
+        run.request(3.5, took_ms / 1000)
+    run.request(7.0, 0.25)
+    run.request(9.0, None)
+    found = latency_over_time(_recording(run, tmp_path), "reserve")
+    assert found.column_s == 1
+    assert [astuple(column) for column in found.columns] == [
+        pytest.approx((3, 100, 50, 95, 99)),
+        pytest.approx((7, 1, 250, 250, 250)),
+    ]

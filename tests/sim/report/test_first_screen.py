@@ -13,8 +13,8 @@ from tests.sim.report.page import read_page, visible_text
 @pytest.mark.parametrize(
     ("mode", "has_faults", "first"),
     [
-        ("local", False, ["demand", "heatmap", "ways"]),
-        ("virtual", True, ["vehicles", "demand", "heatmap"]),
+        ("local", False, ["demand", "percentiles", "ways"]),
+        ("virtual", True, ["vehicles", "demand", "percentiles"]),
         ("virtual", False, ["vehicles", "waiting"]),
     ],
 )

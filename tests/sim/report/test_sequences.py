@@ -202,6 +202,10 @@ def test_a_double_booking_is_drawn_with_both_winners(tmp_path: Path) -> None:
     assert sum(text.startswith("Journal: reservation.reserved") for text in _texts(diagram)) == 2
     kinds = [step.kind for step in diagram.steps if step.kind in ("request", "response")]
     assert kinds == ["request", "request", "response", "response"], "the second reads before the first is on disk"
+    assert [step.is_violation for step in diagram.steps if step.kind == "response"] == [False, True]
+    assert diagram.steps[-1].text.startswith("Double booking: ")
+    first, second = diagram.windows
+    assert first.start < second.end and second.start < first.end
     (section,) = (each for each in read_page(render(report)).all("section") if each.attributes["id"] == "violations")
     assert diagram.title in section.text
     assert not [each for each in section.all("details") if "open" in each.attributes], "the stories open on demand"

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 from rich.console import Console
 
+from sim.report.answers import start_refusal_words
 from sim.report.build import build_report
 from sim.report.model import Report
 from sim.report.terminal import print_promises, print_report
@@ -36,6 +37,14 @@ def test_plain_output_can_be_read_by_programs(tmp_path: Path) -> None:
     assert "\x1b" not in text
     assert f"Report: {tmp_path / 'run' / 'report.html'}" in lines
     assert "Again: recarga run made.yaml --seed 7" in lines
+
+
+def test_the_page_says_why_drivers_could_not_plug_in(tmp_path: Path) -> None:
+    run = MadeRun()
+    for error in ("owner-unreachable", "point-occupied", "owner-unreachable"):
+        run.fate(1.0, "refused_at_start", error=error)
+    words = start_refusal_words(build_report(run.write(tmp_path), KEPT))
+    assert "2 arrived while the charger's server was down or cut off and 1 found the previous car" in words
 
 
 @pytest.mark.slow

@@ -1,0 +1,86 @@
+"""Chart: p50, p95 and p99 of the latency over time."""
+
+from collections.abc import Iterator
+from math import log10
+
+from markupsafe import Markup
+
+from sim.measure.timeline import LatencyColumn, LatencyOverTime
+from sim.report.figures.canvas import (
+    Scale,
+    Size,
+    element,
+    fault_bands,
+    fault_flags,
+    figure_svg,
+    line,
+    log_bounds,
+    log_ticks,
+    number,
+    text,
+)
+from sim.report.figures.over_time import clock_axis
+from sim.report.model import Report
+from sim.report.wording import count, milliseconds
+from sim.wording import numeral
+
+PERCENTILES = ("p99", "p95", "p50")
+"""The lines in the order of drawing, so that p50 stays visible where the three are equal."""
+_TOP = 40.0
+_LEFT = 52.0
+_RIGHT = 8.0
+_BOTTOM = 220.0
+_FOOT = 40.0
+_LEAST_MS = 0.01
+"""Lowest start of the logarithmic axis: no network request is faster."""
+
+
+def percentiles_figure(report: Report, latency: LatencyOverTime, size: Size, label: str) -> Markup:
+    """Draw a line for each percentile. The axis is logarithmic, because a fault can slow requests a thousandfold."""
+    columns = latency.columns
+    span_s = max(report.run.duration_s, columns[-1].from_s + latency.column_s)
+    lowest_ms = max(_LEAST_MS, min(column.p50_ms for column in columns))
+    low_ms, high_ms = log_bounds(lowest_ms, max(column.p99_ms for column in columns))
+    x = Scale(0, span_s, _LEFT, size.width - _RIGHT)
+    y = Scale(log10(low_ms), log10(high_ms), _BOTTOM, _TOP)
+    parts = [
+        fault_bands(report.faults, x, _TOP, _BOTTOM),
+        fault_flags(report.faults, x, _TOP - 5),
+        text("latency, ms", 0, 12, "axis-name"),
+    ]
+    for tick_ms in log_ticks(low_ms, high_ms):
+        height = y(log10(tick_ms))
+        parts += [
+            line(x.at_low, height, x.at_high, height, "grid"),
+            text(numeral(tick_ms), _LEFT - 6, height + 4, "tick", "end"),
+        ]
+    parts += (
+        element("path", d="".join(_steps(latency, name, x, y)), class_=f"curve ink-{name}") for name in PERCENTILES
+    )
+    parts += (_column_to_point_at(report, column, latency.column_s, x) for column in columns)
+    civil_x = Scale(0, span_s * report.run.scale, x.at_low, x.at_high)
+    parts.append(clock_axis(report.run.local_start, civil_x, _BOTTOM, scale=report.run.scale))
+    return figure_svg(size, _BOTTOM + _FOOT, label, parts)
+
+
+def _steps(latency: LatencyOverTime, percentile: str, x: Scale, y: Scale) -> Iterator[str]:
+    """Yield the path of one percentile, with a level stretch for each period. A period without requests is a gap."""
+    previous_end = None
+    for column in latency.columns:
+        start = number(x(column.from_s))
+        end = number(x(column.from_s + latency.column_s))
+        height = y(log10(max(_LEAST_MS, getattr(column, f"{percentile}_ms"))))
+        yield f"{'L' if start == previous_end else 'M'}{start} {number(height)}H{end}"
+        previous_end = end
+
+
+def _column_to_point_at(report: Report, column: LatencyColumn, column_s: float, x: Scale) -> Markup:
+    """Return an invisible column with its figures as a tooltip."""
+    civil_ms = report.timeline.civil_start_ms + round(column.from_s * report.run.scale * 1000)
+    figures = (
+        f"p50 {milliseconds(column.p50_ms)}, p95 {milliseconds(column.p95_ms)}, p99 {milliseconds(column.p99_ms)} ms"
+    )
+    title = element("title", f"{report.run.clock(civil_ms, seconds=True)}: {figures}; {count(column.count, 'request')}")
+    left = x(column.from_s)
+    width = x(column.from_s + column_s) - left
+    return element("rect", title, x=left, y=_TOP, width=width, height=_BOTTOM - _TOP, class_="point-at")
