@@ -15,7 +15,7 @@ from sim.measure.vehicle_outcomes import GOT_ONE
 from sim.report.challenges import untested_sentence
 from sim.report.model import Report
 from sim.report.stations import NOBODY_ACCEPTED, NOT_CHECKED
-from sim.report.verdict import NOTHING_DECIDED, PROMISES, Promise, failed_words, limit_value
+from sim.report.verdict import NOTHING_DECIDED, PROMISES, Promise, failed_words, kept_sentence, limit_value
 from sim.report.wording import (
     count,
     duration,
@@ -325,11 +325,12 @@ def _kept_promises(report: Report) -> list[str]:
 
 def explanation_words(report: Report) -> str:
     """Return the verdict's explanation for the page. Unlike the one in ``report.json``, it claims no untested promise."""
-    untested = untested_sentence(report)
-    if not untested or broken_promises(report) or report.verdict == INVALID:
+    passed = [name for name, promise in report.promises.items() if promise.verdict == PASS]
+    claim = kept_sentence(passed)
+    if not claim:
         return report.explanation
-    kept = listed(_kept_words(name, report.promises[name]) for name in _kept_promises(report))
-    return f"{sentence(kept)} {untested}" if kept else untested
+    tested = f"{kept_sentence(_kept_promises(report))} {untested_sentence(report)}".strip()
+    return report.explanation.replace(claim, tested)
 
 
 def _kept_words(name: str, promise: Promise) -> str:

@@ -323,17 +323,22 @@ def explain(
     kept = [name for name, promise in promises.items() if promise.verdict == PASS]
     if not kept:
         return " ".join([*sentences, "The run proves nothing: no promise was checked."])
-    others = [PROMISES[name].kept for name in kept if name != "P1"]
     if service is not None and service.vehicles and not reserve.offered and not trips.offered:
         sentences += served_sentences(service)
     sentences.append(_not_twice(promises["P1"], reserve, trips, points))
-    sentences += [sentence(listed(others))] if others else []
+    sentences += filter(None, [kept_sentence(kept)])
     if limits and not failed:
         held = sum(limit.verdict == PASS and limit.tested for limit in limits)
         sentences += [f"{failed_words(limit)}, but it is not strict." for limit in limits if limit.verdict == FAIL]
         sentences.append(f"{held} of {count(len(limits), 'limit')} held." if held < len(limits) else _all_held(held))
         sentences += _untested(limits)
     return " ".join(sentences)
+
+
+def kept_sentence(names: Sequence[str]) -> str:
+    """Return the sentence that says that these promises were kept; P1 has a sentence of its own. It may be empty."""
+    others = [PROMISES[name].kept for name in names if name != "P1"]
+    return sentence(listed(others)) if others else ""
 
 
 def _untested(limits: Sequence[LimitVerdict]) -> list[str]:

@@ -174,8 +174,10 @@ def test_nobody_pays_only_for_a_refused_charge_after_the_failed_starts_of_two_dr
 ) -> None:
     change(folder, lambda content: longest(content).update(reason=reason))
     with closing(sqlite3.connect(folder / "nodes" / "server1.db")) as database, database:
-        (charge,) = database.execute("select id from session order by energy_wh desc limit 1").fetchone()
-        database.execute("update session set driver_id = 'card:' || id_tag where id = ?", [charge])
+        (charge,) = database.execute(
+            "select id from session where station_id is not null order by energy_wh desc limit 1"
+        ).fetchone()
+        database.execute("update session set driver_id = 'card:A1', id_tag = 'A1' where id = ?", [charge])
         columns = [row[1] for row in database.execute("pragma table_info(session)")]
         for number, (driver, earlier_ms, energy_wh) in enumerate(starts):
             changed = {

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sim.audit import read_audit_input
+from sim.audit.audit_input import read_audit_input
 from sim.audit.companies import Companies
 from sim.audit.p7_searches import check_searches
 from sim.audit.verdicts import Findings
@@ -32,7 +32,7 @@ def test_only_a_liar_in_searches_may_hide_points_and_never_the_searchers_own(tmp
     run.add_line("run", "heal")
     asked = {"what": "points", "circle": [-8.0, -34.8, 1_000], "limit": 100, "last": True}
     run.add_operation("read", A, asked, "ok", status=200, value={"points": points, "missing": missing})
-    audit_input = read_audit_input(run.write(tmp_path), lambda _: None)
+    audit_input = read_audit_input(run.write(tmp_path))
     audit_input.companies = Companies(_COMPANIES, {}, {}, {}, {}, {}, **lies)
     findings = Findings("P7")
     check_searches(audit_input, findings)

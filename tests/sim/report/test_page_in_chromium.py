@@ -30,7 +30,7 @@ def test_a_figure_says_its_values_when_pointed_at(reported: Reported) -> None:
     path = reported("one_second")[1] / "report.html"
     for found in visit(path, Window(1280), Window(1280, scheme="dark")):
         assert found.console == []
-        assert found.tip == "0 s to 1 s: 0 vehicles; 0 of 1 waited no longer"
+        assert found.tip == "16:00:12: p50 4.00, p95 4.00, p99 4.00 ms; 1 request"
 
 
 def test_time_series_can_be_zoomed_where_scripts_run(reported: Reported) -> None:

@@ -168,7 +168,8 @@ def test_a_violation_shows_the_crash_after_the_response(tmp_path: Path, crash_s:
     broken = {"verdict": "FAIL", "checked": 1, "violation_count": 1, "violations": [violation]}
     (diagram,) = _report(tmp_path, run, KEPT | {"P2": broken}).diagrams
     assert (diagram.kind, diagram.summary) == ("P2", "The audit found: it is not on disk.")
-    assert diagram.steps[-1].text.startswith("The process of server1 ends")
+    assert diagram.steps[-2].text.startswith("The process of server1 ends")
+    assert diagram.steps[-1].is_violation
 
 
 @pytest.mark.parametrize(("first", "last"), [(0, 0), (0, 99), (3, 5), (7, 7), (50, 60)])

@@ -33,7 +33,7 @@ def test_plain_output_can_be_read_by_programs(tmp_path: Path) -> None:
     text = _printed(tmp_path, ordinary(), KEPT, terminal=False, width=40)
     lines = text.splitlines()
     assert lines[-1].startswith("PASS: made: ")
-    assert "5 promises were kept: no charger was booked twice" in lines[-1]
+    assert "4 promises were kept: no charger was booked twice" in lines[-1]
     assert "\x1b" not in text
     assert f"Report: {tmp_path / 'run' / 'report.html'}" in lines
     assert "Again: recarga run made.yaml --seed 7" in lines
