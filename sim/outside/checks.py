@@ -1,6 +1,6 @@
 """Finds violations in the record of a race, and says which promises it has put to the test."""
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
 from enum import StrEnum
 from http import HTTPStatus
@@ -202,8 +202,10 @@ def _of_crash(race: Race) -> Iterator[Violation]:
             summary = f"Lost in a crash: a booking was acknowledged, but then {reading.call.target} {what}."
             yield Violation(Check.DURABLE, summary, race, [*reading.holders, reading.call])
     for trip, readings in half_trips(race):
-        taken = next(reading.point.owner for reading in readings if reading.is_taken)
-        summary = f"Half a trip: after the crash of {race.owner}, only its stop at {taken} stayed booked."
+        taken = next(reading.point for reading in readings if reading.is_taken)
+        summary = (
+            f"Half a trip: after the crash of {race.owner}, only its stop {taken.name} at {taken.owner} stayed booked."
+        )
         lists = dict.fromkeys(reading.call for reading in readings)
         yield Violation(Check.WHOLE_AFTER_CRASH, summary, race, [trip, *lists])
 
@@ -293,8 +295,11 @@ def tested_by(race: Race) -> list[Check]:
 
 
 def _could_keep_a_stop(race: Race) -> bool:
-    """Whether a stop of a refused trip was counted, and had to have a free place."""
-    stops = {stop for call in race.attempts if call.function == "trip" and call.is_refused for stop in call.points}
+    """Whether the first stop of a refused trip was counted, and had to have a free place.
+
+    If the first stop is the full one, most servers have nothing to undo.
+    """
+    stops = {call.points[0] for call in race.attempts if call.function == "trip" and call.is_refused}
     counted = (reading for reading in (*race.in_the_end, *race.recounts) if reading.shown is not None)
     return any(reading.point in stops and reading.most < reading.point.room for reading in counted)
 
@@ -323,11 +328,15 @@ def _tested_by_crash(race: Race) -> list[Check]:
     return [check for check, is_tested in tested.items() if is_tested]
 
 
-def warnings_of(races: Sequence[Race]) -> Iterator[str]:
-    """Yield what is no violation, but should be known."""
+def warnings_of(races: Sequence[Race], refusals: Collection[int] = ()) -> Iterator[str]:
+    """Yield what is no violation, but should be known. ``refusals`` are the statuses that the adapter names as such."""
     crowds = [race for race in races if race.kind is Kind.CROWD]
     attempts = [call for race in crowds for call in race.attempts if call.exchanges]
-    odd = [call for call in attempts if call.is_refused and call.last.status != 409 and call.last.method != METHOD]
+    odd = [
+        call
+        for call in attempts
+        if call.is_refused and call.last.status not in (409, *refusals) and call.last.method != METHOD
+    ]
     if odd:
         yield f"{count(len(odd), 'refusal')} had another status than 409, such as {odd[0].last}"
     unknown = [call for call in attempts if call.outcome is Outcome.UNKNOWN]
@@ -340,13 +349,10 @@ def warnings_of(races: Sequence[Race]) -> Iterator[str]:
         what = count(len(unknown), "request")
         yield f"where bookings and cancellations met, {what} got no decision, such as {unknown[0].last}"
     if spread := sum(is_decided(race) and not race.overlapping() for race in crowds):
-        yield (
-            f"in {count(spread, 'race')} the bookings came one after the other, so these test no locking; if reserve signs in "
-            "first, move that into login(http, driver)"
-        )
+        yield f"in {count(spread, 'race')} the bookings came one after the other, so these test no locking"
     without_kill = [race for race in races if race.kind is not Kind.CRASH]
     readings = [reading for race in without_kill for reading in (*race.at_once[:1], *race.in_the_end)]
     if blind := sum(reading.shown is None for reading in readings):
         yield f"{count(blind, 'check')} of lists had no result, because no list came or the point was not in it"
     if unread := sum(race.kind is Kind.CRASH and not (race.is_finished or race.restart_error) for race in races):
-        yield f"{count(unread, 'kill')} had no result: afterwards no list came, or a point that was free was refused"
+        yield f"{count(unread, 'kill')} had no result: afterwards the server didn't show which places were taken"

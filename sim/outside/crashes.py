@@ -128,13 +128,17 @@ async def _watch_lists(race: Race, bench: Bench) -> None:
 async def _book_again(race: Race, spare: list[Point], bench: Bench) -> None:
     """Recount the stops of unconfirmed trips, and try to overbook what was won.
 
-    A refusal proves nothing unless a point that stayed free is still granted.
+    A refusal proves nothing unless a point that stayed free is still granted, and unless nobody else holds a place.
     """
+    won = [point for call in race.winners for point in call.points]
+    for point in won:
+        point.is_doubtful |= not bench.supply.was_free(point)
     await asyncio.sleep(bench.servers.settings.sync_s)
     unconfirmed = [call for call in race.attempts if call.function == "trip" and not call.is_accepted]
     race.recounts += await recount_stops(unconfirmed, bench)
-    for point in [point for call in race.winners for point in call.points]:
+    for point in won:
         race.attempts += await bench.overfill(point, point.owner)
     controls = [await bench.servers.book(Call("reserve", point.owner, [point], "A")) for point in spare]
-    race.is_finished = any(call.is_accepted for call in controls)
+    can_tell = not all(point.is_doubtful for point in won)
+    race.is_finished = can_tell and any(call.is_accepted for call in controls)
     await bench.servers.release(controls)

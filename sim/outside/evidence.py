@@ -65,7 +65,8 @@ def _asked_words(call: Call) -> str:
     if call.function not in ("reserve", "trip"):
         return ""
     first = call.points[0]
-    words = f" for {' and '.join(point.name for point in call.points)}" if call.function == "trip" else ""
+    is_named = call.function == "reserve" and first.name in call.write.request.split("/")[3:]
+    words = "" if is_named else f" for {' and '.join(point.name for point in call.points)}"
     return words + ("" if first.day is None else f", from {call.window.words}")
 
 

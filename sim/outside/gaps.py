@@ -24,14 +24,17 @@ def gaps_of(bench: Bench, races: Sequence[Race], phases: Collection[Phase]) -> I
     tested = {check for race in races for check in tested_by(race)}
     yield from _of_unknown_outcomes(races)
     if Check.ONE_WINNER not in tested and any(map(is_decided, races)):
-        yield (
-            "No two bookings of a point were under way together. If reserve signs in, move that into login. If reserve waits "
-            "in a blocking call, use asyncio.open_connection or asyncio.to_thread."
-        )
+        yield f"No two bookings of a point were under way together. {_for_overlap(bench)}"
+    if any(call.is_accepted for point in bench.supply.held_by_others() for call in point.bookings):
+        # Such a point could be overbooked, or lose a booking, and still seem to be within its places.
+        yield f"A point refused a driver while it seemed to have a free place. {_for_other_holders(bench)}"
+        return
     if Phase.CHURN in phases and not any(race.kind is Kind.CHURN and is_decided(race) for race in races):
-        yield f"No cancellation met a reservation. {_more_points(bench)}To leave that test out, set race.churn_s to 0."
+        yield f"No cancellation met a reservation. {_for_points(bench)}To leave that test out, set race.churn_s to 0."
     if Phase.TRIPS in phases and Check.WHOLE_TRIPS not in tested:
-        yield f"No trip was refused for a full stop and then checked. {_for_trips(bench)}"
+        for_routes = "" if bench.supply.held_by_others() else _for_routes(bench, races)
+        advice = for_routes or _for_points(bench)
+        yield f"No trip with a full stop was checked. {advice}To leave trips out, remove trip from the adapter."
     if Phase.CRASHES in phases:
         yield from _of_crashes(bench, tested)
 
@@ -53,23 +56,40 @@ def _of_crashes(bench: Bench, tested: Collection[Check]) -> Iterator[str]:
     if not bench.processes:
         yield "No server was killed, although race.kills is set. Add race.servers, with the commands that start the servers."
     elif Check.DURABLE not in tested:
-        yield f"No booking was checked after a kill. {_more_points(bench)}To leave kills out, set race.kills to 0."
+        yield f"No booking was checked after a kill. {_for_points(bench)}To leave kills out, set race.kills to 0."
     elif Check.WHOLE_TRIPS in tested and Check.WHOLE_AFTER_CRASH not in tested:
-        yield f"No kill interrupted a trip. {_more_points(bench)}More kills would help, too: raise race.kills."
+        yield f"No kill interrupted a trip. {_for_points(bench) or 'Raise race.kills.'}".strip()
 
 
-def _for_trips(bench: Bench) -> str:
+def _for_overlap(bench: Bench) -> str:
+    if bench.servers.speaks_http:
+        return "If reserve signs in, move that into login."
+    return "If reserve waits on a blocking socket, use asyncio.open_connection or asyncio.to_thread."
+
+
+def _for_other_holders(bench: Bench) -> str:
+    by_list = "" if bench.servers.adapter.has_windows else ", or write taken(http) in the adapter"
+    return f"Start the server without bookings, also without those of earlier runs{by_list}."
+
+
+def _for_routes(bench: Bench, races: Sequence[Race]) -> str:
+    """Return the advice for a server that has refused a trip over free points, with a space after it; or else nothing."""
     adapter = bench.servers.adapter
-    advice = _more_points(bench)
-    if adapter.create is None and adapter.is_route is None:
-        advice += "If the server takes only some pairs of points, write is_route(first, second) in the adapter. "
-    if not adapter.has_lists and not adapter.has_windows:
-        advice += "If some places were taken before the run, write taken(http) in the adapter. "
-    return f"{advice}To leave trips out, remove trip from the adapter."
+    in_races = {call for race in races for call in race.attempts}
+    tries = (call for call in bench.servers.history if call.function == "trip" and call not in in_races)
+    refused = next((call for call in tries if not call.is_accepted), None)
+    if refused is None or adapter.create is not None or adapter.is_route is not None:
+        return ""
+    return (
+        f"A trip over two points that seemed free got {refused.last.answer}. If the server takes only some pairs, write "
+        "is_route(first, second) in the adapter. "
+    )
 
 
-def _more_points(bench: Bench) -> str:
-    """Return the advice for servers whose points can run out, with a space after it; for other servers, nothing."""
+def _for_points(bench: Bench) -> str:
+    """Return the advice for servers whose points were taken or can run out, with a space after it; or else nothing."""
+    if bench.supply.held_by_others():
+        return f"{_for_other_holders(bench)} "
     if all(bench.supply.free_count(owner) == inf for owner in bench.owners):
         return ""
-    return "Start the server with more free points, or write cancel or create in the adapter. "
+    return "Start each server with more free points, or write cancel or create in the adapter. "

@@ -7,6 +7,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from http import HTTPStatus
 from itertools import cycle, islice
+from math import inf
 
 from sim.outside.record import CONFLICTING, Call, Kind, Point, Race, Reading, Window, letter
 from sim.outside.recount import recount_stops
@@ -246,13 +247,15 @@ class Racer:
         return cancellation.is_accepted
 
     async def _take_over(self, race: Race, is_cancelled: asyncio.Event) -> bool:
-        """Ask for a point again and again during a cancellation, and once after it. Returns whether the point was granted."""
+        """Ask for a point again and again until ``sync_s`` after its cancellation. Returns whether the point was granted."""
         successor = self._servers.new_driver()
+        until_s = inf
         while True:
-            is_last = is_cancelled.is_set()
+            if is_cancelled.is_set():
+                until_s = min(until_s, time.perf_counter() + self._servers.settings.sync_s)
             await asyncio.sleep(_HANDOVER_PAUSE_S)
             call = await self._attempt(race, successor)
-            if is_last or not call.is_refused:
+            if call.sent_s > until_s or not call.is_refused:
                 return call.is_accepted
 
     async def _attempt(self, race: Race, driver: str) -> Call:

@@ -142,7 +142,7 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
         violations=examples,
         listed_within_s=_listed_within_s(crowds),
         warnings=[
-            *warnings_of(races),
+            *warnings_of(races, servers.adapter.refusals),
             *_warnings(bench, crowds),
             *(() if violations else _refused_cancellations(bench)),
         ],
@@ -186,7 +186,7 @@ def _shortened(notes: list[str]) -> Iterator[str]:
     for beginning, alike in by_beginning.items():
         yield from alike[:2]
         if len(alike) > 2:
-            yield f"{beginning} other servers: {len(alike) - 2} more such cases"
+            yield f"{beginning} other servers: {count(len(alike) - 2, 'more such case')}"
 
 
 def _untested(bench: Bench) -> Iterator[str]:

@@ -199,7 +199,7 @@ class _Run:
         await self._play(self._first_trips(within_s), within_s)
         if self._trip_racer.pairs and not self._is_over:
             await self._play(self._trip_crowds(), within_s, self._at_once)
-        if not any(asked != other for asked, other in self._trip_racer.pairs):
+        if len(self._servers.targets) > 1 and not any(asked != other for asked, other in self._trip_racer.pairs):
             self._bench.untested.append("trips across servers: no two servers took one")
 
     def _first_trips(self, within_s: float) -> Iterator[Step]:

@@ -89,7 +89,7 @@ class Servers:
         self._extra_drivers = count(_FIRST_EXTRA_DRIVER)
         self._first_driver_number = _NUMBERS_PER_RUN * (1 + secrets.randbelow(_NUMBER_RANGES))
         self._drivers: dict[str, Driver] = {}
-        self._speaks_http = True
+        self.speaks_http = True
         """False once the adapter has made a reservation without ``http``."""
         self._clients: dict[tuple[str, str], Http] = {}
         """The clients that are kept, by target and driver's name."""
@@ -233,7 +233,7 @@ class Servers:
 
     async def warm(self, target: str) -> None:
         """Open a connection with a request that changes nothing, so that the next one leaves at once."""
-        if self._speaks_http:
+        if self.speaks_http:
             with suppress(NoDecision):
                 await Http(self._session, target, self.timeout_s).request("OPTIONS", "/")
 
@@ -335,7 +335,7 @@ class Servers:
         )
         call.exchanges.append(exchange)
         if call.function == "reserve":
-            self._speaks_http = False
+            self.speaks_http = False
         if is_lost:
             exchange.text = f"no response: {str(failure) or type(failure).__name__}"
             exchange.is_connection_refused = isinstance(failure, ConnectionRefusedError)

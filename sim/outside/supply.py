@@ -157,7 +157,12 @@ class Supply:
         """Return points to choose ``count`` from. The record tells exactly how many of their places are taken."""
         if self._adapter.create is not None:
             return await self._create_some(owner, count)
-        return self.certainly_free(owner) if await self._find_free(owner, count) else []
+        if not await self._find_free(owner, count):
+            return []
+        points = self.certainly_free(owner)
+        while len(points) < count and self.add_day([owner]):
+            points = self.certainly_free(owner)
+        return points
 
     def certainly_free(self, owner: str) -> list[Point]:
         """Return existing points of an owner that have a free place by the record, and no booking without a decision."""
@@ -173,9 +178,17 @@ class Supply:
 
         An existing point counts as free if the run has filled that point, or every point that has refused a driver.
         """
-        if point.creation is not None or point.was_filled:
-            return True
-        return not any(map(_has_other_holders, self._servers.points))
+        return point.creation is not None or point.was_filled or not self.held_by_others()
+
+    def held_by_others(self) -> list[Point]:
+        """Return the existing points that have refused a driver although the run has never filled them.
+
+        Places of these points were taken before the run, and no list has said so. A trip's refusal may have other causes.
+        """
+        existing = (point for point in self._servers.points if point.creation is None and not self._adapter.has_lists)
+        without_trips = (point for point in existing if all(call.function != "trip" for call in point.bookings))
+        refusing = (point for point in without_trips if any(call.is_refused for call in point.bookings))
+        return [point for point in refusing if not point.was_filled]
 
     async def _create_some(self, owner: str, count: int) -> list[Point]:
         points = []
@@ -232,13 +245,6 @@ def _is_listed_free(listed: Call, point: Point) -> bool:
         point.taken_before = max(0, shown[0])
         point.is_doubtful |= len(shown) > 1
     return Reading.of(listed, point).is_right
-
-
-def _has_other_holders(point: Point) -> bool:
-    """Whether a point has refused a driver although the run has never filled it. A trip's refusal may have other causes."""
-    if any(call.function == "trip" for call in point.bookings):
-        return False
-    return any(call.is_refused for call in point.bookings) and not point.was_filled
 
 
 def _weekday_after(day: date) -> date:

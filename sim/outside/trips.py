@@ -3,6 +3,7 @@
 import time
 from itertools import cycle, islice, product
 
+from sim.outside.checks import Check, tested_by
 from sim.outside.races import Racer
 from sim.outside.record import Call, Kind, Point, Race, letter
 from sim.outside.routes import Route, Routes
@@ -12,6 +13,8 @@ _TRIP_CROWD = 4
 POINTS_PER_RACE = _TRIP_CROWD + 1
 """Most points of one owner that a race of trips uses."""
 _GUESSES_MAX = 200
+_PROBE_TRIES = 5
+"""A probe has no result if one of its stops was taken before the run. Other stops are then tried."""
 
 
 class TripRacer:
@@ -57,7 +60,10 @@ class TripRacer:
             self._bench.untested.append(f"{what}: that server doesn't show the stop, so its id may mean another point")
             return
         self.pairs.append((asked, other))
-        await self._probe(asked, other, is_first_full=False)
+        for _ in range(_PROBE_TRIES):
+            race = await self._probe(asked, other, is_first_full=False)
+            if race is None or Check.WHOLE_TRIPS in tested_by(race):
+                break
         await self._probe(asked, other, is_first_full=True)
 
     async def _try_routes(self, asked: str, other: str, within_s: float) -> list[Call]:
@@ -80,7 +86,7 @@ class TripRacer:
             refused.append(route)
         return tries
 
-    async def _probe(self, asked: str, other: str, *, is_first_full: bool) -> None:
+    async def _probe(self, asked: str, other: str, *, is_first_full: bool) -> Race | None:
         """Ask for a trip with one full stop: the server must refuse the trip, and leave the other stop free."""
         firsts, seconds = await self._stops(asked, other)
         # A point that is full already saves a free one.
@@ -89,17 +95,19 @@ class TripRacer:
         else:
             route = self.routes.choose(firsts, [*self._supply.full_points(other), *seconds])
         if route is None:
-            return
+            return None
         backwards = Route(route.second, route.first)
         full, free = route if is_first_full else backwards
         race = self._racer.begin(Kind.PROBE, full.owner, [full, free], [asked])
         if await self._racer.are_listed(race):
             race.attempts += await self._bench.overfill(full, full.owner)
+            full.is_doubtful |= len(full.holders()) < full.room
             for number, stops in enumerate(filter(self.routes.is_valid, (route, backwards)), full.room + 1):
                 if len(full.holders()) == full.room:
                     race.attempts.append(await self._servers.book(Call("trip", asked, list(stops), letter(number))))
             await self._racer.follow(race)
         race.is_finished = True
+        return race
 
     async def crowd(self, asked: str, other: str, *, shares_stops: bool) -> Race | None:
         """Let trips race for one stop, in both orders. Each has a further stop of its own, or all have the same."""

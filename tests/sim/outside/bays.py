@@ -53,6 +53,10 @@ async def trip(http, points, driver, start, end):
 def is_route(first, second):
     return int(second) == (int(first) + 7) % 12
 """,
+    "any-route": """
+def is_route(first, second):
+    return True
+""",
     "refusals": """
 REFUSALS = [503]
 """,

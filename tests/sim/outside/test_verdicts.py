@@ -58,10 +58,20 @@ def test_trips_are_tested_on_each_kind_of_server(parts, options, fault, verdict)
     assert Check.WHOLE_TRIPS in with_verdict(verdict)
 
 
-def test_places_that_others_hold_are_not_taken_for_kept_stops():
+@pytest.mark.parametrize("parts", ["trip", "cancel"])
+def test_places_that_others_hold_cause_neither_a_pass_nor_a_false_alarm(parts):
     server = bays(places=2, holders={name: {"ana": ()} for name in NUMBERS})
-    said = run("points reserve trip", server)
+    said = run(f"points reserve {parts}", server)
     assert (said.code, with_verdict("FAIL")) == (3, []), said
+    assert "write taken(http)" in report()["sentence"]
+
+
+@pytest.mark.parametrize(("fault", "code"), [("", 0), ("keeps-stops", 3)])
+def test_a_trip_whose_first_stop_was_full_before_the_run_proves_nothing(fault, code):
+    names = [str(number) for number in range(30)]
+    server = bays(names, fault=fault, holders={name: {"ana": ()} for name in names[::3]})
+    said = run("points reserve trip any-route", server, "race.sync_s=0")
+    assert said.code == code, said
 
 
 @pytest.mark.parametrize(
