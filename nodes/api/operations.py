@@ -33,6 +33,7 @@ AT_CHARGER = DRIVERS | {Role.CHARGER}
 ANY_TOKEN = frozenset(SIGNED_IN)
 EVERYBODY = ANY_TOKEN | {Role.GUEST}
 
+_WITH_BODY = ("POST", "PUT", "PATCH")
 _compile_path = cache(compile_path)
 """Several methods share a path, and all nodes of a simulation share all paths."""
 
@@ -101,7 +102,8 @@ class Operations:
         responses: Responses = returns if isinstance(returns, dict) else success(returns, point=False)
         if has_problems:
             is_command = IF_MATCH_HEADER in docs.get("parameters", ())
-            responses = responses | problems(*slugs, command=is_command, forwarded=is_forwarded)
+            of_body = ("body-too-large",) if method in _WITH_BODY else ()
+            responses = responses | problems(*slugs, *of_body, command=is_command, forwarded=is_forwarded)
         is_open = Role.GUEST in roles
         access = {
             "security": [] if is_open else [{"bearer": []}, {"cookie": []}],

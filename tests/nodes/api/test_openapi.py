@@ -26,6 +26,12 @@ CHECKS = (
     "response_schema_conformance",
     "unsupported_method",
 )
+SETTINGS = """
+# With other methods than POST, this path means the reservation with the id "weekly". That id is invalid: 422, not 405.
+[[operations]]
+include-path = "/v1/reservations/weekly"
+checks.unsupported_method.enabled = false
+"""
 
 
 @pytest.mark.slow
@@ -64,6 +70,7 @@ async def test_the_node_conforms_to_its_document(client: Client, tmp_path: Path,
     await client.create()
     made = await client.reserve(60)
     assert made.status == 201
+    (tmp_path / "schemathesis.toml").write_text(SETTINGS)
     process = await asyncio.create_subprocess_exec(
         sys.executable,
         "-c",
