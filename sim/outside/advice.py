@@ -6,7 +6,7 @@ from sim.outside.checks import Check
 
 
 class Advice(NamedTuple):
-    """What to look for in a server that has broken a promise."""
+    """The usual cause of a broken promise, and the change to the server that removes it."""
 
     cause: str
     remedy: str

@@ -239,7 +239,7 @@ class Race:
     in_the_end: list[Reading] = field(default_factory=list)
     """Each list when it showed what it should, or else after ``sync_s``."""
     recounts: list[Reading] = field(default_factory=list)
-    """Without lists: the stops of trips that were not granted, counted by booking their places."""
+    """Counts of the stops of trips that were not granted. Without lists, a stop is counted by booking its places."""
     after_cancelling: list[Reading] = field(default_factory=list)
     rebookings: list[Call] = field(default_factory=list)
     """For each point that was certainly free after a cancellation, the last try to book it within ``sync_s``."""

@@ -86,7 +86,7 @@ class RaceReport:
     untested: list[str]
     """What these servers or this adapter don't allow to test."""
     gaps: Sequence[str] = ()
-    """What the scenario or the adapter asks for but the run has not decided, with what would help."""
+    """Tests that the scenario or the adapter asks for, but that the run has not decided, each with advice."""
     not_from_outside: Sequence[str] = _NOT_FROM_OUTSIDE
     left_behind: str
     command: str

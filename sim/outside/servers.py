@@ -300,9 +300,8 @@ class Servers:
         elif isinstance(failure, (NoDecision, TimeoutError)):
             is_silent = isinstance(failure, TimeoutError) or not call.last.status
             call.is_unanswered = is_silent and not call.last.is_own_fault
-        elif http.is_refusal(
-            call.last
-        ):  # ``response.json()["id"]`` fails on a refusal, which is an answer all the same
+        elif http.is_refusal(call.last):
+            # ``response.json()["id"]`` fails on a refusal, which is an answer all the same.
             call.outcome = Outcome.REFUSED
         elif call.last.is_redirect and not http.accepts_redirects:
             # A redirect may lead to a page for signing in, so it proves no grant. A later redirect may follow a grant.

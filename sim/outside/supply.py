@@ -40,7 +40,7 @@ class Supply:
         self._first_day = _weekday_after(datetime.now().astimezone().date() + timedelta(_FIRST_DAY - 1))
         self._offered: dict[str, list[Point]] = {}
         self._set_aside: dict[str, int] = {}
-        """By owner: the number of free points that are kept for later phases."""
+        """Number of free points that are kept for later phases, by owner."""
 
     @property
     def is_scarce(self) -> bool:
