@@ -62,6 +62,7 @@ class Demand(NamedTuple):
     """A demand charge: the site pays for the highest quarter of an hour from the grid in each billing period."""
 
     per_kw: float
+    """The price of a kW. If a run covers only a part of the period, this is that share of the price."""
     peak_w: float
     """The highest so far in this period. Power up to it costs no more."""
     until_s: float

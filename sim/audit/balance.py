@@ -20,6 +20,7 @@ _ROUNDING_SHARE = 0.001
 _TAPER_SHARE = 0.01
 """Tolerance, as a share of the chargers' energy. A falling power counts with its mean, which the report may take over other steps."""
 _QUARTER_S = 900
+_YEAR_S = 365 * 86_400
 
 
 class Terms(NamedTuple):
@@ -91,7 +92,7 @@ class _Run:
         return fsum(watts * hours for watts, hours in zip(powers_w, self.hours, strict=True))
 
     def bill(self, grid_w: Sequence[float]) -> tuple[float, float]:
-        """Return the bill in the currency, and the watts of the highest quarter of an hour."""
+        """Return the bill in the currency, with the run's share of each demand charge, and the watts of the highest quarter of an hour."""
         terms = self.terms
         start_s = terms.start.timestamp()
         cost = 0.0
@@ -112,8 +113,19 @@ class _Run:
             day = datetime.fromtimestamp(min(at_s, start_s + terms.duration_s - 1), terms.start.tzinfo)
             period = (day.year, day.month) if terms.is_billed_monthly else (0, 0)
             peaks_w[period] = max(peaks_w[period], wh * 3_600 / _QUARTER_S)
-        cost += sum(peaks_w.values()) / 1000 * (self.site.get("demand_charge_per_kw") or 0.0)
+        prorated_w = sum(peak_w * self._share_of(*period) for period, peak_w in peaks_w.items())
+        cost += prorated_w / 1000 * (self.site.get("demand_charge_per_kw") or 0.0)
         return cost, max(peaks_w.values(), default=0.0)
+
+    def _share_of(self, year: int, month: int) -> float:
+        """Return the share of a billing period that the run covers."""
+        terms = self.terms
+        if not terms.is_billed_monthly:
+            return min(1.0, terms.duration_s / _YEAR_S)
+        start_s = terms.start.timestamp()
+        from_s = datetime(year, month, 1, tzinfo=terms.start.tzinfo).timestamp()
+        until_s = datetime(year + month // 12, month % 12 + 1, 1, tzinfo=terms.start.tzinfo).timestamp()
+        return (min(until_s, start_s + terms.duration_s) - max(from_s, start_s)) / (until_s - from_s)
 
 
 def check_balance(records: Sequence[Json], terms: Terms, figures: Json) -> Iterator[str]:

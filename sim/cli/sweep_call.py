@@ -27,7 +27,14 @@ _OF_SITES = (
     "peak_w", "peak_15min_w", "longest_queue", "vehicles_without_energy", "energy_cost_minor", "demand_charge_minor",
     "optimum_share",
 )  # fmt: skip
-_OF_BALANCE = ("missed_duties", "delay_mean_s", "grid_peak_w", "overload_w", "bill_minor", "saving_per_year_minor")
+_OF_BALANCE = (
+    "missed_duties",
+    "delay_mean_s",
+    "grid_peak_w",
+    "overload_w",
+    "bill_per_year_minor",
+    "saving_per_year_minor",
+)
 _EXIT_CODES = {
     "PASS": ExitCode.PASS,
     "INVALID": ExitCode.INVALID,

@@ -157,6 +157,7 @@ _ALL = (
     ),
     Measure("demand_charge_minor", "demand charge", _MINOR, 0, "What they added to the charge for peaks, in a run."),
     Measure("bill_minor", "site's bill", _MINOR, 0, "All that it paid for power in a run, with its building."),
+    Measure("bill_per_year_minor", "site's bill per year", ESTIMATED_MINOR, 0, "The same in a year like the run."),
     Measure(
         "saving_per_year_minor",
         "saving per year against uncontrolled charging",

@@ -7,9 +7,10 @@ from sim.experiments.limits_answer import hold_all, titled
 from sim.experiments.measuring import MARGIN
 from sim.experiments.model import AxisRow, CellRow
 from sim.report.economics import amount
-from sim.report.wording import money, share
+from sim.report.wording import share
 
-_BILL = "bill_minor"
+_BILL = "bill_per_year_minor"
+"""A run's own bill would weigh a whole month's demand charge against the energy of fewer days."""
 _SAVING = "saving_per_year_minor"
 _DELIVERED = "energy_share"
 _OWNERS_CHOICE = re.compile(r"\.power\.(limit_[wa]|scheduler|knows_departures|battery|solar|schedule|min_power_w)\b")
@@ -29,10 +30,10 @@ def saving_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     dearest = allowed[-1]
     currency = allowed[0].currency or ""
     among = "Of the settings that keep the limits, the site" if len(allowed) < len(cells) else "The site"
-    difference = money({currency: _bill_minor(dearest) - _bill_minor(best)})
+    difference = amount(_bill_minor(dearest) - _bill_minor(best), currency)
     found = [
         f"{among} saves most with {titled(axes, best.settings)}:",
-        f"a run's bill is {money({currency: _bill_minor(best)})}, {difference} less than with {titled(axes, dearest.settings)}.",
+        f"the bill of a year is {amount(_bill_minor(best), currency)}, {difference} less than with {titled(axes, dearest.settings)}.",
         "No investment is counted.",
     ]
     if _delivered(best) < _delivered(dearest) - _SAME_ENERGY_SHARE:

@@ -1,31 +1,22 @@
 """The peak that a site's demand charge has reached, as a scheduler can know it during a run."""
 
 from bisect import bisect_right
-from datetime import datetime
 from math import inf
 
 from nodes.sites.situation import Demand
 from sim.fleet.power_sites import PowerSite
+from sim.scenario.billing_periods import BillingPeriod, billing_periods
 from sim.scenario.schema import Scenario
 
 _QUARTER_S = 900
 
 
-def billing_ends_s(scenario: Scenario, site: PowerSite) -> list[float]:
-    """Return when each billing period of a site ends, in seconds since 1970."""
+def billing_periods_of(scenario: Scenario, site: PowerSite) -> list[BillingPeriod]:
+    """Return the periods of a site's demand charge."""
     assert site.power is not None
-    time = scenario.time
     economics = next((each.economics for each in scenario.network.sites if each.name == site.name), None)
-    period = site.power.demand_charge_period or (economics.demand_charge_period if economics else "month")
-    end_s = site.start_s + time.duration_s
-    ends_s = []
-    first = time.start.astimezone(time.zone)
-    while period == "month":
-        first = datetime(first.year + first.month // 12, first.month % 12 + 1, 1, tzinfo=time.zone)
-        if first.timestamp() >= end_s:
-            break
-        ends_s.append(first.timestamp())
-    return [*ends_s, end_s]
+    length = site.power.demand_charge_period or (economics.demand_charge_period if economics else "month")
+    return billing_periods(scenario.time, length)
 
 
 class DemandMeter:
@@ -43,7 +34,8 @@ class DemandMeter:
 
     def advance(self, now_s: float, charged_wh: float) -> Demand:
         """Count until ``now_s``, in seconds since 1970, by when the vehicles have taken ``charged_wh`` in all."""
-        ends_s = self._site.billing_ends_s
+        periods = self._site.billing_periods
+        ends_s = [self._site.start_s + period.until_s for period in periods]
         chargers_w = 0.0
         if now_s > self._now_s:
             chargers_w = (charged_wh - self._charged_wh) * 3_600 / (now_s - self._now_s)
@@ -62,4 +54,5 @@ class DemandMeter:
             if until_s >= ends_s[self._period] and self._period + 1 < len(ends_s):
                 self._period += 1
                 self._peak_w = 0.0
-        return Demand(self._per_kw, self._peak_w, ends_s[self._period], self._others)
+        per_kw = self._per_kw * periods[self._period].share
+        return Demand(per_kw, self._peak_w, ends_s[self._period], self._others)

@@ -57,6 +57,7 @@ class Fleet:
         stations = stations_of(self._sessions) if replay is not None and replay.site is None else []
         network = scenario.network if replay is None else network_for(self._sessions, replay, scenario.network)
         timetables = timetables_of(scenario)
+        warnings += (warning for timetable in timetables.values() for warning in timetable.warnings())
         visits = with_timetables(self._visit_bounds(), timetables)
         network = visits.admitted_by(network)
         self.drain_s = visits.drain_s(scenario.time)

@@ -13,7 +13,7 @@ from nodes.documents import DocumentError, Path, Problem
 from nodes.documents.problems import dotted, suggestion
 from nodes.domain.ids import point_id
 from sim.fleet.city import City
-from sim.fleet.demand_meter import billing_ends_s
+from sim.fleet.demand_meter import billing_periods_of
 from sim.fleet.power_sites import ONE_PHASE_W_MAX, PowerSite
 from sim.history import Json
 from sim.scenario.power import Power
@@ -54,7 +54,7 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
             )
         if site.power.has_limit:
             assert site.node_id is not None
-            site.billing_ends_s = billing_ends_s(scenario, site)
+            site.billing_periods = billing_periods_of(scenario, site)
             city.warnings += _read_curves(site, site.power, scenario.time, end_s)
             _define(site, _name_of(site.power.scheduler, names), scenario.time, end_s, partial(_within, locate, path))
             _add_to_file(city, site, site.definition)

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 from nodes.domain.ids import point_id
 from sim.history import Json
 from sim.power_log import PowerLog
+from sim.scenario.billing_periods import BillingPeriod
 from sim.scenario.power import Power
 from sim.scenario.week import Step
 
@@ -43,8 +44,8 @@ class PowerSite:
     """Where its files end before the run may, by key, in seconds after the start. The last value holds from then on."""
     surcharge_per_kwh: float = 0.0
     """What ``economics`` adds to the prices."""
-    billing_ends_s: list[float] = field(default_factory=list)
-    """When each period of its demand charge ends, in seconds since 1970. The last ends with ``time.duration_s``."""
+    billing_periods: list[BillingPeriod] = field(default_factory=list)
+    """The periods of its demand charge. The last ends with ``time.duration_s``."""
     wiring: "SiteLimits | None" = None
     curves: dict[str, list[Step]] = field(default_factory=dict)
     """The watts of ``load`` and ``solar``. This and the following: from seconds after the start on."""

@@ -35,9 +35,14 @@ _NAMES = {
     "kwh": ("kwh", "energy_kwh", "energie_kwh", "energia_kwh", "verbrauch_kwh"),
     "km": ("km", "distance_km", "strecke_km", "distancia_km"),
     "days": ("days", "day", "weekdays", "tage", "dias"),
-    "date": ("date", "datum", "data"),
+    "date": ("date", "service_date", "operating_day", "betriebstag", "datum", "data"),
     "class": ("class",),
 }
+_CLASS_NAMES = ("vehicle_type", "vehicle_class", "bus_type", "type", "model", "fahrzeugtyp", "typ", "tipo", "modelo")
+"""Names of a column that has the vehicles' classes, if its cells name a class of the scenario."""
+_DATE = re.compile(r"\d{4}([-/.])\d\d?\1\d\d?|\d\d?([-/.])\d\d?\2\d{2,4}|20\d\d[01]\d[0-3]\d")
+_IDLE_S = 4 * 86_400
+"""A run that begins or ends with so long a time without any duty gets a warning. A weekend and a holiday are shorter."""
 _CLOCK = re.compile(r"([0-4]?\d):([0-5]\d)(?::[0-5]\d)?(?: ?([AP])M)?", re.IGNORECASE)
 """Timetables write 25:10 for ten past one on the next day."""
 _DUTIES_MAX = 1_000_000
@@ -69,6 +74,12 @@ def _are_weekdays(texts: Iterable[str]) -> bool:
     return 2 * named > len(filled)
 
 
+def _are_dates(texts: Iterable[str]) -> bool:
+    """Whether all of a column's cells begin with a date, and not with one and the same."""
+    filled = set(texts)
+    return len(filled) > 1 and all(map(_DATE.match, filled))
+
+
 class Timetable:
     """The duties of a file around a run, by vehicle and time. Raises ``DocumentError``."""
 
@@ -80,9 +91,7 @@ class Timetable:
         if missing := [each for each in needed if self._columns.keys().isdisjoint(each.split(" or "))]:
             message = f"no column is named {'; '.join(missing)}. There are {', '.join(table.header)}"
             raise table.error(table.header_line, None, message)
-        for at in range(len(table.header)):  # weekdays under another name must not be taken for "every day"
-            if "days" not in self._columns and at not in self._columns.values() and _are_weekdays(table.column(at)):
-                self._columns["days"] = at
+        self._find_by_cells(classes)
         self._order = date_order(table.column(self._columns.get("date", self._columns["out"])))
         self._marks: dict[str, DecimalMark | None] = {
             key: table.decimal_mark(at) for key, at in self._columns.items() if key in ("kwh", "km")
@@ -105,6 +114,44 @@ class Timetable:
             if total > _DUTIES_MAX:
                 raise table.error(row.line, None, f"expected at most {_DUTIES_MAX:,} duties in a run")
         self._check()
+
+    def _find_by_cells(self, classes: Sequence[VehicleClass]) -> None:
+        """Find weekdays, dates and classes under other names. Without weekdays and dates, each duty would be daily."""
+        table = self._table
+        class_names = {vehicle_class.name.casefold() for vehicle_class in classes}
+        for at in self._unused_columns():
+            cells = list(table.column(at))
+            if _are_weekdays(cells):
+                self._columns.setdefault("days", at)
+            elif at == table.find(*_CLASS_NAMES) and not class_names.isdisjoint(map(str.casefold, cells)):
+                self._columns.setdefault("class", at)
+        # Two columns of dates, or dates beside weekdays, rather say when the timetable is valid.
+        dates = [at for at in self._unused_columns() if _are_dates(table.column(at))]
+        has_days = "days" in self._columns or not _CLOCK.fullmatch(next(table.column(self._columns["out"]), ""))
+        if len(dates) == 1 and not has_days:
+            self._columns.setdefault("date", dates[0])
+
+    def _unused_columns(self) -> list[int]:
+        return [at for at in range(len(self._table.header)) if at not in self._columns.values()]
+
+    def warnings(self) -> Iterator[str]:
+        """Yield the columns that are not used, and a part of the run that the timetable doesn't cover."""
+        table = self._table
+        unused = [found(table.header[at]) for at in self._unused_columns() if any(table.column(at))]
+        if unused:
+            known = ", ".join(_NAMES)
+            yield f"{table.path}: the timetable's columns {', '.join(unused)} are not used; Recarga reads {known}"
+        duties = [duty for of_vehicle in self.duties.values() for duty in of_vehicle]
+        before_s = min(duty.out_s for duty in duties)
+        after_s = self._time.duration_s - max(duty.back_s for duty in duties)
+        is_dated = "date" in self._columns or not _CLOCK.fullmatch(next(table.column(self._columns["out"])))
+        for part, idle_s in (("first", before_s), ("last", after_s)):
+            if is_dated and idle_s >= _IDLE_S:
+                yield (
+                    f"{table.path}: the timetable has no duties in the {part} {idle_s // 86_400:.0f} days of the run, so "
+                    "figures per year are too low; fit time.start and time.duration_s to its dates, or give weekdays in a "
+                    "column days, which repeat"
+                )
 
     def _cell(self, row: Row, key: str) -> str:
         """Return a cell, and remember its column for an error."""

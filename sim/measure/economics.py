@@ -4,9 +4,10 @@ from collections import Counter
 from collections.abc import Sequence
 from dataclasses import dataclass
 from math import fsum, inf, log1p
-from operator import mul
+from operator import add, mul
 
-from sim.measure.balance.meter import Meter
+from sim.measure.balance.figures import saving_per_year_minor
+from sim.measure.balance.meter import Bill, Meter
 from sim.measure.databases import NodeDatabase
 from sim.measure.power import site_logs
 from sim.measure.recording import Recording
@@ -38,9 +39,9 @@ class SiteEconomics:
     tax_per_year_minor: int
     """What drivers pay beside the revenue."""
     energy_cost_per_year_minor: int | None
-    """This and the demand charge: what chargers and battery add to the site's bill."""
+    """This and the demand charge: what the chargers add to the site's bill, without a battery's help."""
     billed_peak_w: int
-    """The highest quarter of an hour at the meter, with losses as far as the connection allows."""
+    """The highest quarter of an hour at the meter, without a battery, and with losses as far as the connection allows."""
     demand_charge_per_year_minor: int | None
     fixed_costs_per_year_minor: int | None
     charger_costs_per_year_minor: int | None
@@ -60,6 +61,8 @@ class SiteEconomics:
     """What has to be put aside, with interest, to buy the battery again at the end of its life."""
     interest_per_year_minor: int | None = None
     """On the whole investment, as in the first year."""
+    battery_saving_per_year_minor: int | None = None
+    """What the battery takes off the site's whole bill, also off the building's part."""
 
 
 def years_to_pay_back(investment: float, margin_per_year: float, interest_per_year: float = 0.0) -> float:
@@ -120,7 +123,6 @@ def _year_of(
     economics = site.economics
     assert economics is not None
     factor = year_factor(scenario, site, from_s, until_s)
-    bought_per_sold = 1 / (1 - (economics.loss_share or 0))
     points: dict[str, int] = log.site["points"]
 
     # A charge counts whole, with its revenue and its energy. After a warm-up, those that came in it and plugged in later
@@ -138,19 +140,16 @@ def _year_of(
     revenue = sum(by_kind.values())
     sold_wh = fsum(each[4] for each in segments)
 
-    # Losses are bought on top of what the meter has counted. They slow no charge, so the connection bounds their peak.
     meter = Meter(log, log.segments, from_s)
     connection_w = _connection_w(site, points)
-    bill = meter.bill(meter.grid_w)
     before = meter.bill(meter.others_w)
-    if economics.loss_share:
-        grid_w = [
-            grid + (bought_per_sold - 1) * sold for grid, sold in zip(meter.grid_w, meter.chargers_w, strict=True)
-        ]
-        bill = meter.bill(grid_w, max(connection_w, *bill.peaks_w.values()) if log.power.has_limit else inf)
     metered_wh = fsum(map(mul, meter.chargers_w, meter.hours))
-    added_minor = bill.for_energy_minor - before.for_energy_minor - meter.left_in_battery_minor(bill)
-    added_minor *= sold_wh / metered_wh if metered_wh else 1
+    energy_factor = factor * (sold_wh / metered_wh if metered_wh else 1)
+
+    battery = log.power.storage
+    bill = _bill_with_losses(meter, meter.grid_w, connection_w)
+    without_battery = _bill_with_losses(meter, list(map(add, meter.others_w, meter.chargers_w)), connection_w)
+    battery_saving = None if battery is None else saving_per_year_minor(meter, bill, without_battery)
     has_prices = bool(log.prices) or economics.energy_price_per_kwh is not None
 
     def minor(amount: float | None) -> int | None:
@@ -158,11 +157,10 @@ def _year_of(
 
     investment = economics.investment
     yearly = economics.yearly_costs
-    energy = round(factor * added_minor) if has_prices else None
-    demand_minor = meter.demand_charge_per_year_minor(bill) - meter.demand_charge_per_year_minor(before)
+    energy = round(energy_factor * (without_battery.for_energy_minor - before.for_energy_minor)) if has_prices else None
+    demand_minor = meter.demand_charge_per_year_minor(without_battery) - meter.demand_charge_per_year_minor(before)
     demand = None if log.demand_charge_per_kw is None else round(demand_minor)
     rate = economics.interest_rate or 0.0
-    battery = log.power.storage
     of_battery = renewal = None
     if battery is not None:
         of_battery = minor(_times(battery.price_per_kwh, battery.capacity_wh / 1000))
@@ -172,7 +170,7 @@ def _year_of(
     of_chargers = minor(_of_chargers(yearly.per_charger, points))
     fees = None if yearly.revenue_share is None else round(yearly.revenue_share * revenue)
     contribution = revenue - (energy or 0) - (fees or 0)
-    standing = sum(filter(None, (demand, fixed, of_chargers, renewal)))
+    standing = sum(filter(None, (demand, fixed, of_chargers, renewal))) - (battery_saving or 0)
     parts = (
         minor(investment.fixed),
         minor(_of_chargers(investment.per_charger, points)),
@@ -194,7 +192,7 @@ def _year_of(
         revenue_by_kind_minor=by_kind,
         tax_per_year_minor=round(factor * sum(sale.gross_minor - sale.net_minor for sale in own)),
         energy_cost_per_year_minor=energy,
-        billed_peak_w=max(bill.peaks_w.values()),
+        billed_peak_w=max(without_battery.peaks_w.values()),
         demand_charge_per_year_minor=demand,
         fixed_costs_per_year_minor=fixed,
         charger_costs_per_year_minor=of_chargers,
@@ -210,7 +208,19 @@ def _year_of(
         battery_investment_minor=of_battery,
         battery_renewal_per_year_minor=renewal,
         interest_per_year_minor=interest,
+        battery_saving_per_year_minor=battery_saving,
     )
+
+
+def _bill_with_losses(meter: Meter, grid_w: Sequence[float], connection_w: int) -> Bill:
+    """Return the bill if the chargers' losses are bought on top. They slow no charge, so the connection bounds their peak."""
+    metered = meter.bill(grid_w)
+    economics = meter.log.economics
+    if economics is None or not economics.loss_share:
+        return metered
+    lost_per_sold = 1 / (1 - economics.loss_share) - 1
+    bought_w = [grid + lost_per_sold * sold for grid, sold in zip(grid_w, meter.chargers_w, strict=True)]
+    return meter.bill(bought_w, max(connection_w, *metered.peaks_w.values()) if meter.log.power.has_limit else inf)
 
 
 def _connection_w(site: Site, points: dict[str, int]) -> int:

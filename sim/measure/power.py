@@ -13,6 +13,7 @@ from sim.measure.balance.battery import operate_battery
 from sim.measure.balance.figures import (
     Balance,
     balance_of,
+    bill_per_year_minor,
     saving_per_year_minor,
     uncontrolled_s,
     with_battery_optimum,
@@ -93,7 +94,7 @@ class SitePower:
     wanted_wh: int
     """By all vehicles that came, also those that found no charger."""
     energy_cost_minor: int | None
-    """What chargers and battery add to the site's bill for energy: by its prices and ``economics.energy_price_per_kwh``,
+    """What the chargers add to the site's bill for energy, without a battery's help: by its prices and ``economics.energy_price_per_kwh``,
     with the feed-in that they displace. None: it has neither."""
     vehicles_without_energy: int
     """Vehicles that wanted energy and got none."""
@@ -148,13 +149,15 @@ class SitePower:
     balance: Balance | None = None
     """None: the site has only chargers, and pays nothing."""
     bill_minor: int | None = None
-    """All that the site pays in the run, with its building; None: it pays nothing."""
+    """All that the site pays in the run, with its building until ``time.duration_s``; None: it pays nothing."""
     curtailed_wh: int = 0
     """The part of ``fed_in_wh`` that the connection can't carry. It earns nothing."""
     seasonal: list[str] = field(default_factory=list)
     """What a run that is shorter than a year takes from files for all seasons, in words: ``prices``, ``sun``."""
     own_vehicles: OwnVehicles | None = None
     """For a chart. None: the site has none."""
+    bill_per_year_minor: int | None = None
+    """All that the site pays in a year like the run; None: it pays nothing, or the file is of an older version."""
 
 
 def has_sites(scenario: Scenario) -> bool:
@@ -334,12 +337,18 @@ def _at_the_meter(site: SitePower, meter: Meter, *, is_compared: bool) -> SitePo
     before = balance.building_bill
     has_price = bool(log.prices or log.surcharge_per_kwh)
     has_demand_charge = log.demand_charge_per_kw is not None
+    pays = has_price or has_demand_charge
+    # A battery also serves the building, so its saving is a figure of its own, and no part of the chargers' costs.
+    charged = balance.bill_without_battery
     site = replace(
         site,
-        energy_cost_minor=round(bill.for_energy_minor - before.for_energy_minor) if has_price else None,
-        bill_minor=round(bill.total_minor) if has_price or has_demand_charge else None,
-        demand_charge_minor=round(bill.demand_charge_minor - before.demand_charge_minor) if has_demand_charge else None,
-        saving_per_year_minor=saving_per_year_minor(meter, balance),
+        energy_cost_minor=round(charged.for_energy_minor - before.for_energy_minor) if has_price else None,
+        bill_minor=round(bill.total_minor - balance.building_overrun_minor) if pays else None,
+        bill_per_year_minor=bill_per_year_minor(meter, balance) if pays else None,
+        demand_charge_minor=round(charged.demand_charge_minor - before.demand_charge_minor)
+        if has_demand_charge
+        else None,
+        saving_per_year_minor=saving_per_year_minor(meter, bill, balance.uncontrolled_bill),
         seasonal=seasonal_inputs(log.scenario, log.power),
         balance=balance,
     )

@@ -5,7 +5,7 @@ from dataclasses import asdict, replace
 
 from sim.audit.balance import Terms, check_balance
 from sim.measure.balance.battery import BatteryControl
-from sim.measure.balance.figures import Balance
+from sim.measure.balance.figures import BatteryUse
 from sim.measure.balance.meter import Bill
 from sim.measure.power import SitePower
 from sim.measure.site_log import SiteLog
@@ -71,7 +71,7 @@ def failures(report: Report) -> Iterator[str]:
 
 
 def sentences(site: SitePower) -> Iterator[str]:
-    """Yield what the limit cost drivers in time, what control saved, and what became of solar power and battery."""
+    """Yield what the limit cost drivers in time, what control saved, and what a reader must know about the battery."""
     if site.delay_mean_s is not None and site.delay_mean_s >= 1:
         yield f"Sharing the power made a charge {wait_words(site.delay_mean_s)} longer on average, and {wait_words(site.delay_max_s)} at most."
     if (found := site.balance) is None:
@@ -86,41 +86,42 @@ def sentences(site: SitePower) -> Iterator[str]:
         )
         if site.seasonal:
             yield f"That takes the run's {listed(site.seasonal)} for all seasons; --set time.duration_s={YEAR_S} simulates the year."
+    if (use := found.battery) is None:
+        return
+    if use.control == BatteryControl.LIMIT:
+        yield "The battery did only what the connection's limit needs, because using it further would have cost more."
+    if (use.saving_per_year_minor or 0) < 0:
+        yield "The battery raises the bill, because the building or the drivers need more than the connection gives."
+    if use.optimum_note:
+        yield f"The battery's optimum was not computed: {use.optimum_note}."
+
+
+def figure_rows(site: SitePower) -> list[list[str]]:
+    """Return a title and a value for each figure of the site's solar power and battery."""
+    if (found := site.balance) is None:
+        return []
+    rows = []
     if found.solar_wh:
         used = share(site.solar_used_wh or 0, found.solar_wh)
-        yield f"Of {energy(found.solar_wh)} of solar energy, the site used {energy(site.solar_used_wh)} ({used}), and fed in {energy(site.fed_in_wh)}."
+        rows.append(["Solar energy", energy(found.solar_wh)])
+        rows.append(["Solar energy used on site", f"{energy(site.solar_used_wh)} ({used})"])
     if site.curtailed_wh:
-        yield f"Of that, {energy(site.curtailed_wh)} exceed the connection of {power(found.connection_w)}, so they would be curtailed, and earn nothing."
+        rows.append([f"Solar energy curtailed above {power(found.connection_w)}", energy(site.curtailed_wh)])
     if found.battery is not None:
-        yield " ".join(_about_battery(site, found))
-    if has_building(site) and found.bill.total_minor:
-        added = _cost(site, found.bill.total_minor - found.building_bill.total_minor)
-        yield f"{'Chargers and battery' if found.battery else 'The chargers'} add {added} to the site's bill in this run."
+        rows += _battery_rows(site, found.battery, found.bill)
+    return rows
 
 
-def _about_battery(site: SitePower, balance: Balance) -> Iterator[str]:
-    """Yield what the battery did, what that changed, and how near it came to its optimum."""
-    use = balance.battery
-    assert use is not None
-    yield f"The battery gave {energy(use.given_wh)}, and lost {energy(site.battery_losses_wh)}."
-    if (without := use.bill_without) is None:
-        return
-    yield (
-        f"The highest quarter of an hour from the grid was {power(max(balance.bill.peaks_w.values()))}; the same charging "
-        f"without the battery takes {power(max(without.peaks_w.values()))}."
-    )
-    if use.control == BatteryControl.LIMIT:
-        yield "It did only what the connection's limit needs, because using it further would have cost more."
-    saved_minor = round(without.total_minor - balance.bill.total_minor)
-    if saved_minor > 0:
-        yield f"It lowered the bill by {_cost(site, saved_minor)}."
-    elif saved_minor < 0:
-        yield f"It raised the bill by {_cost(site, -saved_minor)}, because the building or the drivers need more than the connection gives."
-    if use.optimum_minor is None:
-        yield f"Its optimum was not computed: {use.optimum_note}."
-    else:
-        missed = _cost(site, max(0.0, balance.bill.total_minor - use.optimum_minor))
-        yield f"At its optimum, with the whole run and its prices known in advance, the bill would be {missed} lower."
+def _battery_rows(site: SitePower, use: BatteryUse, bill: Bill) -> Iterator[list[str]]:
+    if use.saving_per_year_minor is not None:
+        yield ["Battery's saving per year", amount(use.saving_per_year_minor, site.currency)]
+    if use.payback_years is not None:
+        yield ["Battery's payback, without interest", f"{use.payback_years:,.1f} years"]
+    yield ["Energy that the battery gave", energy(use.given_wh)]
+    yield ["Energy that the battery lost", energy(site.battery_losses_wh)]
+    if use.optimum_minor is not None:
+        missed_minor = max(0.0, bill.total_minor - use.optimum_minor)
+        yield ["Further saving in this run, with perfect foresight", _cost(site, missed_minor)]
 
 
 def _cost(site: SitePower, minor: float) -> str:
@@ -133,6 +134,7 @@ def table(site: SitePower) -> tuple[list[str], list[list[str]]] | None:
         return None
     named = {
         "Building alone": found.building_bill if has_building(site) else None,
+        "Without battery": found.battery and found.battery.bill_without,
         "As simulated": found.bill,
         "Uncontrolled": found.uncontrolled_bill,
     }
@@ -156,6 +158,7 @@ def table(site: SitePower) -> tuple[list[str], list[list[str]]] | None:
         ("Paid for feed-in", [-bill.feed_in_minor for bill in bills]),
         (demand_title, [bill.demand_charge_minor for bill in bills]),
         ("Bill", [bill.total_minor for bill in bills]),
+        ("Of that, the building after the run's end", [found.building_overrun_minor for _ in bills]),
     ):
         if any(amounts):
             rows.append([title, *(_cost(site, minor) for minor in amounts)])

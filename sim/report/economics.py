@@ -114,6 +114,8 @@ def _year(site: SiteEconomics) -> Iterator[Line]:
         ("Share of revenue", site.revenue_share_per_year_minor),
     ):
         yield Line(title, plain(None if cost is None else -cost))
+    if site.battery_saving_per_year_minor is not None:
+        yield Line("Saved by the battery", plain(site.battery_saving_per_year_minor))
     if site.battery_renewal_per_year_minor is not None:
         yield Line("Put aside for the next battery", plain(-site.battery_renewal_per_year_minor))
     yield Line("Margin", plain(site.margin_per_year_minor), is_total=True)

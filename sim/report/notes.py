@@ -79,6 +79,7 @@ def _about_files_and_demand(files: RunFiles) -> Iterator[tuple[str, str]]:
         keys[str(replay.path)] = "fleet.replay.path"
     for _, power in files.scenario.network.power_sections():
         keys |= {path: f"power.{key}" for key, path in power.files()}
+    keys |= {site.duties: "own_vehicles.duties" for site in files.scenario.network.sites if site.duties}
     for warning in files.recording.begin.warnings:
         path = next((path for path in keys if warning.startswith(f"{path}: ")), None)
         yield ("network", warning) if path is None else (keys[path], Path(path).name + warning.removeprefix(path))

@@ -135,6 +135,8 @@ def figures(report: Report, site: SitePower) -> list[Figure]:
         Figure(whole(site.longest_queue), "longest queue", f"for {count(site.chargers, 'charger')}"),
     ]
     added = ", added to the building's" if balance.has_building(site) else ""
+    if site.balance is not None and site.balance.battery is not None:
+        added += ", without the battery"
     lossless = ", without losses" if report.economics else ""
     if site.energy_cost_minor is not None:
         per_kwh = 1000 * site.energy_cost_minor / 10 ** minor_digits(site.currency) / max(1, site.energy_wh)
@@ -247,6 +249,7 @@ def page_parts(report: Report) -> Mapping[str, object]:
         "power_own_vehicles": only_own_vehicles(report),
         "power_has_duties": balance.has_duties(report),
         "power_balance": list(balance.sentences(first)),
+        "power_rows": balance.figure_rows(first),
         "power_bills": balance.table(first),
         "power_figures": figures(report, first),
         "power_excess": _excess_words(report, first),

@@ -136,8 +136,14 @@ def _tables(report: Report) -> list[_Section]:
 
 
 def _bills(report: Report) -> list[_Section]:
-    found = balance.table(report.power[0]) if len(report.power) == 1 else None
-    return [] if found is None else [_Section("The run's bill", *found)]
+    if len(report.power) != 1:
+        return []
+    sections = []
+    if (bills := balance.table(report.power[0])) is not None:
+        sections.append(_Section("The run's bill", *bills))
+    if rows := balance.figure_rows(report.power[0]):
+        sections.append(_Section("Sun and battery", ["Figure", "Value"], rows))
+    return sections
 
 
 def _answers(report: Report, details: bool) -> list[str]:

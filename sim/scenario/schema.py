@@ -48,7 +48,7 @@ __all__ = [
 ]
 _NEEDS = {
     "energy_cost_minor": ("prices",),
-    "bill_minor": ("prices", "demand_charge_per_kw"),
+    **dict.fromkeys(("bill_minor", "bill_per_year_minor"), ("prices", "demand_charge_per_kw")),
     "demand_charge_minor": ("demand_charge_per_kw",),
     **dict.fromkeys(("optimum_share", "overload_w", "delay_mean_s", "saving_per_year_minor"), ("limit_w", "limit_a")),
 }

@@ -9,6 +9,7 @@ OF_POWER: dict[str, str] = {
     "simultaneity": "their peak, as a share of their installed power",
     "energy_cost_minor": "what their energy adds to the site's bill",
     "bill_minor": "the site's whole bill, with its building and solar power",
+    "bill_per_year_minor": "the same in a year like the run",
     "demand_charge_minor": "what they add to the site's demand charge",
     "saving_per_year_minor": "what the site saves in a year against uncontrolled charging",
     "grid_peak_w": "highest power that a site takes from the grid, with its building, solar power and battery",

@@ -55,7 +55,8 @@ def operate_battery(log: SiteLog) -> None:
         why_no_plan = str(reason)
 
     def bill_minor(operation: _Operation) -> float:
-        return round(meter.bill(list(map(add, storage.load_w, operation.battery_w))).total_minor, 2)
+        bill = meter.bill(list(map(add, storage.load_w, operation.battery_w)))
+        return round(meter.prorated_minor(bill), 2)
 
     best = min(for_bill, for_limit, key=bill_minor)
 

@@ -14,7 +14,7 @@ from sim.measure.balance.meter import Bill, Meter
 from sim.measure.balance.storage import Storage
 from sim.measure.load import Segment, energies_wh, values_at
 from sim.measure.site_log import QUARTER_S, LoadProfile, SiteLog
-from sim.measure.year import year_factor
+from sim.measure.year import YEAR_S, year_factor
 from sim.power_log import Json
 
 
@@ -30,7 +30,7 @@ class BatteryUse:
     stored_wh: int
     """What it has at the end."""
     optimum_minor: int | None = None
-    """The lowest bill that any operation could reach; None: it was not computed."""
+    """The bill, less the most that another operation could save in the run's time; None: it was not computed."""
     optimum_note: str = ""
     """Why not."""
     start_wh: int = 0
@@ -40,6 +40,10 @@ class BatteryUse:
     """Why no daily plans could be computed; empty if they were."""
     bill_without: Bill | None = None
     """For the same charging without the battery, even above the connection's limit. None in files of older versions."""
+    saving_per_year_minor: int | None = None
+    """Against the same charging without the battery. None: the site pays nothing, or the file is of an older version."""
+    payback_years: float | None = None
+    """Its price, divided by its saving. None: it has no ``price_per_kwh``, or saves nothing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +66,13 @@ class Balance:
     chargers are behind the meter."""
     typical_day: LoadProfile | None = None
     """Of the other days with charging, the one with the median energy."""
+    building_overrun_minor: float = 0.0
+    """The part of each bill that building and sun cause after ``time.duration_s``, until the last charge ends."""
+
+    @property
+    def bill_without_battery(self) -> Bill:
+        """The bill of building, sun and chargers."""
+        return self.bill if self.battery is None or self.battery.bill_without is None else self.battery.bill_without
 
 
 def balance_of(meter: Meter, *, is_compared: bool) -> Balance:
@@ -72,27 +83,36 @@ def balance_of(meter: Meter, *, is_compared: bool) -> Balance:
     def total_wh(powers_w: Sequence[float]) -> int:
         return round(fsum(map(mul, powers_w, meter.hours)))
 
+    bill = meter.bill(meter.grid_w)
     uncontrolled = battery = None
     if is_compared and log.limits:
         segments = [segment for visit in log.visits for segment in uncontrolled_segments(visit)]
         other = Meter(log, segments, starts[0], has_battery=False)
         uncontrolled = other.bill(other.grid_w)
     if "battery" in log.curves:
-        battery = _battery_use(meter)
+        battery = _battery_use(meter, bill)
     connection_w = round(log.rated_w) if log.site.get("rated_w") else None
     return Balance(
         building_wh=total_wh(values_at(log.curves.get("load", ()), starts)),
         solar_wh=total_wh(values_at(log.curves.get("solar", ()), starts)),
         chargers_wh=total_wh(meter.chargers_w),
         connection_w=connection_w,
-        bill=meter.bill(meter.grid_w),
+        bill=bill,
         building_bill=meter.bill(meter.others_w),
         uncontrolled_bill=uncontrolled,
         battery=battery,
+        building_overrun_minor=meter.building_overrun_minor() if log.curves else 0.0,
     )
 
 
-def _battery_use(meter: Meter) -> BatteryUse:
+def _battery_use(meter: Meter, bill: Bill) -> BatteryUse:
+    battery = meter.log.power.storage
+    assert battery is not None
+    bill_without = meter.bill(list(map(add, meter.others_w, meter.chargers_w)))
+    saving_minor = saving_per_year_minor(meter, bill, bill_without)
+    payback_years = None
+    if battery.price_per_kwh is not None and saving_minor is not None and saving_minor > 0:
+        payback_years = round(meter.log.minor(battery.price_per_kwh * battery.capacity_wh / 1000) / saving_minor, 2)
     operation = meter.log.site["battery"]
     given_wh = -fsum(min(0.0, wh) for wh in map(mul, meter.battery_w, meter.hours))
     return BatteryUse(
@@ -103,7 +123,9 @@ def _battery_use(meter: Meter) -> BatteryUse:
         start_wh=round(operation["start_wh"]),
         control=operation["control"],
         why_no_plan=operation["why_no_plan"],
-        bill_without=meter.bill(list(map(add, meter.others_w, meter.chargers_w))),
+        bill_without=bill_without,
+        saving_per_year_minor=saving_minor,
+        payback_years=payback_years,
     )
 
 
@@ -124,17 +146,30 @@ def _battery_of(visit: Json) -> Battery:
     return Battery(*visit.get("battery") or (1e9, 0.0, visit["max_w"], ((0.5, 1.0), (1.0, 0.1))))
 
 
-def saving_per_year_minor(meter: Meter, balance: Balance) -> int | None:
-    """Return what a year costs less than with uncontrolled charging; None if the site pays nothing for power."""
+def saving_per_year_minor(meter: Meter, bill: Bill, other: Bill | None) -> int | None:
+    """Return what a year like the run costs less than a year with another bill; None if the site pays nothing for power."""
     log = meter.log
-    bill = balance.bill
-    other = balance.uncontrolled_bill
     until_s = log.scenario.time.duration_s
     if other is None or not (bill.total_minor or other.total_minor) or meter.edges[0] >= until_s:
         return None
     energy = other.for_energy_minor - bill.for_energy_minor + meter.left_in_battery_minor(bill)
     demand = meter.demand_charge_per_year_minor(other) - meter.demand_charge_per_year_minor(bill)
     return round(energy * year_factor(log.scenario, log.described, meter.edges[0], until_s) + demand)
+
+
+def bill_per_year_minor(meter: Meter, balance: Balance) -> int | None:
+    """Return the site's bill for a year like the run; None if the warm-up has lasted for the whole run."""
+    log = meter.log
+    from_s = meter.edges[0]
+    until_s = log.scenario.time.duration_s
+    if from_s >= until_s:
+        return None
+    bill = balance.bill
+    of_building = balance.building_bill.for_energy_minor
+    added = bill.for_energy_minor - of_building - meter.left_in_battery_minor(bill)
+    building_per_year = (of_building - balance.building_overrun_minor) * YEAR_S / (until_s - from_s)
+    added_per_year = added * year_factor(log.scenario, log.described, from_s, until_s)
+    return round(building_per_year + added_per_year + meter.demand_charge_per_year_minor(bill))
 
 
 def with_battery_optimum(meter: Meter, balance: Balance) -> Balance:
@@ -149,10 +184,11 @@ def with_battery_optimum(meter: Meter, balance: Balance) -> Balance:
     if not balance.bill.total_minor:
         return replace(balance, battery=replace(use, optimum_note="the site has no prices and no demand charge"))
     try:
-        least_minor = min(balance.bill.total_minor, Program(Storage(meter, battery)).least_cost_minor())
+        least_minor = Program(Storage(meter, battery)).least_cost_minor()
     except NoOptimum as reason:
         return replace(balance, battery=replace(use, optimum_note=str(reason)))
-    return replace(balance, battery=replace(use, optimum_minor=round(least_minor)))
+    missed_minor = max(0.0, meter.prorated_minor(balance.bill) - least_minor)
+    return replace(balance, battery=replace(use, optimum_minor=round(balance.bill.total_minor - missed_minor)))
 
 
 def with_days(meter: Meter, balance: Balance) -> Balance:

@@ -12,6 +12,7 @@ from statistics import fmean
 from nodes.domain.amounts import minor_digits
 from sim.measure.load import Segment, energies_wh, peaks_w, values_at
 from sim.measure.site_log import DAY_S, QUARTER_S, SiteLog
+from sim.scenario.billing_periods import billing_periods
 
 _WHOLE_MONTH_S = 27 * DAY_S
 
@@ -61,6 +62,7 @@ class Meter:
         end_s = max(log.end_s, from_s + 1)
         self.quarters = log.edges(from_s, end_s, QUARTER_S)
         times_s = {at_s for steps in (log.prices, log.connection, *curves.values()) for at_s, _ in steps}
+        times_s.add(log.scenario.time.duration_s)
         if "solar" in curves or log.power.storage is not None:
             times_s.update(round(at_s, 3) for segment in segments for at_s in segment[:2])
         self.edges = [from_s, *sorted(at_s for at_s in times_s.union(self.quarters) if from_s < at_s < end_s), end_s]
@@ -76,6 +78,9 @@ class Meter:
         """The number of each interval's quarter of an hour."""
         self.months, self._whole_months = self._months(from_s)
         """The quarters of each calendar month, and the names of the months that the run covers nearly whole."""
+        periods = billing_periods(log.scenario.time, log.demand_charge_period, from_s)
+        self.period_shares = [period.share for period in periods]
+        """The share of each billing period that the run covers."""
 
     def _months(self, from_s: float) -> tuple[dict[str, range], list[str]]:
         """Return the quarters of each month, and the months of which the run has nearly all days."""
@@ -137,6 +142,18 @@ class Meter:
             demand_charge_minor=in_minor(billed_w * (self.log.demand_charge_per_kw or 0)),
             curtailed_wh=round(curtailed_wh, 3),
         )
+
+    def prorated_minor(self, bill: Bill) -> float:
+        """Return a bill with only the run's share of each demand charge. Ways to operate a site are compared by this amount."""
+        peaks_w = list(bill.peaks_w.values())
+        billed_w = peaks_w if self.log.demand_charge_period == "month" else [max(peaks_w)]
+        return bill.for_energy_minor + self._of_peak(fsum(map(mul, billed_w, self.period_shares)))
+
+    def building_overrun_minor(self) -> float:
+        """Return what building and sun cost after ``time.duration_s``, while the last charges keep the meter running."""
+        duration_s = self.log.scenario.time.duration_s
+        intervals = zip(self.edges, self.others_w, strict=False)
+        return self.bill([watts if from_s >= duration_s else 0.0 for from_s, watts in intervals]).for_energy_minor
 
     def peak_w(self) -> float:
         """Return the highest power from the grid at any instant. A battery follows the vehicles within an interval, too."""

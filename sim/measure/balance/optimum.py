@@ -62,6 +62,7 @@ class Program:
         self.quarters = range(len(meter.quarters) - 1)
         self.periods = list(meter.months.values()) if log.demand_charge_period == "month" else [self.quarters]
         """The quarters of each billing period."""
+        self._shares = dict(zip(self.periods, meter.period_shares, strict=True))
         self.first_intervals = [bisect_left(meter.quarter_of, quarter) for quarter in range(len(meter.quarters))]
         """The index of each quarter's first interval, and then the number of intervals."""
         prices = levels(log.prices or [(0, 0)], meter.quarters)
@@ -152,7 +153,7 @@ class Program:
         for period in self.periods:
             shared = range(max(period.start, quarters.start), min(period.stop, quarters.stop))
             if shared:
-                share = len(shared) / len(period) if is_typical else 1.0
+                share = self._shares[period] * (len(shared) / len(period) if is_typical else 1.0)
                 per_kw = share * (log.demand_charge_per_kw or 0.0) + self._tie_break
                 free_kw = free_w[period] / 1000 if free_w else 0.0
                 peaks[period] = program.column(per_kw, inf, {peak_rows[at]: -_QUARTER_H for at in shared}, free_kw)
@@ -179,7 +180,7 @@ class Program:
                 yield taken_w - given_w
 
     def least_cost_minor(self) -> float:
-        """Return the bill that no operation gets below, if it ends no emptier than it starts. Raises ``NoOptimum``."""
+        """Return the prorated bill that no operation gets below, if it ends no emptier than it starts. Raises ``NoOptimum``."""
         meter = self._storage.meter
         limited_w = list(map(min, self._storage.load_w, self._storage.ceilings_w))
         cost_minor = self.solve(self.quarters).cost * 10.0 ** minor_digits(meter.log.currency)
