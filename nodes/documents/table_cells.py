@@ -31,8 +31,12 @@ _EPOCH = re.compile(r"(1\d{9})(\d{3})?(\.\d+)?")
 _SERIAL = re.compile(r"([345]\d{4})(\.\d+)?" + _CLOCK)
 """A date as spreadsheets count them, in days, from 1982 to 2064."""
 _SERIAL_START = datetime(1899, 12, 30)  # noqa: DTZ001 (a spreadsheet's dates have no zone)
-_DAY_MONTH_YEAR = re.compile(r"(?:[A-Za-z]{3,9},? )?(\d{1,2})[- ]([A-Za-z]{3,9})\.?[- ](\d{4})" + _CLOCK)
-_MONTH_DAY_YEAR = re.compile(r"(?:[A-Za-z]{3,9},? )?([A-Za-z]{3,9})\.? (\d{1,2}),? (\d{4})" + _CLOCK)
+_WEEKDAY = r"(?:[^\W\d]{2,10}\.?,? )?"
+_MONTH_NAME = r"([^\W\d]{3,9})\.?"
+_DAY_MONTH_YEAR = re.compile(
+    rf"{_WEEKDAY}(\d{{1,2}})\.?[- ](?:de )?{_MONTH_NAME}[- ](?:de )?(\d{{4}}|\d\d(?![\d:])){_CLOCK}"
+)
+_MONTH_DAY_YEAR = re.compile(rf"{_WEEKDAY}{_MONTH_NAME} (\d{{1,2}}),? (\d{{4}}){_CLOCK}")
 _TOTAL = re.compile(
     r"\W*((grand |sub-?)?totals?|totais|(zwischen)?summen?|sum|(ins)?gesamt(summe|leistung)?|soma|suma|somme|somma"
     r"|average|mean|mittelwert|durchschnitt|m[eé]dia|moyenne)\b",
@@ -41,19 +45,20 @@ _TOTAL = re.compile(
 _VALUE = re.compile(r"[-+\d\s.,:;|/]*\d[-+\d\s.,:;|/]*")
 _OFFSET = re.compile(r"(?:GMT|UTC)?([-+])(\d{2}):?(\d{2})?")
 _MONTHS = (
-    "january",
-    "february",
-    "march",
-    "april",
-    "may",
-    "june",
-    "july",
-    "august",
-    "september",
-    "october",
-    "november",
-    "december",
+    "january januar jänner januari janvier janeiro enero gennaio",
+    "february februar februari février fevereiro febrero febbraio",
+    "march märz mrz maart mrt mars março marzo",
+    "april avril abril aprile",
+    "may mai mei maio mayo maggio",
+    "june juni juin junho junio giugno",
+    "july juli juillet julho julio luglio",
+    "august augustus août agosto",
+    "september septembre setembro septiembre settembre",
+    "october oktober octobre outubro octubre ottobre",
+    "november novembre novembro noviembre",
+    "december dezember décembre dezembro diciembre dicembre",
 )
+"""Each month's names in English, German, Dutch, French, Portuguese, Spanish and Italian."""
 _ABBREVIATIONS = {
     "Z": 0, "UTC": 0, "UT": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3,
     "EST": -5, "EDT": -4, "CST": -6, "CDT": -5, "MST": -7, "MDT": -6, "PST": -8, "PDT": -7,
@@ -155,7 +160,8 @@ def written_time(text: str, order: DateOrder | None = None) -> datetime:
     if parts := _DATE.fullmatch(text):
         return _with_clock(text, parts, *_year_month_day(text, parts, order))
     if parts := _DAY_MONTH_YEAR.fullmatch(text):
-        return _with_clock(text, parts, int(parts[3]), _month(text, parts[2]), int(parts[1]))
+        year = int(parts[3]) + (2000 if len(parts[3]) == 2 else 0)
+        return _with_clock(text, parts, year, _month(text, parts[2]), int(parts[1]))
     if parts := _MONTH_DAY_YEAR.fullmatch(text):
         return _with_clock(text, parts, int(parts[3]), _month(text, parts[1]), int(parts[2]))
     raise ValueError(f"expected a time such as 2026-03-02 08:00, found {found(text)}")
@@ -178,10 +184,10 @@ def _year_month_day(text: str, parts: re.Match[str], order: DateOrder | None) ->
 
 
 def _month(text: str, name: str) -> int:
-    for number_of_month, month in enumerate(_MONTHS, 1):
-        if month.startswith(name.lower()):
-            return number_of_month
-    raise ValueError(f"expected the English name of a month, found {found(text)}")
+    fitting = [month for month, names in enumerate(_MONTHS, 1) if f" {name.lower()}" in f" {names}"]
+    if len(fitting) != 1:
+        raise ValueError(f"expected the name of a month, found {found(text)}")
+    return fitting[0]
 
 
 def _with_clock(text: str, parts: re.Match[str], year: int, month: int, day: int) -> datetime:

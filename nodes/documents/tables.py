@@ -155,8 +155,8 @@ class Table:
         """Return a problem with its place. ``column``: an index, or the name of a column that there isn't."""
         if isinstance(column, int):
             name = "".join(self.header[column : column + 1]) or f"column {column + 1}"
-            return Problem(self.path, line, column + 1, column_name(name), one_line(message))
-        return Problem(self.path, line, 1, column_name(column or WHOLE_DOCUMENT), one_line(message))
+            return Problem(self.path, max(1, line), column + 1, column_name(name), one_line(message))
+        return Problem(self.path, max(1, line), 1, column_name(column or WHOLE_DOCUMENT), one_line(message))
 
     def error(self, line: int, column: int | str | None, message: str) -> DocumentError:
         """Return an error with that single problem."""
@@ -275,7 +275,7 @@ def _layout(name: str, sample: str, find_header: _FindHeader) -> tuple[str, int,
             rows.extend(row for row in _parse(name, io.StringIO(sample, newline=""), separator) if row.line > skipped)
         header = find_header(rows) or _header(rows)
         if header is not None:
-            same = sum(len(row.cells) == len(header.cells) for row in rows if row.line >= header.line)
+            same = sum(_fits(row, len(header.cells)) for row in rows if row.line >= header.line)
             titles = tuple(row.cells for row in rows if row.line < header.line)
             best = max(best, (same * (len(header.cells) - 1), separator, header.line, header.cells, titles))
     if not best[0]:
@@ -284,6 +284,11 @@ def _layout(name: str, sample: str, find_header: _FindHeader) -> tuple[str, int,
             "expected a table: a header with the columns' names, and rows separated by comma, semicolon, tab or bar",
         )
     return best[1:]
+
+
+def _fits(row: Row, width: int) -> bool:
+    """Whether a row has that many cells. Further empty ones don't count."""
+    return len(row.cells) >= width and not any(row.cells[width:])
 
 
 def _header(rows: list[Row]) -> Row | None:

@@ -13,6 +13,8 @@ from nodes.series.layouts import (
     FEE_WORDS,
     FILLERS,
     LAYOUTS,
+    MONEY_WORDS,
+    OTHER_MEDIA,
     PRICE,
     REGISTER_WORDS,
     SUM_WORDS,
@@ -24,7 +26,7 @@ from nodes.series.series_file import Column
 from nodes.series.times import CLOCKS, TIME, weekdays
 from nodes.series.units import UNIT_WORDS, stated_unit, words_of
 
-MISSING = ("", "-", "--", "n/e", "N/A", "n/a")
+MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None")
 """The texts that downloads have in place of a missing value."""
 _END_WORDS = word_set("end ende ending until bis to tot fim fin")
 _JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
@@ -140,7 +142,8 @@ class Candidates:
         named_as_times = [at for at in filled if self.words[at] & _TIME_WORDS]
         self._times = with_times or named_as_times or filled[:1]
         others = [at for at in filled if at not in self._times]
-        self._numbers = narrowed(others, lambda at: any(_NUMBER.fullmatch(_bare(cell)) for cell in self.cells[at][:3]))
+        self.numbers = narrowed(others, lambda at: any(_NUMBER.fullmatch(_bare(cell)) for cell in self.cells[at][:3]))
+        """The columns that have numbers."""
 
     def values(self, quantity: Quantity, layout: Layout, hints: Iterable[str], *, has_unit: bool) -> list[int]:
         """Return the columns that may have the values. ``hints``: patterns that choose among those of a download.
@@ -148,15 +151,16 @@ class Candidates:
         ``has_unit``: a column states the unit of all numbers.
         """
         if layout.value:
-            columns = [at for at in self._numbers if self.is_named(at, layout.value)]
+            columns = [at for at in self.numbers if self.is_named(at, layout.value)]
             for hint in (*hints, layout.preferred):
                 columns = [at for at in columns if self.is_named(at, hint)] or columns
             return columns
         words = quantity.words | quantity.general_words
         # First drop the columns that are about something else, and then prefer those with the most exact name.
         columns = narrowed(
-            self._numbers,
-            lambda at: self.words[at].isdisjoint(_WEATHER_WORDS),
+            self.numbers,
+            lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
+            lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),
             lambda at: not self.words[at] & (quantity.other_words | REGISTER_WORDS),
             lambda at: quantity is not PRICE or not self.is_fee(at),
@@ -175,14 +179,14 @@ class Candidates:
 
     def rivals(self, value: int, quantity: Quantity, layout: Layout) -> list[int]:
         """Return the other columns that are named like a value."""
-        others = [at for at in self._numbers if at != value and not self.is_fee(at)]
+        others = [at for at in self.numbers if at != value and not self.is_fee(at)]
         if layout.value:
             return [at for at in others if self.is_named(at, layout.value)]
         return [at for at in others if self.words[at] & quantity.words or self.has_unit(at, quantity)]
 
     def fees(self, value: int) -> list[int]:
         """Return the columns that may be fees, beside a price."""
-        mentioning = [at for at in self._numbers if _MAY_BE_FEE.search(simplified(self._table.header[at]))]
+        mentioning = [at for at in self.numbers if _MAY_BE_FEE.search(simplified(self._table.header[at]))]
         return [at for at in mentioning if at != value and not self.words[at] & (SUM_WORDS | PRICE.other_words)]
 
     def times(self, value: int) -> tuple[list[list[int]], int | None]:

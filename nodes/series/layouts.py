@@ -35,11 +35,13 @@ _AMOUNT = POWER_WORDS | word_set("energy energie energia wirkenergie energiemeng
 _TAKEN = word_set(
     "load last lastgang verbrauch stromverbrauch gesamtverbrauch consumption consumed consumo consommation verbruik usage"
 )
-_IMPORTED = word_set("bezug netzbezug restnetzbezug restverbrauch import imported afname")
+_IMPORTED = word_set("bezug netzbezug restnetzbezug restverbrauch import imported afname levering offtake purchased")
 _GENERATED = word_set(
     "solar pv erzeugung gesamterzeugung ertrag yield production produktion produced generation generated geracao"
 )
-_EXPORTED = word_set("einspeisung netzeinspeisung einspeiser export exported feed injectie teruglevering")
+_EXPORTED = word_set(
+    "einspeisung netzeinspeisung einspeiser export exported feed injectie injection teruglevering returned invoeding"
+)
 _OWN_POWER = "powerk?w|k?w|watts"
 PRICE = Quantity(
     "prices",
@@ -60,6 +62,15 @@ FEE_WORDS = word_set(
 """The words of a fee's name. It has no others, apart from its unit."""
 SUM_WORDS = word_set("total gesamt gesamtpreis incl inc inkl including with excl exc exkl excluding without ohne")
 """Words that make a name which mentions fees the name of a price, as in "price incl. fees"."""
+OTHER_MEDIA = word_set("gas water wasser agua therms m3")
+"""Words that name a column which is not about electricity."""
+MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges")
+"""Words that name a column which is neither power nor energy."""
+PART_WORDS = word_set(
+    "0 1 2 3 4 t1 t2 t3 t4 f1 f2 f3 l1 l2 l3 a b c ht nt high low normal hoog laag normaal dal piek peak off offpeak shoulder "
+    "day night dag nacht tag ponta cheias vazio hp hc rate tariff tarif tarief phase fase phs total gesamt sum"
+)
+"""Words that tell the rates or phases of one meter apart, and their total."""
 REGISTER_WORDS = word_set("zahlerstand zaehlerstand reading register counter cumulative cumulated kumuliert")
 
 

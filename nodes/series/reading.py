@@ -1,10 +1,11 @@
 """Reads a file into intervals with a value each, as a complete ``SeriesFile`` says."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta, tzinfo
-from itertools import pairwise
-from math import ceil, inf, isnan
+from itertools import groupby, pairwise
+from math import fsum, inf, isnan
 from operator import itemgetter
 from statistics import median_low
 from typing import NamedTuple
@@ -12,17 +13,14 @@ from typing import NamedTuple
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Numbers, index_of, indices_of
+from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry, less
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.recognition import Recognition
+from nodes.series.registers import differences
 from nodes.series.series_file import SeriesFile
 from nodes.series.sources import table_of
 from nodes.series.times import MONDAY, Times
 from nodes.series.units import Unit, given_unit
-
-_HOUR_S = 3_600
-_DIP_ROWS_MAX = 100
-"""A running total that falls and recovers within so many rows and an hour was misreported, and not reset."""
-_SHORTEST_DAY_S = 23 * _HOUR_S
 
 
 class Columns(NamedTuple):
@@ -31,17 +29,6 @@ class Columns(NamedTuple):
     time: list[int]
     end: int | None
     value: int
-
-
-class Entry(NamedTuple):
-    """A value from one time until another, in seconds since 1970."""
-
-    from_s: float
-    line: int
-    until_s: float
-    """The end; ``inf`` if the file doesn't state it."""
-    value: float
-    """The value; ``nan`` for an empty cell, until such entries are left out."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -77,13 +64,22 @@ _Stamped = Sequence[tuple[Row, datetime, float]]
 """Rows, each with its time as written and its value."""
 
 
-def read_series(file: str | SeriesFile, zone: tzinfo, quantity: Quantity, currency: str = "") -> Series:
-    """Read a file for a site in a time zone. ``currency`` chooses among prices in several. Raises ``DocumentError``."""
+def read_series(
+    file: str | SeriesFile, zone: tzinfo, quantity: Quantity, currency: str = "", *, asks_for_sign: bool = True
+) -> Series:
+    """Read a file for a site in a time zone. Raises ``DocumentError``. For the options, see ``Recognition.complete``."""
     given = SeriesFile(file=file) if isinstance(file, str) else file
-    table = table_of(given.file)
+    table = table_of(given)
     recognition = Recognition(table, given, quantity, zone)
-    complete = recognition.complete(currency)
-    return _read(table, recognition.rows, complete, zone, recognition.notes, is_price=quantity is PRICE)
+    complete = recognition.complete(currency, asks_for_sign=asks_for_sign)
+    series = _read(table, recognition.rows, complete, zone, recognition.notes, is_price=quantity is PRICE)
+    if not complete.minus:
+        return series
+    # The subtracted columns are a series of their own, because the difference of two registers doesn't only rise.
+    first, *others = complete.minus
+    of_minus = complete.model_copy(update={"column": first, "plus": others, "fees": None})
+    subtracted = _read(table, recognition.rows, of_minus, zone, [], is_price=quantity is PRICE)
+    return replace(series, entries=less(series.entries, subtracted.entries))
 
 
 def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: list[str], *, is_price: bool) -> Series:
@@ -105,7 +101,7 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
     else:
         entries = _by_starts(table, columns, times, stamped, notes, is_energy=unit.is_energy)
     if file.running_total:
-        entries = _differences(entries, notes, is_at_end=file.time_is == "end" or end is not None)
+        entries = differences(entries, notes, is_at_end=file.time_is == "end" or end is not None)
     entries = _with_ends(table, columns, entries, zone, is_typical=bool(times.typical_days), is_price=is_price)
     entries = [entry for entry in entries if not isnan(entry.value)]
     if not entries:
@@ -120,9 +116,14 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
 
 def _values(table: Table, rows: list[Row], file: SeriesFile, unit: Unit, column: int, notes: list[str]) -> list[float]:
     """Return the value of each row: in watts, watt-hours or per kWh, with fees, without VAT, and scaled."""
-    numbers = Numbers(table, rows, column, is_watts=unit.text in ("W", "Wh"))
-    notes += numbers.notes
-    values = [unit.factor * numbers.of(row) for row in rows]
+    columns = [column, *indices_of(table, file.plus or [])]
+    if len(set(columns)) < len(columns):
+        raise table.error(table.header_line, column, "plus: expected other columns than column, each once")
+    parts = [Numbers(table, rows, at, is_watts=unit.text in ("W", "Wh")) for at in columns]
+    notes += parts[0].notes
+    values = [
+        unit.factor * _sum([part.of(row) for part in parts], is_register=bool(file.running_total)) for row in rows
+    ]
     for name, fee_unit in (file.fees or {}).items():
         fees = Numbers(table, rows, index_of(table, name))
         factor = given_unit(table, fee_unit, is_price=True).factor
@@ -132,6 +133,12 @@ def _values(table: Table, rows: list[Row], file: SeriesFile, unit: Unit, column:
     if file.kwp is not None and file.file_kwp is not None:
         scale *= file.kwp / file.file_kwp
     return [round(scale * value, 12) for value in values]
+
+
+def _sum(numbers: list[float], *, is_register: bool) -> float:
+    """Return the sum of a row's cells. A rate that doesn't apply often has an empty cell, but a register is never 0 then."""
+    filled = [number for number in numbers if not isnan(number)]
+    return fsum(filled if filled and not is_register else numbers)
 
 
 def _in_order(rows: list[Row], values: list[float], times: Times) -> _Stamped:
@@ -146,44 +153,28 @@ def _in_order(rows: list[Row], values: list[float], times: Times) -> _Stamped:
         stamped.sort(key=itemgetter(1))  # by time
     elif times.end_s(stamped[0][1]) > times.end_s(stamped[-1][1]):  # the newest first
         stamped.reverse()
-    return stamped
+    return _with_autumn_in_order(stamped, times)
 
 
-def _differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> list[Entry]:
-    """Return the energy between the readings of a running total. A reset, or over 23 hours without a reading, is a gap."""
-    readings = [
-        entry._replace(from_s=entry.until_s) if is_at_end and entry.until_s < inf else entry
-        for entry in entries
-        if not isnan(entry.value)
-    ]
+def _with_autumn_in_order(stamped: _Stamped, times: Times) -> _Stamped:
+    """Put the first of each two rows before all second ones, where the hour that autumn repeats is sorted by the clock."""
+    occurrences = Counter(written for _, written, _ in stamped)
+    seen: Counter[datetime] = Counter()
 
-    # Drop the readings that are too low for a short while. Taken for resets, they would add a huge step afterwards.
-    kept = readings[:1]
-    for at, reading in enumerate(readings[1:], 1):
-        soon = (later for later in readings[at : at + _DIP_ROWS_MAX] if later.from_s <= reading.from_s + _HOUR_S)
-        is_dip = reading.value < kept[-1].value and any(later.value >= kept[-1].value for later in soon)
-        if not is_dip:
-            kept.append(reading)
+    def is_repeated(stamp: tuple[Row, datetime, float]) -> bool:
+        return occurrences[stamp[1]] == 2 and times.is_repeated(stamp[1])
 
-    # Where some readings are missing, the energy is known, and only its time isn't.
-    usual_s = median_low([after.from_s - before.from_s for before, after in pairwise(kept)] or [inf])
-    longest_s = _SHORTEST_DAY_S if usual_s <= _HOUR_S else _HOUR_S
-    pairs = [
-        (before, after)
-        for before, after in pairwise(kept)
-        if after.value >= before.value and 0 < after.from_s - before.from_s <= longest_s
-    ]
-    if any(after.from_s - before.from_s > _HOUR_S and after.value > before.value for before, after in pairs):
-        notes.append("the energy of gaps between its readings is spread evenly, which may hide peaks")
-    return [entry for before, after in pairs for entry in _spread(before, after)]
+    def occurrence(stamp: tuple[Row, datetime, float]) -> int:
+        seen[stamp[1]] += 1
+        return seen[stamp[1]]
 
-
-def _spread(before: Entry, after: Entry) -> Iterator[Entry]:
-    """Yield the energy between two readings in equal parts of an hour or less."""
-    parts = ceil((after.from_s - before.from_s) / _HOUR_S)
-    edges_s = [before.from_s + (after.from_s - before.from_s) * at // parts for at in range(parts)]
-    for from_s, until_s in pairwise([*edges_s, after.from_s]):
-        yield Entry(from_s, after.line, until_s, round((after.value - before.value) / parts, 6))
+    ordered: list[tuple[Row, datetime, float]] = []
+    for is_in_that_hour, run in groupby(stamped, is_repeated):
+        stamps = list(run)
+        if is_in_that_hour:
+            stamps.sort(key=occurrence)
+        ordered += stamps
+    return ordered
 
 
 def _by_starts(
@@ -195,23 +186,25 @@ def _by_starts(
         from_s = times.start_s(row, written)
         until_s = inf
         # Where clocks change, ends are often wrong: SMARD's is a day early. The next start says it.
-        is_at_change = offset_at(from_s, times.zone) != offset_at(from_s + _HOUR_S, times.zone)
+        is_at_change = offset_at(from_s, times.zone) != offset_at(from_s + HOUR_S, times.zone)
         if columns.end is not None and row.cells[columns.end] and not is_at_change and not times.typical_days:
             written_end = times.written(row, [columns.end])[0]
             until_s = _exclusive_end_s(from_s, times.end_s(written_end, from_s))
         entries.append(Entry(from_s, row.line, until_s, value))
 
     # Some meters add a row with each day's sum, which would overlap the day's other rows.
-    within_days = [entry for entry in entries if not _SHORTEST_DAY_S <= entry.until_s - entry.from_s < inf]
+    within_days = [entry for entry in entries if not SHORTEST_DAY_S <= entry.until_s - entry.from_s < inf]
     if is_energy and len(entries) / 2 < len(within_days) < len(entries):
         notes.append(f"its sums of whole days are left out: {len(entries) - len(within_days):,} of its rows")
         entries = within_days
 
     # A time may be repeated, as in joined exports, as long as its values agree or one is empty.
+    # A logger that takes the power at any second may do so twice in one second; then its later value counts.
+    are_snapshots = not is_energy and sum(entry.from_s % 60 > 0 for entry in entries) > len(entries) / 2
     by_time: dict[float, Entry] = {}
     for entry in entries:
         other = by_time.setdefault(entry.from_s, entry)
-        if isnan(other.value):
+        if isnan(other.value) or (are_snapshots and not isnan(entry.value)):
             by_time[entry.from_s] = entry
         elif other.value != entry.value and not isnan(entry.value):
             message = (
@@ -260,11 +253,11 @@ def _with_ends(
     """
     # Decide which of the two it is, by how regular the steps are.
     steps = [after.from_s - before.from_s for before, after in pairwise(entries)]
-    repeated = sum(step == following and step <= _HOUR_S for step, following in pairwise(steps))
+    repeated = sum(step == following and step <= HOUR_S for step, following in pairwise(steps))
     if is_typical:  # people write these by hand, with a row for each change
         is_series = repeated > 0 and len(set(steps)) == 1
     else:  # a missing price is an error, so even a short file is taken for a series if half of its steps are short
-        is_mostly_short = is_price and 2 * sum(step <= _HOUR_S for step in steps) >= len(steps)
+        is_mostly_short = is_price and 2 * sum(step <= HOUR_S for step in steps) >= len(steps)
         is_series = bool(steps) and (3 * repeated >= len(steps) or is_mostly_short)
 
     ended = []
@@ -276,7 +269,7 @@ def _with_ends(
         until_s = min(entry.until_s, next_s)
         if entry.until_s == inf and is_series:  # a market may change from hours to quarters within the file
             neighbours = steps[max(0, at - 1) : at] + steps[at + 1 : at + 2]
-            length_s = min(_HOUR_S, max(neighbours, default=_HOUR_S))
+            length_s = min(HOUR_S, max(neighbours, default=HOUR_S))
             until_s = min(until_s, entry.from_s + length_s)
         ended.append(entry._replace(until_s=until_s))
     return ended
@@ -285,13 +278,13 @@ def _with_ends(
 def _as_power(table: Table, columns: Columns, entries: list[Entry]) -> list[Entry]:
     """Return the mean power of each interval's energy."""
     lengths_s = [entry.until_s - entry.from_s for entry in entries]
-    if not 0 < min(lengths_s) <= max(lengths_s) <= _HOUR_S:
+    if not 0 < min(lengths_s) <= max(lengths_s) <= HOUR_S:
         message = (
             "expected the energy of each quarter of an hour, or at least of each hour; longer intervals hide the peaks"
         )
         raise table.error(table.header_line, columns.time[0], message)
     return [
-        entry._replace(value=entry.value * _HOUR_S / length_s)
+        entry._replace(value=entry.value * HOUR_S / length_s)
         for entry, length_s in zip(entries, lengths_s, strict=True)
     ]
 

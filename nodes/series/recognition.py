@@ -6,9 +6,10 @@ Otherwise the file is refused. All doubts are collected first, so that one line 
 import json
 import re
 from collections.abc import Sequence
+from contextlib import suppress
 from dataclasses import replace
 from datetime import datetime, time, timedelta, tzinfo
-from itertools import pairwise
+from itertools import pairwise, takewhile
 from math import isnan
 from pathlib import Path
 from statistics import median
@@ -18,9 +19,22 @@ from nodes.documents.problems import DocumentError, found
 from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import MISSING, Candidates, Numbers, index_of, indices_of, layout_of
-from nodes.series.layouts import AREAS, POWER_WORDS, PRICE, PVWATTS, REGISTER_WORDS, SOLAR, SUM_WORDS, Quantity
+from nodes.series.labels import telling_labels
+from nodes.series.layouts import (
+    AREAS,
+    LOAD,
+    OTHER_MEDIA,
+    POWER_WORDS,
+    PRICE,
+    PVWATTS,
+    REGISTER_WORDS,
+    SOLAR,
+    SUM_WORDS,
+    Quantity,
+)
 from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
+from nodes.series.sums import parts_with, total_lines, without_double_counting
 from nodes.series.times import TIME, Times, order_of_dates, time_text, zone_in
 from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
 
@@ -28,6 +42,13 @@ _PER_KWH_MAX = 10.0
 """A column that is just called ``price`` is per kWh. With a typical price above this, the user is asked whether it is."""
 _USUAL_PER_KWH_MAX = 2.0
 """Above this, they are told how it is read."""
+_CENTS_PER_KWH_MIN = 3.0
+"""From this typical price on, the user is asked whether it is in cents, unless the currency's unit is worth little."""
+_SMALL_CURRENCIES = ("SEK", "NOK", "DKK", "CZK", "HUF", "JPY", "INR", "MXN", "ZAR")
+_SHORTEST_DAY = timedelta(hours=23)
+_ROWS_TIMED = 100
+_UNSTATED_MAX = {"kW": 2_000, "kWh": 500}
+"""Above these, whole numbers without a unit are more likely in W or Wh."""
 _PEAK_W_MIN = 1_000
 """With a lower peak in a column ``power_w``, the user is asked whether it has kilowatts."""
 _ROWS_COMPARED = 3_000
@@ -37,7 +58,7 @@ _WITH_VAT = re.compile(
     r"\b(gross|brutto|bruttopreis|(inc|incl|inkl|including|with) (\d+ )?(vat|tax|taxes|mwst|ust|moms|btw|iva))\b"
 )
 _PLANT_SIZE = re.compile(r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)")
-_ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR}
+_ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR, "signed": LOAD}
 
 
 class UncertainFileError(DocumentError):
@@ -65,29 +86,45 @@ class Recognition:
         self._doubts: list[_Doubt] = []
         self.notes = list(table.warnings)
         """Notes for the user on what was assumed."""
-        self.rows = rows_of(table, self._layout)
+        self.rows = rows_of(table, self._layout, given.footer_rows or 0)
         """The rows that are to be read."""
-        self._unit_row = self.rows.pop(0) if self.rows[1:] and _has_no_values(self.rows[0]) else None
+        if missing := given.missing:
+            self.rows = [Row(line, ["" if cell in missing else cell for cell in cells]) for line, cells in self.rows]
+        self._unit_row = None
+        while self.rows[1:] and _has_no_values(self.rows[0]):
+            self._unit_row = self.rows.pop(0)
+        self._listed: list[int] = []
+        """The columns whose totals a refusal shows."""
+        self._currency = ""
         if not self.rows:
             raise self._error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
         self._keep_rows(given.rows or {})
         self._candidates = Candidates(table, self.rows)
         self._unit_columns = [at for at in range(len(table.header)) if self._has_units(at)]
 
-    def complete(self, currency: str) -> SeriesFile:
-        """Return the complete record. ``currency`` chooses among prices in several."""
+    def complete(self, currency: str, *, asks_for_sign: bool = True) -> SeriesFile:
+        """Return the complete record. ``currency`` chooses among prices in several.
+
+        Without ``asks_for_sign``, a load with values below 0 gets a note instead of a question.
+        """
+        self._currency = currency
         for key, quantity in _ONLY_OF.items():
             if getattr(self._given, key) is not None and quantity is not self._quantity:
                 raise self._error(f"{key} is only for {quantity.key}, not for {self._quantity.key}")
         # The order matters: the rows depend on the columns, the unit on the rows, and the rest on the unit.
         value = self._value_column(currency)
         times = self._time_columns(value)
+        self._drop_footer(times)
         self._choose_rows(value, times)
-        self.rows = [row for row in self.rows if row.cells[value] not in MISSING or TIME.match(time_text(row, times))]
+        if self._quantity is not PRICE:
+            value = self._parts(value)
+        self.rows = [row for row in self.rows if _is_reading(row, value, times)]
         self._zone_and_order(times)
         self._unit(value)
         assert self._file.unit is not None
         is_energy = given_unit(self._table, self._file.unit, is_price=self._quantity is PRICE).is_energy
+        if is_energy:
+            self._refuse_days(times)
         self._start_or_end(times, value, is_energy=is_energy)
         if is_energy:
             self._running_total(value)
@@ -96,6 +133,8 @@ class Recognition:
             self._vat(value)
         if self._quantity is SOLAR:
             self._plant_size()
+        if self._quantity is LOAD:
+            self._sign(value, asks=asks_for_sign)
         if self._doubts:
             raise self._refusal()
         return self._file
@@ -130,16 +169,81 @@ class Recognition:
         value = columns[0]
         rivals = candidates.rivals(value, self._quantity, self._layout)
         doubt = ""
-        if columns[1:]:
+        if columns[1:] and candidates.words[value].isdisjoint(OTHER_MEDIA):
             doubt = (
                 f"several columns may be the {self._quantity.name}: {', '.join(table.header[at] for at in columns[:4])}"
             )
+        elif candidates.words[value] & OTHER_MEDIA:
+            raise self._error("this column doesn't seem to be about electricity; if it is, name it in column", value)
         elif candidates.words[value] & self._quantity.other_words:
             self.notes.append(f"the column {found(table.header[value])} is read as the {self._quantity.name}")
         elif rivals and not candidates.is_named(value, self._quantity.own_column):
             self.notes.append(f"the column {found(table.header[value])} is read, not {found(table.header[rivals[0]])}")
-        self._fill("column", self._name(value), doubt, [self._name(at) for at in dict.fromkeys(columns + rivals)])
+        self._listed = list(dict.fromkeys(columns + rivals))
+        self._fill("column", self._name(value), doubt, [self._name(at) for at in self._listed])
         return value
+
+    def _parts(self, value: int) -> int:
+        """Propose to add the columns of further rates or phases. Returns the column to which they are added."""
+        given = self._given
+        parts = parts_with(value, self._table, self._candidates.numbers)
+        if given.plus is not None or self._layout.value or len(parts) == 1:
+            return value
+        first, *others = without_double_counting(parts, self._all_numbers)
+        if given.column is not None:
+            if others:
+                names = _yaml([self._name(at) for at in parts if at != value])
+                self.notes.append(
+                    f"only one column is read; to add other rates or phases, set plus: {names} beside file"
+                )
+            return value
+        self._listed = list(dict.fromkeys(parts + self._listed))
+        self._fill("column", self._name(first))
+        if others:
+            doubt = "its columns seem to be rates or phases, which have to be added"
+            self._fill("plus", [self._name(at) for at in others], doubt, [[]], first)
+        return first
+
+    def _drop_footer(self, times: list[int]) -> None:
+        """Leave out the rows at the end that have a text in place of a time."""
+        footer = list(takewhile(lambda row: not _may_be_time(time_text(row, times)), reversed(self.rows)))
+        if footer and len(footer) < len(self.rows) and self._given.footer_rows is None:
+            del self.rows[-len(footer) :]
+            self.notes.append(f"its rows from {self._table.place(footer[-1].line)} on have no time, and are left out")
+
+    def _refuse_days(self, times: list[int]) -> None:
+        """Raise an error if the rows are days or months, before the user is asked anything else."""
+        reader = Times(self._table, self.rows[0], times, self._file, self._zone)
+        if reader.typical_days:
+            return
+        written: set[datetime] = set()
+        for row in self.rows[:_ROWS_TIMED]:
+            with suppress(DocumentError):  # how the times are meant isn't settled yet, so errors come later
+                written.update(time.replace(tzinfo=None) for time in reader.written(row))
+        steps = sorted(after - before for before, after in pairwise(sorted(written)))
+        if steps[1:] and steps[len(steps) // 2] >= _SHORTEST_DAY:
+            raise self._error(
+                "its values are for days or longer, which is too coarse, because sums of days hide the peaks; export the "
+                "energy of each quarter of an hour, or at least of each hour",
+                times[0],
+            )
+
+    def _sign(self, value: int, *, asks: bool) -> None:
+        """Ask whether a load's values below 0 are fed in. Some meters rather have what is bought below 0."""
+        if self._given.signed is not None or not any(row.cells[value].startswith(("-", "\u2212")) for row in self.rows):
+            return
+        lowest = min(self._numbers(value, self.rows))
+        reason = f"it has values down to {lowest:g}; with signed: true, these are what existing solar power feeds in"
+        if lowest < 0 and asks:
+            self._fill("signed", best=True, doubt=reason, column=value)
+        elif lowest < 0:
+            self.notes.append(reason)
+
+    def _all_numbers(self, column: int) -> list[float]:
+        """Return a column's numbers for a comparison; just 0 if the column has other texts."""
+        with suppress(DocumentError):
+            return self._numbers(column, self.rows)
+        return [0]
 
     def _time_columns(self, value: int) -> list[int]:
         ways, end = self._candidates.times(value)
@@ -159,23 +263,17 @@ class Recognition:
 
     def _choose_rows(self, value: int, times: list[int]) -> None:
         """Ask which rows to read if the times repeat, and another column tells them apart."""
-        texts = [time_text(row, times) for row in self.rows]
-        if self._given.rows is not None or len(set(texts)) > 0.6 * len(texts):
-            return
-        for at, name in enumerate(self._table.header):
-            cells = [row.cells[at] for row in self.rows]
-            first_words = [cell.partition(" ")[0] for cell in cells]  # "Import day" and "Import night" take turns
-            for labels in (first_words, cells):
-                kinds = list(dict.fromkeys(labels))
-                tells_apart = len(set(zip(texts, labels, strict=True))) > 0.9 * len(texts)
-                if tells_apart and at != value and 2 * len(kinds) <= len(texts):
-                    # The first kind that isn't named as another quantity, as "Export" is for a load.
-                    fitting = (kind for kind in kinds if self._quantity.other_words.isdisjoint(words_of(kind)))
-                    best = next(fitting, kinds[0])
-                    doubt = f"each time has several rows, which differ in {found(name)}"
-                    self._fill("rows", {name: best}, doubt, [{name: kind} for kind in kinds], at)
-                    self._keep_rows({name: best})
-                    return
+        chosen: dict[str, str] = {}
+        while self._given.rows is None:
+            labels = telling_labels(self.rows, [time_text(row, times) for row in self.rows], value)
+            if labels is None or self._table.header[labels.column] in chosen:
+                return
+            name = self._table.header[labels.column]
+            alternatives = [chosen | {name: kind} for kind in labels.kinds]
+            chosen = chosen | {name: labels.likeliest(self._quantity)}
+            doubt = f"each time has several rows, which differ in {found(name)}"
+            self._fill("rows", chosen, doubt, alternatives, labels.column)
+            self._keep_rows({name: chosen[name]})
 
     def _keep_rows(self, texts: dict[str, str]) -> None:
         for name, text in texts.items():
@@ -249,16 +347,26 @@ class Recognition:
         best = "kW" if self._candidates.words[value] & POWER_WORDS else "kWh"
         is_own_watts = self._candidates.is_named(value, "powerw|w|watts")
         peak_w = max(self._numbers(value, self.rows)) if is_own_watts else 0
+        if unit is None and not OTHER_MEDIA.isdisjoint(words_of(" ".join(self._unit_cells(value)))):
+            raise self._error("its unit is one of gas or water; expected electrical power or energy", value)
         if unit is None:
             doubt = doubt or "is it power or energy? The column names no unit"
             mentioned = stated_unit([*self._titles, *self.rows[0].cells], is_price=False).unit
-            best = best if mentioned is None else mentioned.text
+            best = self._by_size(best, value) if mentioned is None else mentioned.text
         elif not doubt and 0 < peak_w < _PEAK_W_MIN:
             doubt = f"the peak is {peak_w:g} W; are these kilowatts?"
             best = "kW"
         else:
             best = unit.text
         self._fill("unit", best, doubt, ["kWh", "kW", "Wh", "W"], value)
+
+    def _by_size(self, unit: str, value: int) -> str:
+        """Return W or Wh in place of kW or kWh if the numbers are whole, and would else be those of megawatts."""
+        numbers = self._numbers(value, self.rows[:_ROWS_COMPARED])
+        if _only_rises(numbers):
+            numbers = [after - before for before, after in pairwise(numbers)]
+        is_huge = max(numbers) > _UNSTATED_MAX[unit]
+        return unit.removeprefix("k") if is_huge and all(number % 1 == 0 for number in numbers) else unit
 
     def _price_unit(self, value: int, stated: Stated) -> None:
         if stated.unit is not None and not stated.doubt:
@@ -271,7 +379,7 @@ class Recognition:
         doubt = stated.doubt
         if not doubt and not self._candidates.is_named(value, _PLAIN_PRICE):
             doubt = "is it per kWh or per MWh? The file names no unit"
-        elif not doubt and typical > _PER_KWH_MAX:
+        elif not doubt and typical > (_PER_KWH_MAX if self._currency in _SMALL_CURRENCIES else _CENTS_PER_KWH_MIN):
             doubt = f"a typical price is {typical:g}, which is much for a kWh"
         elif not doubt and typical > _USUAL_PER_KWH_MAX:
             self.notes.append(
@@ -320,7 +428,7 @@ class Recognition:
             columns.append(currency)
         cells: list[str] = []
         for at in columns:
-            texts = list(dict.fromkeys(row.cells[at] for row in self.rows if row.cells[at]))
+            texts = list(dict.fromkeys(row.cells[at] for row in self.rows if row.cells[at] not in MISSING))
             if texts[1:]:
                 raise self._error(f"expected one unit, found {found(texts[0])} and {found(texts[1])}", at)
             cells += texts
@@ -338,10 +446,17 @@ class Recognition:
             self._fill(
                 "running_total", rises or is_sorted, "it is named as a meter's running total", [True, False], value
             )
+        elif len(set(numbers)) == 1 and numbers[0] and any(map(self._is_rising, self._listed)):
+            doubt = "its value stands still beside a column that only rises, like a meter's running total"
+            self._fill("running_total", best=True, doubt=doubt, alternatives=[False], column=value)
         elif rises and is_ramp:
             self.notes.append("its values only rise; if they are a running total, set running_total: true beside file")
         elif rises:
             self._fill("running_total", rises, "its values only rise, like a meter's running total", [False], value)
+
+    def _is_rising(self, column: int) -> bool:
+        numbers = self._all_numbers(column)
+        return numbers == sorted(numbers) and numbers[0] < numbers[-1]
 
     def _fees(self, value: int) -> None:
         """Find the columns that are added to the price, and their units."""
@@ -397,7 +512,7 @@ class Recognition:
     def _name(self, at: int) -> Column:
         """Return a column as a ``SeriesFile`` names it: by its name if that is unique, else by its number."""
         name = self._table.header[at]
-        return name if name and self._table.header.count(name) == 1 else at + 1
+        return name if name and not name.isdecimal() and self._table.header.count(name) == 1 else at + 1
 
     def _error(self, message: str, column: int | None = None) -> DocumentError:
         return self._table.error(self._table.header_line, column, message)
@@ -425,11 +540,23 @@ class Recognition:
                 for other in doubt.alternatives[:_ALTERNATIVES_SHOWN]
             ),
         ]
+        if self._quantity is not PRICE and len(self._listed) > 1:
+            lines += total_lines(self._table, self._listed, self._all_numbers)
         return UncertainFileError([replace(problem, message="\n".join(lines))])
 
 
 def _has_no_values(row: Row) -> bool:
     return not any(is_value(cell) or TIME.match(cell) for cell in row.cells)
+
+
+def _is_reading(row: Row, value: int, times: list[int]) -> bool:
+    """Whether a row has a time or a value. The titles between the days of some exports have neither."""
+    cell = row.cells[value]
+    return TIME.match(time_text(row, times)) is not None or not (cell in MISSING or TIME.match(cell))
+
+
+def _may_be_time(text: str) -> bool:
+    return text[:1].isdigit() or TIME.match(text) is not None
 
 
 def _only_rises(numbers: list[float]) -> bool:
@@ -450,5 +577,7 @@ def _yaml(value: Any) -> str:
     """Return a value as YAML on one line, which can be pasted at any indentation."""
     if isinstance(value, dict):
         return "{" + ", ".join(f"{_yaml(key)}: {_yaml(member)}" for key, member in value.items()) + "}"
+    if isinstance(value, list):
+        return f"[{', '.join(map(_yaml, value))}]"
     is_plain = isinstance(value, str) and re.fullmatch(r"(?!(?i:true|false|null)$)[A-Za-z/][\w/.-]*", value)
     return value if is_plain else json.dumps(value, ensure_ascii=False)

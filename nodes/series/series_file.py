@@ -13,6 +13,7 @@ def _known_zone(name: str) -> str:
 
 
 Column = str | Annotated[int, Field(ge=1)]
+_Columns = Annotated[list[Column], Field(max_length=100)]
 _Size = Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)]
 
 
@@ -25,10 +26,26 @@ class SeriesFile(BaseModel):
     """The file, relative to the one that names it."""
     column: Column | None = None
     """The column with the values: its name, or its number from 1."""
+    plus: _Columns | None = None
+    """Columns that are added to ``column``, such as a second rate or further phases. They have its unit."""
+    minus: _Columns | None = None
+    """Columns that are subtracted, such as a meter's export. They have the unit of ``column``."""
+    signed: bool | None = None
+    """Of a load: whether values below 0 are what the site's existing solar power feeds in."""
     unit: str | None = None
     """Of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh`` in each interval; or such as ``EUR/MWh`` and ``ct/kWh``."""
     rows: dict[str, str] | None = None
     """Only rows whose cells in these columns are or begin with these words are read, such as those of one meter."""
+    header_line: Annotated[int, Field(ge=0, le=2_000)] | None = None
+    """The line with the columns' names; 0 if the file has none."""
+    footer_rows: Annotated[int, Field(ge=0)] | None = None
+    """Number of rows at the end that are left out."""
+    missing: Annotated[list[str], Field(max_length=100)] | None = None
+    """Texts that stand for a missing value, besides the usual ones such as ``NaN``."""
+    records: str | None = None
+    """Of JSON: the path to the list of rows, such as ``energy.values``."""
+    day_columns: Annotated[list[Column], Field(min_length=2, max_length=2)] | None = None
+    """Of a table with a row for each day: the first and the last of the columns that divide the day into equal intervals."""
     time_column: Column | Annotated[list[Column], Field(min_length=1, max_length=3)] | None = None
     """The column with the time; or those with date and time of day; or with month, day and hour."""
     time_is: Literal["start", "end"] | None = None

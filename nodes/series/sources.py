@@ -1,7 +1,7 @@
-"""The table in a file of a series: CSV and workbooks as they are, JSON, ENTSO-E's XML and OMIE's reports as a row for each value."""
+"""The table in a file of a series: CSV and workbooks as they are, JSON, XML and OMIE's reports as a row for each value."""
 
 import re
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta
 from itertools import groupby, islice
@@ -10,15 +10,20 @@ from xml.etree import ElementTree as ET
 from zoneinfo import ZoneInfo
 
 from nodes.documents.parsing import Mark, fail
-from nodes.documents.problems import Path, one_line
+from nodes.documents.problems import DocumentError, Path, found, one_line
 from nodes.documents.table_cells import is_total, is_value
 from nodes.documents.table_json import JsonTable, is_json, parse_json
 from nodes.documents.tables import Row, Table, parse_table, read_content
+from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook, parse_workbook
+from nodes.series import green_button
 from nodes.series.layouts import ENTSO_E, LISTS, Layout
-from nodes.series.times import TIME
+from nodes.series.series_file import SeriesFile
+from nodes.series.shapes import numbered_header, with_row_per_interval
+from nodes.series.times import CLOCKS, TIME
 
 _Object = dict[str, Any]
+_FindHeader = Callable[[list[Row]], Row | None]
 _FOR_ALL_ROWS = ("unit", "currency")
 _DEPTH_MAX = 10
 _BYTES_MAX = 32 * 1024 * 1024
@@ -26,33 +31,53 @@ _BYTES_MAX = 32 * 1024 * 1024
 _ROWS_MAX = 600_000
 """Of such a file: a year in minutes, or 17 in quarters of an hour. Each takes about 1 kB of memory."""
 _FIRST_ROWS = 2_000
+_HOURS = 24
+_LISTS_SHOWN = 10
 _METER_ID_CHARS_MIN = 22
 """A number that is longer than any value names a column."""
 _TIME_FORMAT = re.compile(r"\W*($|dd|yy|mm\W|tt\W|hh)", re.IGNORECASE)
 """Matches the cell that a row of units has in the column of times: nothing, or a format such as ``dd.mm.yyyy``."""
 
 
-def table_of(path: str) -> Table:
-    """Read a file. Raises ``DocumentError``."""
+def table_of(file: str | SeriesFile) -> Table:
+    """Read a file as a table with a row for each interval. Raises ``DocumentError``."""
+    given = SeriesFile(file=file) if isinstance(file, str) else file
+    return with_row_per_interval(_parsed(given), given)
+
+
+def _parsed(file: SeriesFile) -> Table:
+    path = file.file
     content = read_content(path, _BYTES_MAX)
     if is_json(content):
-        return _from_json(content, path)
+        return _from_json(content, path, file.records)
     if is_workbook(content):
-        return _from_workbook(content, path)
+        return _from_workbook(content, path, _header_finder(file))
     beginning = content[:1000].lstrip(b"\xef\xbb\xbf \t\r\n")
-    if beginning.startswith((b"<?xml", b"<Publication_MarketDocument")):
+    if beginning.startswith((b"<?xml", b"<Publication_MarketDocument", b"<feed")):
         return _as_table(path, b"", (), _from_xml(content, path))
     if re.match(rb"OM(IE|EL) - [^\n]*;Precio ", beginning):
         return _as_table(path, b"", (), _from_omie(content, path))
-    return parse_table(content, path, _header_above_times)
+    try:
+        return parse_table(content, path, _header_finder(file))
+    except DocumentError:
+        return parse_table(content, path, numbered_header)  # raises the same error if the rows have no times
 
 
-def rows_of(table: Table, layout: Layout) -> list[Row]:
+def _header_finder(file: SeriesFile) -> _FindHeader:
+    if file.header_line is None:
+        return _header_above_times
+    if file.header_line == 0:
+        return numbered_header
+    return lambda rows: next((row for row in rows if row.line == file.header_line), None)
+
+
+def rows_of(table: Table, layout: Layout, footer_rows: int = 0) -> list[Row]:
     """Return the rows without totals, a footer, and ENTSO-E's second auction. Raises ``DocumentError``."""
     readable = table.without_broken_rows() if layout.has_footer else table
     rows = list(islice(readable.rows(), _ROWS_MAX + 1))
     if len(rows) > _ROWS_MAX:
         raise table.error(rows[-1].line, None, f"expected at most {_ROWS_MAX:,} rows")
+    rows = rows[: max(0, len(rows) - footer_rows)]
     if layout.has_footer:
         return [row for row in rows if row.cells[0][:1].isdigit()]
     if layout is ENTSO_E and (sequence := table.find("sequence")) is not None:
@@ -64,30 +89,37 @@ def _header_above_times(rows: list[Row]) -> Row | None:
     """Return the row of names above the longest run of rows with a time; None if there is no such run."""
 
     def has_time(row: Row) -> bool:
-        return any(map(TIME.match, row.cells))
+        return any(map(TIME.match, row.cells)) and not _names_intervals(row)
 
     def has_names(row: Row) -> bool:
         has_values = any(is_value(cell) and len(cell) < _METER_ID_CHARS_MIN for cell in row.cells)
-        return sum(map(bool, row.cells)) > 1 and not has_time(row) and not has_values
+        return _names_intervals(row) or (sum(map(bool, row.cells)) > 1 and not has_time(row) and not has_values)
 
     rows = [row for row in rows[:_FIRST_ROWS] if any(row.cells)]
     timed_runs = (list(run) for is_timed, run in groupby(rows, has_time) if is_timed)
     longest = max(timed_runs, key=len, default=[])
     if not longest:
         return None
-    rows_from_run = len(rows) - rows.index(longest[0])
-    if 3 * len(longest) < rows_from_run:  # a date in a title
+    rows_from_run = rows[rows.index(longest[0]) :]
+    if 3 * sum(map(has_time, rows_from_run)) < len(rows_from_run):  # a date in a title
         return None
     above = [row for row in rows if row.line < longest[0].line and has_names(row)]
     if above[1:] and _TIME_FORMAT.match(above[-1].cells[0]):  # a row of units below the header
         above.pop()
+        while above[1:] and 2 * len(set(above[-1].cells)) < len(above[-1].cells):  # a row of the columns' types
+            above.pop()
     return next((row for row in above if row.cells == above[-1].cells), None)  # joined exports repeat their header
 
 
-def _from_workbook(content: bytes, path: str) -> Table:
+def _names_intervals(row: Row) -> bool:
+    """Whether a row is the header of a table that has a column for each interval of a day."""
+    return sum(bool(CLOCKS.fullmatch(cell)) for cell in row.cells) >= _HOURS
+
+
+def _from_workbook(content: bytes, path: str, find_header: _FindHeader) -> Table:
     table = parse_workbook(content, path, None, bool, "a workbook with one sheet")
     rows = list(islice(replace(table, header=[], header_line=0).rows(), _FIRST_ROWS))
-    header = _header_above_times(rows) or Row(table.header_line, table.header)
+    header = find_header(rows) or Row(table.header_line, table.header)
     titles = tuple(row.cells for row in rows if row.line < header.line)
     return replace(table, header=header.cells, header_line=header.line, titles=titles)
 
@@ -121,10 +153,10 @@ def _as_table(path: str, content: bytes, at: Path, objects: list[_Object]) -> Ta
     return JsonTable(path, header, 0, "", "utf-8", content, at, objects)
 
 
-def _from_json(content: bytes, path: str) -> Table:
+def _from_json(content: bytes, path: str, records: str | None) -> Table:
     text, data = parse_json(content, path)
     members = data if isinstance(data, dict) else {}
-    lists = list(_lists_in(data, ()))
+    lists = _lists_of_rows(data, path, records)
     objects = [item for _, items in lists for item in items]
     if not lists:  # Energy-Charts has a list for each column
         columns = {key: value for key, value in members.items() if isinstance(value, list)}
@@ -133,39 +165,66 @@ def _from_json(content: bytes, path: str) -> Table:
         objects = [dict(zip(columns, row, strict=True)) for row in zip(*columns.values(), strict=True)]
     if len(objects) > _ROWS_MAX:
         fail(path, f"expected at most {_ROWS_MAX:,} rows")
-    shared = {key: members[key] for key in _FOR_ALL_ROWS if key in members}
     rows_at = lists[0][0] if lists else ()
+    parents = (value_at(data, rows_at[:depth]) for depth in range(max(1, len(rows_at))))
+    shared = {
+        key: parent[key] for parent in parents for key in _FOR_ALL_ROWS if isinstance(parent, dict) and key in parent
+    }
     table = _as_table(path, text.encode(), rows_at, [shared | _flat(item) for item in objects])
     size = re.search(r'"peak_power": *([\d.]+)', text[:10_000])  # of PVGIS
     return table if size is None else replace(table, titles=(["(kWp)", size[1]],))
 
 
-def _lists_in(data: object, at: Path) -> Iterator[tuple[Path, list[_Object]]]:
-    """Yield the lists of rows, wherever they are nested."""
-    may_have_rows = not at or at[-1] in LISTS
-    if may_have_rows and isinstance(data, list) and data and all(isinstance(item, dict) for item in data):
+def _lists_of_rows(data: object, path: str, records: str | None) -> list[tuple[Path, list[_Object]]]:
+    """Return the list at ``records``; by default the lists with a usual name, or else the only list. Raises ``DocumentError``."""
+    usual = list(_lists_in(data, (), lambda at: not at or at[-1] in LISTS))
+    if usual and records is None:
+        return usual
+    lists = list(_lists_in(data, (), lambda _: True))
+    chosen = [(at, items) for at, items in lists if records in (None, ".".join(map(str, at)))]
+    if len(chosen) > 1 or (records is not None and not chosen):
+        there = ", ".join(found(".".join(map(str, at))) for at, _ in lists[:_LISTS_SHOWN]) or "none"
+        fail(path, f"set records beside file to the path of the list with the rows; there are {there}")
+    return chosen
+
+
+def _lists_in(data: object, at: Path, may_have_rows: Callable[[Path], bool]) -> Iterator[tuple[Path, list[_Object]]]:
+    """Yield the lists of objects, wherever they are nested."""
+    if may_have_rows(at) and isinstance(data, list) and data and all(isinstance(item, dict) for item in data):
         yield at, data
     elif isinstance(data, dict | list) and len(at) < _DEPTH_MAX:
         children = data.items() if isinstance(data, dict) else enumerate(data)
         for key, value in children:
-            yield from _lists_in(value, (*at, key))
+            yield from _lists_in(value, (*at, key), may_have_rows)
 
 
-def _flat(item: _Object) -> _Object:
+def _flat(item: _Object, depth: int = 0) -> _Object:
     """Return an object with ``entryPerArea.SE3`` for what is nested in it."""
     flat = dict(item)
     for key, value in item.items():
-        if isinstance(value, dict):
-            flat |= {f"{key}.{name}": member for name, member in value.items()}
+        if isinstance(value, dict) and depth < _DEPTH_MAX:
+            flat |= {f"{key}.{name}": member for name, member in _flat(value, depth + 1).items()}
     return flat
+
+
+def _from_green_button(root: ET.Element, path: str) -> list[_Object]:
+    try:
+        rows: list[_Object] = list(green_button.readings_of(root))
+    except (ValueError, OverflowError, OSError) as error:
+        fail(path, f"expected Green Button's readings with start, duration and value: {one_line(str(error))}")
+    if not rows:
+        fail(path, "expected Green Button's readings of electrical energy, found none")
+    return rows
 
 
 def _from_xml(content: bytes, path: str) -> list[_Object]:
     if b"<!DOCTYPE" in content:  # its entities could fill the memory
-        fail(path, "expected ENTSO-E's XML, found a document with a DOCTYPE")
+        fail(path, "expected ENTSO-E's or Green Button's XML, found a document with a DOCTYPE")
     objects: list[_Object] = []
     try:
         root = ET.fromstring(content)  # noqa: S314 - without a DOCTYPE there are no entities
+        if green_button.has_readings(root):
+            return _from_green_button(root, path)
         for series in root.iterfind("{*}TimeSeries"):
             shared = {
                 "unit": f"{_text(series, 'currency_Unit.name')}/{_text(series, 'price_Measure_Unit.name')}",
@@ -177,7 +236,7 @@ def _from_xml(content: bytes, path: str) -> list[_Object]:
                     if len(objects) > _ROWS_MAX:
                         fail(path, f"expected at most {_ROWS_MAX:,} prices")
     except ET.ParseError as error:
-        fail(path, f"expected ENTSO-E's XML: {error}", Mark(error.position[0], error.position[1] + 1))
+        fail(path, f"expected ENTSO-E's or Green Button's XML: {error}", Mark(error.position[0], error.position[1] + 1))
     except (ValueError, OverflowError, LookupError) as error:  # the last: an unknown encoding
         fail(path, f"expected ENTSO-E's periods with start, end, resolution and positions: {one_line(str(error))}")
     if not objects:  # the platform answers a query without data with a document that gives the reason

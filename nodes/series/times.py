@@ -19,7 +19,7 @@ CLOCKS = re.compile(rf"(?P<clock>{CLOCK.pattern})( ?[-\u2013] ?{CLOCK.pattern})?
 """A time of day, or a range of them."""
 TIME = re.compile(
     r"\d{4}([-/.])\d\d?\1\d|\d\d?([-/.])\d\d?\2\d\d|\d{8}[:T]\d|\D{0,30}\d\d?:\d\d"
-    r"|(\w+,? )?(\d\d?[- ][A-Za-z]{3,9}\.?[- ]|[A-Za-z]{3,9}\.? \d\d?,? )\d{4}\b"
+    r"|(\w+\.?,? )?(\d\d?\.?[- ](de )?[^\W\d]{3,9}\.?[- ](de )?\d\d|[^\W\d]{3,9}\.? \d\d?,? \d{4}\b)"
 )
 """Matches the beginning of a cell with a date or a time of day."""
 MONDAY = datetime(2024, 1, 8)  # noqa: DTZ001 - by the site's clocks
@@ -108,6 +108,12 @@ class Times:
         """Whether clocks leave that time out when summer time begins."""
         return time.tzinfo is None and self._seconds(time, 1) < self._seconds(time, 0)
 
+    def is_repeated(self, time: datetime) -> bool:
+        """Whether a start or an end with that time occurs twice when summer time ends."""
+        if time.tzinfo is not None:
+            return False
+        return any(self._seconds(moment, 1) > self._seconds(moment, 0) for moment in (time, time - _SECOND))
+
     def start_s(self, row: Row, time: datetime) -> float:
         """Return the start of a row in seconds since 1970. When summer time ends, an hour occurs twice."""
         if time.tzinfo is not None:
@@ -159,7 +165,8 @@ def time_text(row: Row, columns: list[int]) -> str:
 def _written(text: str, order: DateOrder | None) -> datetime:
     if of_pvgis := _OF_PVGIS.fullmatch(text):
         return datetime.strptime(of_pvgis[1] + of_pvgis[2], "%Y%m%d%H").replace(tzinfo=UTC)
-    start = text.partition(" - ")[0]  # ENTSO-E writes "start (CEST) - end"
+    start = re.split(" (?:-|to|bis) ", text)[0]  # ENTSO-E writes "start (CEST) - end"
+    start = re.sub(r" [A-Z]{3,4}(?=[-+]\d{4}$)", " ", start)  # of "CEST+0200", the offset says it all
     return written_time(re.sub(r"(?<=:\d\d) \(([A-Z]+)\)$", r" \1", start), order)
 
 

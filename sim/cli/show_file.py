@@ -22,7 +22,20 @@ _OF_POINTS = r"lat|breit|coord|power|puissance|leistung|connect|price"
 """What names of columns contain in files of charging points."""
 _OF_ENERGY = re.compile(r"(?i)^(?!.*(/|per|pri[cx]|preis|pre[cç]|tarif|cost)).*(wh\b|[eé]nerg|consum|verbr)")
 _WITH_TIME = re.compile(r"\d:\d\d")
-_SERIES_KEYS = ("column", "unit", "time_column", "time_is", "running_total", "kwp", "vat")
+_SERIES_KEYS = (
+    "column",
+    "unit",
+    "time_column",
+    "time_is",
+    "running_total",
+    "kwp",
+    "vat",
+    "plus",
+    "minus",
+    "records",
+    "header_line",
+    "day_columns",
+)
 """With one of these in ``--set``, the user has said that a file is a series."""
 _ROWS_COMPARED = 20
 _ROWS = 10

@@ -11,14 +11,15 @@ from zoneinfo import ZoneInfo
 import typer
 
 from nodes.documents import DocumentError, parse_document
+from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row, Table
-from nodes.series.columns import Candidates, layout_of
+from nodes.series.columns import Candidates, indices_of, layout_of
 from nodes.series.layouts import LOAD, PRICE, SOLAR, Quantity, word_set
 from nodes.series.reading import Series, read_series
 from nodes.series.recognition import UncertainFileError
 from nodes.series.series_file import SeriesFile
 from nodes.series.sources import rows_of, table_of
-from nodes.series.times import Times
+from nodes.series.times import Times, order_of_dates, time_text
 from nodes.series.units import stated_unit
 from sim.cli.terminal import say
 from sim.wording import count, duration, numeral
@@ -29,36 +30,55 @@ _OTHER_WORDS = word_set(
     "lat latitude ladepunkt ladestation transaction"
 )
 """Name columns of sessions and points."""
+_OF_METERS = word_set("meter metering measuring access delivery")
+"""Make such a name that of a meter's column, as in "Metering point"."""
+_ORDERED_ROWS_MIN = 10
+_DAY_S = 86_400
 _ZONES = ("UTC", "Europe/Berlin", "America/New_York", "Europe/London", "Europe/Helsinki")
 """Without a site, local times are shown in the first of these whose changes of the clock fit them."""
 
 
 def has_series(table: Table) -> bool:
-    """Whether a table is a known download, has only times and one value, or has times in equal steps of an hour or less."""
+    """Whether a table is a known download, has only times and one value, or has times like a meter's."""
     if layout_of(table).mark or table.find("T2m") is not None:
         return True
     rows = list(islice(table.without_broken_rows().rows(), 1, _ROWS_COMPARED))
+    rows = [row for row in rows if any(map(is_value, row.cells))] or rows
     candidates = Candidates(table, rows)
     ways, end = candidates.times(len(table.header) - 1)
-    if not ways or any(words & _OTHER_WORDS for words in candidates.words):
+    if not ways or any(words & _OTHER_WORDS and words.isdisjoint(_OF_METERS) for words in candidates.words):
         return False
-    if len(table.header) == len(ways[0]) + 1 and end is None and not candidates.is_end(len(table.header) - 1):
+    is_one_time = end is None and not candidates.is_end(len(table.header) - 1)
+    if len(table.header) == len(ways[0]) + 1 and is_one_time:
         return True
-    return any(_has_equal_steps(table, rows, candidates.times(at)[0]) for at in (0, len(table.header) - 1))
+    if is_one_time and len(ways) == 1 and _is_in_order(_stamps_s(table, rows, ways[0])):  # a session has two times
+        return True
+    all_ways = (way for at in (0, len(table.header) - 1) for way in candidates.times(at)[0])
+    return any(_has_equal_steps(_stamps_s(table, rows, way)) for way in all_ways)
 
 
-def _has_equal_steps(table: Table, rows: list[Row], ways: list[list[int]]) -> bool:
-    for columns in ways:
-        timed = [row for row in rows if row.cells[columns[0]]]
-        times = Times(table, timed[0], columns, SeriesFile(file=table.path, date_order="dmy"), UTC)
-        stamps_s = set()
-        for row in timed:
-            with suppress(DocumentError):
-                stamps_s.add(times.end_s(times.written(row)[0]))
-        steps = Counter(after - before for before, after in pairwise(sorted(stamps_s)))
-        if any(step_s <= 3_600 and number >= max(2, steps.total() / 2) for step_s, number in steps.items()):
-            return True
-    return False
+def _stamps_s(table: Table, rows: list[Row], columns: list[int]) -> list[float]:
+    """Return the times of the rows that have one, in seconds since 1970."""
+    timed = [row for row in rows if row.cells[columns[0]]]
+    order = order_of_dates([time_text(row, columns) for row in timed]) or "dmy"
+    times = Times(table, timed[0], columns, SeriesFile(file=table.path, date_order=order), UTC)
+    stamps_s = []
+    for row in timed:
+        with suppress(DocumentError):
+            stamps_s.append(times.end_s(times.written(row)[0]))
+    return stamps_s
+
+
+def _is_in_order(stamps_s: list[float]) -> bool:
+    return len(set(stamps_s)) >= _ORDERED_ROWS_MIN and sorted(stamps_s) in (stamps_s, stamps_s[::-1])
+
+
+def _has_equal_steps(stamps_s: list[float]) -> bool:
+    """Whether most steps between the times are alike: an hour or less, or whole days from midnight to midnight."""
+    steps = Counter(after - before for before, after in pairwise(sorted(set(stamps_s))))
+    are_days = all(stamp_s % _DAY_S == 0 for stamp_s in stamps_s)
+    longest_s = _DAY_S if are_days else 3_600
+    return any(step_s <= longest_s and number >= max(2, steps.total() / 2) for step_s, number in steps.items())
 
 
 def show_series(path: Path, changes: list[str], *, json: bool) -> None:
@@ -67,7 +87,7 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
         key: parse_document(value, f"--set {key}").data for key, _, value in (text.partition("=") for text in changes)
     }
     file = parse_document("{}", "--set").with_data(members).validate(SeriesFile)
-    quantity = _quantity_of(table_of(file.file), file)
+    quantity = _quantity_of(table_of(file), file)
     series = _in_fitting_zone(file, quantity)
     entries = series.entries
     spans = [(entry.value, (entry.until_s - entry.from_s) / 3_600) for entry in entries if entry.until_s < inf]
@@ -82,7 +102,7 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
     typical = {0: "", 1: "a typical day, ", 7: "a typical week, "}[series.typical_days]
     missing = duration(sum(until_s - from_s for from_s, until_s in gaps))
     lines = {
-        "column": series.table.header[series.columns.value],
+        "column": _sum_words(series),
         "unit": series.unit.text + (", a running total" if series.file.running_total else ""),
         "time": f"{' and '.join(series.table.header[at] for at in series.columns.time)}, each interval's {series.file.time_is}",
         "zone": "as the times say"
@@ -120,6 +140,14 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
     typer.echo(summary)
 
 
+def _sum_words(series: Series) -> str:
+    """Return the columns that are read: ``Import T1 + Import T2 - Export``."""
+    header = series.table.header
+    added = [header[at] for at in (series.columns.value, *indices_of(series.table, series.file.plus or []))]
+    subtracted = [header[at] for at in indices_of(series.table, series.file.minus or [])]
+    return " - ".join([" + ".join(added), *subtracted])
+
+
 def _quantity_of(table: Table, file: SeriesFile) -> Quantity:
     """Return what a file is about, by its units and the names of its columns."""
     layout = layout_of(table)
@@ -137,7 +165,10 @@ def _quantity_of(table: Table, file: SeriesFile) -> Quantity:
         )
     if is_price:
         return PRICE
-    is_solar = file.kwp is not None or (words & LOAD.other_words and not words & SOLAR.other_words)
+    # A meter has a column for what it feeds in beside others. Only a file with nothing else is a plant's.
+    is_all_fed_in = all(candidates.words[at] & LOAD.other_words for at in candidates.numbers)
+    is_of_plant = (words & SOLAR.words or is_all_fed_in) and not words & SOLAR.other_words
+    is_solar = file.kwp is not None or (is_of_plant and file.signed is None)
     return SOLAR if is_solar else LOAD
 
 
@@ -147,7 +178,7 @@ def _in_fitting_zone(file: SeriesFile, quantity: Quantity) -> Series:
     errors: list[DocumentError] = []
     for name in _ZONES:
         try:
-            series = read_series(file, ZoneInfo(name), quantity)
+            series = read_series(file, ZoneInfo(name), quantity, asks_for_sign=False)
         except UncertainFileError:
             raise
         except DocumentError as error:

@@ -18,6 +18,7 @@ from sim.fleet.power_sites import ONE_PHASE_W_MAX, PowerSite
 from sim.history import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario, Time
+from sim.scenario.week import Step
 
 if TYPE_CHECKING:
     from nodes.domain.sites.site import Site
@@ -190,6 +191,20 @@ def _read_curves(site: PowerSite, power: Power, time: Time, end_s: float) -> Ite
             if curve.until_s < end_s:
                 site.ends_s[key] = curve.until_s
             yield from curve.warnings
+    if any(watts < 0 for _, watts in site.curves.get("load", ())):
+        site.curves |= _with_feed_in_as_solar(site.curves["load"], site.curves.get("solar", [(0.0, 0.0)]))
+
+
+def _with_feed_in_as_solar(signed_load: list[Step], solar: list[Step]) -> dict[str, list[Step]]:
+    """Return the curves of a site whose meter goes below 0. What the meter feeds in counts as solar power."""
+    from nodes.sites.optimum import value_at  # runs without a limit don't wait for that module
+
+    times_s = sorted({at_s for at_s, _ in (*signed_load, *solar)})
+    fed_in = [(at_s, max(0.0, -watts)) for at_s, watts in signed_load]
+    return {
+        "load": [(at_s, max(0.0, watts)) for at_s, watts in signed_load],
+        "solar": [(at_s, value_at(fed_in, at_s) + value_at(solar, at_s)) for at_s in times_s],
+    }
 
 
 def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: Locate) -> None:

@@ -75,8 +75,10 @@ def run_curve(power: Power, key: str, time: Time, end_s: float) -> RunSeries:
 def _check_watts(series: Series) -> None:
     table = series.table
     column = series.columns.value
-    if negative := next((each for each in series.entries if each.value < 0), None):
-        message = f"expected 0 or more, found {numeral(negative.value)} W; what is generated goes into solar"
+    negative = next((entry for entry in series.entries if entry.value < 0), None)
+    if negative is not None and not series.file.signed:
+        advice = "set signed: true beside file" if series.file.minus else "what is generated goes into solar"
+        message = f"expected 0 or more, found {numeral(negative.value)} W; {advice}"
         raise table.error(negative.line, column, message)
 
 

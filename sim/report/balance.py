@@ -134,7 +134,7 @@ def table(site: SitePower) -> tuple[list[str], list[list[str]]] | None:
         return None
     named = {
         "Building alone": found.building_bill if has_building(site) else None,
-        "Without battery": found.battery and found.battery.bill_without,
+        "Without battery": None if found.battery is None else found.battery.bill_without,
         "As simulated": found.bill,
         "Uncontrolled": found.uncontrolled_bill,
     }

@@ -245,7 +245,12 @@ def test_energy_between_distant_readings_of_a_running_total_is_spread(read):
     assert any("spread evenly" in note for note in series.notes)
 
 
-@pytest.mark.parametrize(("price", "is_noted"), [(0.3, False), (7.9, True)])
+def test_a_price_that_is_likely_in_cents_is_asked_about(paste):
+    series = paste("time,price\n2026-06-01 00:00,7.92", PRICE, "much for a kWh", time_zone="UTC")
+    assert series.entries[0].value == 0.0792
+
+
+@pytest.mark.parametrize(("price", "is_noted"), [(0.3, False), (2.5, True)])
 def test_a_price_that_may_be_in_cents_is_noted(read, price, is_noted):
     series = read(f"time,price\n2026-06-01 00:00,{price}", PRICE, time_zone="UTC")
     assert any("for cents" in note for note in series.notes) is is_noted

@@ -113,7 +113,7 @@ def test_a_tariff_may_list_only_its_changes(read):
         ("from,until,price\n2026-03-02,2026-03-03,0.1\n2026-03-04,2026-03-05,0.2", "there is no price from 2026-03-03"),
         ("time,price\n2026-03-02 00:00,85.2\n2026-03-02 01:00,91", 'column: price, unit: "per MWh"}'),
         (hours("00:00", "01:00", "02:00").replace("0.2", ""), "4:1: time: there is no price from 2026-03-02 01:00"),
-        ("time,price\n2026-03-02 00:00,NaN\n", "expected a number, found 'NaN'"),
+        ("time,price\n2026-03-02 00:00,NaN\n", "the time and the price, with values in them"),
         ("time,price\n3/2/2026 00:00,0.1\n", "may begin with the day or the month"),
         ("time,price\n06:00,0.1\n", "expected a time such as 2026-03-02 08:00"),
         ("time,price\n", "the file has no prices"),

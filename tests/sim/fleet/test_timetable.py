@@ -146,3 +146,34 @@ def test_with_nodes_a_car_on_one_phase_keeps_to_the_granted_current(tmp_path):
     """10 A are granted as 6,900 W on three phases. On one phase, the car would take 16 A of that."""
     loaded = single_phase(tmp_path, {"limit_a": 10, "rotates_phases": False})
     assert report_of(tmp_path, loaded, VirtualRun).power[0].peak_w == pytest.approx(2_300, rel=0.01)
+
+
+def warnings_of(folder, text, **options):
+    loaded = scenario(folder, SITE, {"duties.csv": text}, classes=[BUS], **options)
+    return [note.text for note in report_of(folder, loaded).notes if "timetable" in note.text]
+
+
+@pytest.mark.parametrize("name", ["service_date", "Einsatztag"])
+def test_dates_under_another_name_are_not_driven_daily(tmp_path, name):
+    text = f"vehicle,{name},out,back,kwh\n7,2026-06-01,06:00,10:00,80\n7,2026-06-02,06:00,10:00,30\n"
+    assert [wanted_wh for _, _, wanted_wh in stays(tmp_path, text, days=3)] == [80_000, 30_000]
+
+
+def test_a_vehicles_type_gives_its_class(tmp_path):
+    text = "vehicle,vehicle_type,out,back,km\n7,Bus,06:00,10:00,10\n8,long,06:00,11:00,10\n"
+    classes = [BUS | {"name": "long", "wh_per_km": 2_000}, BUS]
+    plans = Fleet(scenario(tmp_path, SITE, {"duties.csv": text}, classes=classes).scenario)._plans()
+    assert [plan.wanted_wh for plan in plans] == [10_000, 20_000]
+
+
+def test_unused_columns_are_named(tmp_path):
+    (warning,) = warnings_of(tmp_path, "vehicle,driver,out,back,kwh\n7,A,06:00,10:00,80\n")
+    assert "columns 'driver' are not used" in warning
+    assert warnings_of(tmp_path, TWO_A_DAY) == []
+
+
+def test_a_timetable_that_ends_long_before_the_run_is_warned_of(tmp_path):
+    text = "vehicle,date,out,back,kwh\n7,2026-06-01,06:00,10:00,80\n"
+    (warning,) = warnings_of(tmp_path, text, days=7)
+    assert "no duties in the last 6 days" in warning
+    assert warnings_of(tmp_path, text, days=2) == []

@@ -13,8 +13,9 @@ def night(day="2026-06-01", following="2026-06-02", kwh=20):
     return [(f"{day} 18:00", f"{following} 06:00", kwh)] * 4
 
 
-@pytest.mark.parametrize(("per_kw", "least_w"), [(15, 80_000 / 12), (0.1, 80_000 / 5)])
+@pytest.mark.parametrize(("per_kw", "least_w"), [(100, 80_000 / 12), (10, 80_000 / 5)])
 def test_the_demand_charge_is_weighed_against_cheap_hours(tmp_path, per_kw, least_w):
+    """One more kW saves 1.50 in the night, and the run's two days bear a fifteenth of its monthly charge."""
     power = CHEAPEST | {"prices": "rates.csv", "demand_charge_per_kw": per_kw}
     (site,) = play(tmp_path, {"power": power}, RATES, stays=night(), days=2).power
     assert site.satisfied == 4
@@ -29,7 +30,7 @@ def test_energy_comes_before_any_demand_charge(tmp_path):
 
 def test_a_peak_that_the_building_has_set_is_free_until_the_month_ends(tmp_path):
     hall = "time,power_kw\n2026-06-29 00:00,0\n2026-06-29 10:00,30\n2026-06-29 11:00,0\n2026-07-04 00:00,0\n"
-    power = CHEAPEST | {"prices": "rates.csv", "load": "hall.csv", "demand_charge_per_kw": 15}
+    power = CHEAPEST | {"prices": "rates.csv", "load": "hall.csv", "demand_charge_per_kw": 100}
     stays = night("2026-06-29", "2026-06-30") + night("2026-07-01", "2026-07-02")
     report = play(tmp_path, {"power": power}, RATES | {"hall.csv": hall}, stays=stays, start="2026-06-29 00:00", days=4)
     (site,) = report.power

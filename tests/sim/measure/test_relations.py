@@ -81,7 +81,7 @@ def test_no_more_is_paid_for_than_the_connection_carries(tmp_path):
     assert site.balance.bill.feed_in_minor == 200 * 10
     assert any("up to 295 kW of solar power to feed in" in text for text in report.warnings)
     assert not any("to feed in" in text for text in site_with(tmp_path, roof_kw=55).warnings)
-    assert "920.0 kWh exceed the connection of 50 kW" in " ".join(balance.sentences(site))
+    assert ["Solar energy curtailed above 50 kW", "920.0 kWh"] in balance.figure_rows(site)
 
 
 def test_a_saving_from_a_short_run_says_what_it_takes_for_the_year(tmp_path):

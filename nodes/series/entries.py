@@ -1,0 +1,32 @@
+"""A value of a series with its interval."""
+
+from bisect import bisect_left, bisect_right
+from math import fsum, inf
+from typing import NamedTuple
+
+HOUR_S = 3_600
+SHORTEST_DAY_S = 23 * HOUR_S
+
+
+class Entry(NamedTuple):
+    """A value from one time until another, in seconds since 1970."""
+
+    from_s: float
+    line: int
+    until_s: float
+    """The end; ``inf`` if the file doesn't state it."""
+    value: float
+    """The value; ``nan`` for an empty cell, until such entries are left out."""
+
+
+def less(entries: list[Entry], others: list[Entry]) -> list[Entry]:
+    """Return powers less the mean of other powers in each interval. Where the others have a gap, they count as 0."""
+    starts_s = [other.from_s for other in others]
+    result = []
+    for entry in entries:
+        until_s = entry.until_s if entry.until_s < inf else entry.from_s + 1
+        meanwhile = others[max(0, bisect_right(starts_s, entry.from_s) - 1) : bisect_left(starts_s, until_s)]
+        shared_s = (max(0, min(other.until_s, until_s) - max(other.from_s, entry.from_s)) for other in meanwhile)
+        energy = fsum(other.value * length_s for other, length_s in zip(meanwhile, shared_s, strict=True))
+        result.append(entry._replace(value=round(entry.value - energy / (until_s - entry.from_s), 6)))
+    return result

@@ -1,0 +1,53 @@
+"""Finds the column that tells apart rows with one time, such as those of import and of export."""
+
+from collections.abc import Iterator, Sequence
+from typing import NamedTuple
+
+from nodes.documents.tables import Row
+from nodes.series.layouts import OTHER_MEDIA, PRICE, Quantity
+from nodes.series.units import is_unit, words_of
+
+_KINDS_MAX = 200
+_REPEATS_MIN = 30
+_REPEATED_SHARE = 0.02
+"""Above this share of repeated times, and ``_REPEATS_MIN``, the repeats are not just those of autumn's hour."""
+
+
+class Labels(NamedTuple):
+    """A column with a few texts that tell rows apart."""
+
+    column: int
+    kinds: list[str]
+    """Its texts, or their first words, in the order of the file."""
+    distinct_rows: int
+    """Number of different pairs of a time and a label."""
+
+    def likeliest(self, quantity: Quantity) -> str:
+        """Return the first kind that isn't named as something else, as "Export" and "m³" are for a load."""
+        units = [kind for kind in self.kinds if is_unit(kind, is_price=quantity is PRICE)]
+        other_words = quantity.other_words | OTHER_MEDIA
+        fitting = (kind for kind in units or self.kinds if other_words.isdisjoint(words_of(kind)))
+        return next(fitting, self.kinds[0])
+
+
+def telling_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Labels | None:
+    """Return the column that best tells rows with one time apart; None if few times repeat, or no column helps."""
+    distinct_times = len(set(times))
+    repeats = len(times) - distinct_times
+    if repeats < min(0.4 * len(times), max(_REPEATS_MIN, _REPEATED_SHARE * len(times))):
+        return None
+    helping = [
+        labels for labels in _all_labels(rows, times, value) if labels.distinct_rows - distinct_times > repeats / 4
+    ]
+    complete = (labels for labels in helping if len(times) - labels.distinct_rows < repeats / 5)
+    return next(complete, None) or min(helping, key=lambda labels: len(labels.kinds), default=None)
+
+
+def _all_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Iterator[Labels]:
+    for at in range(len(rows[0].cells)):
+        cells = [row.cells[at] for row in rows]
+        first_words = [cell.partition(" ")[0] for cell in cells]  # "Import day" and "Import night" take turns
+        for labels in (first_words, cells):
+            kinds = list(dict.fromkeys(labels))
+            if at != value and len(kinds) <= min(_KINDS_MAX, len(times) / 2):
+                yield Labels(at, kinds, len(set(zip(times, labels, strict=True))))

@@ -1,0 +1,103 @@
+"""The energy between the readings of a meter's register, its running total."""
+
+from collections.abc import Iterator
+from itertools import pairwise
+from math import ceil, fsum, inf, isnan
+from statistics import median_low
+
+from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry
+
+_DIP_ROWS_MAX = 100
+"""A running total that falls and recovers within so many rows and an hour was misreported, and not reset."""
+_COARSE_TICKS = 5
+"""A register is coarse if its usual rise between two readings is at most this many of its smallest steps."""
+_READINGS_MIN = 20
+"""Fewer readings don't show a register's smallest step."""
+_STILL_MAX_S = 4 * HOUR_S
+"""Longest time over which one step of a coarse register is spread."""
+_QUARTER_S = 900
+
+
+def differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> list[Entry]:
+    """Return the energy between the readings of a running total. A reset, or over 23 hours without a reading, is a gap."""
+    readings = [
+        entry._replace(from_s=entry.until_s) if is_at_end and entry.until_s < inf else entry
+        for entry in entries
+        if not isnan(entry.value)
+    ]
+
+    # Drop the readings that are too low for a short while. Taken for resets, they would add a huge step afterwards.
+    kept = readings[:1]
+    for at, reading in enumerate(readings[1:], 1):
+        soon = (later for later in readings[at : at + _DIP_ROWS_MAX] if later.from_s <= reading.from_s + HOUR_S)
+        is_dip = reading.value < kept[-1].value and any(later.value >= kept[-1].value for later in soon)
+        if not is_dip:
+            kept.append(reading)
+
+    # Where some readings are missing, the energy is known, and only its time isn't.
+    usual_s = median_low([after.from_s - before.from_s for before, after in pairwise(kept)] or [inf])
+    longest_s = SHORTEST_DAY_S if usual_s <= HOUR_S else HOUR_S
+    pairs = [
+        (before, after)
+        for before, after in pairwise(kept)
+        if after.value >= before.value and 0 < after.from_s - before.from_s <= longest_s
+    ]
+    if any(after.from_s - before.from_s > HOUR_S and after.value > before.value for before, after in pairs):
+        notes.append("the energy of gaps between its readings is spread evenly, which may hide peaks")
+    energies = [entry for before, after in pairs for entry in _spread(before, after)]
+    rises = [entry.value for entry in energies if entry.value > 0]
+    if len(energies) < _READINGS_MIN or not rises:
+        return energies
+    tick = min(round(after.value - before.value, 6) for before, after in pairs if after.value > before.value)
+    if median_low(rises) > _COARSE_TICKS * tick:
+        return energies
+    smoothed = _by_quarters(_with_ticks_spread(energies, tick))
+    if smoothed != energies:
+        notes.append(f"its register counts in steps of {tick:g} Wh, so each step is spread over the time before it")
+    return smoothed
+
+
+def _with_ticks_spread(energies: list[Entry], tick: float) -> list[Entry]:
+    """Spread a register's smallest step over the time in which the register stood still, because that energy flowed then."""
+    result: list[Entry] = []
+    for entry in energies:
+        first = len(result)
+        while (
+            entry.value
+            and first
+            and entry.until_s - result[first - 1].from_s <= _STILL_MAX_S
+            and not energies[first - 1].value
+        ):
+            first -= 1
+        result.append(entry._replace(value=entry.value - min(tick, entry.value)))
+        length_s = fsum(part.until_s - part.from_s for part in result[first:])
+        for at in range(first, len(result)):
+            share = (result[at].until_s - result[at].from_s) / length_s
+            result[at] = result[at]._replace(value=round(result[at].value + share * min(tick, entry.value), 6))
+    return result
+
+
+def _by_quarters(energies: list[Entry]) -> list[Entry]:
+    """Join the intervals that begin in one quarter of an hour. A step within seconds would else be a huge power."""
+    result: list[Entry] = []
+    for entry in energies:
+        last = result[-1] if result else None
+        is_joined = (
+            last is not None
+            and last.until_s == entry.from_s
+            and entry.until_s - last.from_s <= HOUR_S
+            and (last.from_s // _QUARTER_S == entry.from_s // _QUARTER_S or last.until_s - last.from_s < _QUARTER_S / 2)
+        )
+        if last is not None and is_joined:
+            result[-1] = last._replace(until_s=entry.until_s, value=round(last.value + entry.value, 6))
+        else:
+            result.append(entry)
+    return result
+
+
+def _spread(before: Entry, after: Entry) -> Iterator[Entry]:
+    """Yield the energy between two readings in equal parts of an hour or less."""
+    parts = ceil((after.from_s - before.from_s) / HOUR_S)
+    edges_s = [before.from_s + (after.from_s - before.from_s) * at // parts for at in range(parts)]
+    for from_s, until_s in pairwise([*edges_s, after.from_s]):
+        yield Entry(from_s, after.line, until_s, round((after.value - before.value) / parts, 6))

@@ -1,0 +1,118 @@
+"""Gives a table the shape that series have: a header, and a row for each interval."""
+
+import re
+from collections import Counter
+from collections.abc import Iterator
+from dataclasses import dataclass, field, replace
+from itertools import groupby, islice
+
+from nodes.documents.table_cells import is_value
+from nodes.documents.tables import Row, Table
+from nodes.series.columns import indices_of
+from nodes.series.series_file import SeriesFile
+from nodes.series.times import CLOCK, CLOCKS, TIME
+
+_TIME_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d|1\d{9}(\d{3})?")
+_DAY_MINUTES = 1_440
+_INTERVALS_PER_DAY = (24, 48, 96, 144, 288)
+_FIRST_ROWS = 20
+
+
+def _is_time(cell: str) -> bool:
+    return bool(TIME.match(cell) or _TIME_AS_NUMBER.fullmatch(cell))
+
+
+def numbered_header(rows: list[Row]) -> Row | None:
+    """Return a header for rows that have none: the columns' numbers, above the first row with a time."""
+    timed = [row for row in rows if len(row.cells) > 1 and any(map(_is_time, row.cells))]
+    if not timed or 3 * len(timed) < sum(any(row.cells) for row in rows):
+        return None
+    width, _ = Counter(len(row.cells) for row in timed).most_common(1)[0]
+    first = next(row for row in timed if len(row.cells) == width)
+    return Row(first.line - 1, [str(number) for number in range(1, width + 1)])
+
+
+@dataclass(frozen=True, slots=True)
+class _DaysTable(Table):
+    """A table with a row for each day, shown with a row for each interval. Each keeps the line of its day."""
+
+    days: Table | None = None
+    date_column: int = 0
+    interval_columns: range = field(default=range(0))
+
+    def rows(self) -> Iterator[Row]:
+        """Yield the date, the interval's start, its value, and what tells days with one date apart.
+
+        That is the text of the day's other cells, or else of the last row without a date, which begins a section.
+        """
+        assert self.days is not None
+        columns = self.interval_columns
+        starts = range(0, _DAY_MINUTES, _DAY_MINUTES // len(columns))
+        clocks = [f"{minute // 60:02}:{minute % 60:02}" for minute in starts]
+        section = ""
+        for row in replace(self.days, header_line=0, titles=()).without_broken_rows().rows():
+            date = row.cells[self.date_column]
+            if not _is_time(date):
+                section = _text_of(row.cells) if sum(not is_value(cell) for cell in row.cells if cell) > 2 else section
+                continue
+            label = _text_of([cell for cell in row.cells[: columns.start] if not is_value(cell)]) or section
+            day = f"{date[:4]}-{date[4:6]}-{date[6:]}" if date.isdecimal() else date
+            for clock, at in zip(clocks, columns, strict=True):
+                yield Row(row.line, [day, clock, row.cells[at], label])
+
+
+def _text_of(cells: list[str]) -> str:
+    return " ".join(filter(None, cells))
+
+
+def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
+    """Return a table whose rows are days as one with a row for each interval; any other as it is. Raises ``DocumentError``."""
+    rows = list(islice(table.without_broken_rows().rows(), _FIRST_ROWS))
+    if file.day_columns is None:
+        columns = _interval_columns(table, rows)
+    else:
+        first, last = indices_of(table, file.day_columns)
+        columns = range(first, last + 1)
+        if len(columns) < min(_INTERVALS_PER_DAY) or _DAY_MINUTES % len(columns):
+            message = (
+                f"day_columns: expected columns for equal intervals of a day, such as 24 or 96, found {len(columns)}"
+            )
+            raise table.error(table.header_line, first, message)
+    date_column = next((at for row in rows for at in range(columns.start) if _is_time(row.cells[at])), None)
+    if date_column is None:
+        if file.day_columns is not None:
+            raise table.error(table.header_line, None, "day_columns: expected a column with the date before these")
+        return table
+    return _DaysTable(
+        table.path,
+        ["date", "start", "value", "label"],
+        table.header_line,
+        table.separator,
+        table.encoding,
+        b"",
+        warnings=(*table.warnings, f"each row is read as a day of {len(columns)} intervals"),
+        titles=table.titles,
+        days=table,
+        date_column=date_column,
+        interval_columns=columns,
+    )
+
+
+def _first_clock(row: Row) -> str:
+    clock = CLOCK.search(" ".join(row.cells[:3]))
+    return "" if clock is None else clock[0]
+
+
+def _interval_columns(table: Table, rows: list[Row]) -> range:
+    """Return the columns of a day's intervals: a run of names that are times of day, or of numbered columns with numbers."""
+    if not rows or len({_first_clock(row) for row in rows}) > 1:  # rows with different times of day are no days
+        return range(0)
+
+    def is_interval(at: int) -> bool:
+        name = table.header[at]
+        cell = rows[0].cells[at]
+        return bool(CLOCKS.fullmatch(name)) or (name.isdecimal() and is_value(cell) and not _is_time(cell))
+
+    runs = (list(run) for is_so, run in groupby(range(len(table.header)), is_interval) if is_so)
+    longest = max(runs, key=len, default=[])
+    return range(longest[0], longest[-1] + 1) if len(longest) in _INTERVALS_PER_DAY else range(0)

@@ -1,0 +1,51 @@
+"""Finds the columns that are parts of one quantity, such as a meter's two rates or three phases, and their totals."""
+
+import re
+from collections.abc import Callable, Sequence
+from itertools import pairwise
+from math import fsum, isclose
+
+from nodes.documents.tables import Table, column_name
+from nodes.series.layouts import PART_WORDS
+from nodes.series.units import words_of
+
+NumbersOf = Callable[[int], list[float]]
+"""Returns the numbers in a column."""
+_OBIS_QUANTITY = re.compile(r"\b[1-4]\.\d+\.(?=\d)")
+"""Matches ``1.8.`` of a meter's code ``1.8.2``, whose last number is the rate."""
+_TOTALS_SHOWN = 12
+_TOTAL_TOLERANCE = 0.02
+
+
+def parts_with(value: int, table: Table, columns: Sequence[int]) -> list[int]:
+    """Return the columns that are named like ``value`` but for a rate or a phase, in the file's order and with ``value``."""
+    stem = _stem(table.header[value])
+    if not stem:
+        return [value]
+    # Columns with the very same name are rather two tables side by side.
+    named_once = (at for at in columns if table.header.count(table.header[at]) == 1)
+    return sorted({value, *(at for at in named_once if _stem(table.header[at]) == stem)})
+
+
+def _stem(name: str) -> list[str]:
+    words = [word for word in words_of(_OBIS_QUANTITY.sub("", name)) if word not in PART_WORDS and not word.isdecimal()]
+    return [*_OBIS_QUANTITY.findall(name), *words]
+
+
+def without_double_counting(parts: list[int], numbers_of: NumbersOf) -> list[int]:
+    """Return the one of three or more columns that is the total of the others; if there is none, all."""
+    totals = {at: fsum(numbers_of(at)) for at in parts}
+    half = fsum(totals.values()) / 2
+    whole = [at for at, total in totals.items() if isclose(total, half, rel_tol=_TOTAL_TOLERANCE)]
+    return whole if len(parts) > 2 and len(whole) == 1 else parts
+
+
+def total_lines(table: Table, columns: Sequence[int], numbers_of: NumbersOf) -> list[str]:
+    """Return a comment for each column with its total, by which a user can tell the columns apart."""
+    lines = []
+    for at in columns[:_TOTALS_SHOWN]:
+        numbers = numbers_of(at)
+        rises = all(before <= after for before, after in pairwise(numbers)) and numbers[-1] > numbers[0]
+        total = f"rises by {numbers[-1] - numbers[0]:,.1f}" if rises else f"adds up to {fsum(numbers):,.1f}"
+        lines.append(f"# column {at + 1}, {column_name(table.header[at])}, {total}")
+    return lines
