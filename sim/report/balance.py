@@ -134,9 +134,9 @@ def table(site: SitePower) -> tuple[list[str], list[list[str]]] | None:
         return None
     named = {
         "Building alone": found.building_bill if has_building(site) else None,
-        "Without battery": None if found.battery is None else found.battery.bill_without,
         "As simulated": found.bill,
         "Uncontrolled": found.uncontrolled_bill,
+        "Without battery": None if found.battery is None else found.battery.bill_without,
     }
     columns: dict[str, Bill] = {title: bill for title, bill in named.items() if bill is not None}
     bills = columns.values()

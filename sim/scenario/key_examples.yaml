@@ -211,9 +211,10 @@
       limit_w: 150000
       load:
         {file: meter.csv, column: Verbrauch, unit: kWh, rows: {OBIS: 1.8.0}, time_column: [Datum, Zeit], time_is: start,
-        end_column: Ende, time_zone: UTC, date_order: dmy, running_total: true, scale: 1.5}
-      solar: {file: roof.csv, kwp: 80, file_kwp: 10}
-      prices: {file: prices.csv, fees: {grid_fee: ct/kWh}, vat: 19}
+        end_column: Ende, time_zone: UTC, date_order: dmy, running_total: true, scale: 1.5,
+        plus: [Nacht], minus: [Einspeisung], signed: true, header_line: 3, footer_rows: 1, missing: [Ausfall]}
+      solar: {file: roof.csv, kwp: 80, file_kwp: 10, day_columns: [2, 97]}
+      prices: {file: prices.json, records: data.prices, fees: {grid_fee: ct/kWh}, vat: 19}
       repeats: [load]
       feed_in_per_kwh: 0.07
       demand_charge_period: year

@@ -183,7 +183,7 @@ def test_times(text: str, time: datetime) -> None:
         ("26/03/02 8:00", "expected a year of four digits"),
         ("31.2.2026 8:00", "expected a time, found '31.2.2026 8:00'"),
         ("13:00 PM", "expected a time such as"), ("3/14/2026 13:00 PM", "expected an hour"), ("8.5", "expected a time such as"),
-        ("2 Foo 2026 8:00", "expected the English name of a month"), ("2026-03-02 8:00 XYZ", "expected a time zone such as"),
+        ("2 Foo 2026 8:00", "expected the name of a month"), ("2026-03-02 8:00 XYZ", "expected a time zone such as"),
     ],
 )  # fmt: skip
 def test_other_texts_are_no_times(text: str, message: str) -> None:
