@@ -96,6 +96,8 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
     times = Times(table, rows[0], columns.time, file, zone)
     values = _values(table, rows, file, unit, columns.value, notes)
     stamped = _in_order(rows, values, times)
+    if unit.is_energy and not file.running_total:
+        stamped = _without_spacer_rows(stamped, notes)
     if file.time_is == "end":
         entries = _by_ends(table, columns, times, stamped)
     else:
@@ -175,6 +177,18 @@ def _with_autumn_in_order(stamped: _Stamped, times: Times) -> _Stamped:
             stamps.sort(key=occurrence)
         ordered += stamps
     return ordered
+
+
+def _without_spacer_rows(stamped: _Stamped, notes: list[str]) -> _Stamped:
+    """Leave out the empty rows of a column that is coarser than its table, such as hours beside quarters of an hour."""
+    filled = [at for at, (_, _, value) in enumerate(stamped) if not isnan(value)]
+    distances = Counter(
+        stamped[after][1] - stamped[before][1] for before, after in pairwise(filled) if after > before + 1
+    )
+    if 2 * max(distances.values(), default=0) <= len(filled):
+        return stamped
+    notes.append("the column has values in only some rows, so each value is read as the energy until the next")
+    return [stamped[at] for at in filled]
 
 
 def _by_starts(

@@ -32,8 +32,10 @@ from nodes.series.layouts import (
     SUM_WORDS,
     Quantity,
 )
+from nodes.series.registers import only_rises
 from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
+from nodes.series.stacked import rival_tables
 from nodes.series.sums import parts_with, total_lines, without_double_counting
 from nodes.series.times import TIME, Times, order_of_dates, time_text, zone_in
 from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
@@ -115,6 +117,7 @@ class Recognition:
         value = self._value_column(currency)
         times = self._time_columns(value)
         self._drop_footer(times)
+        self._choose_table(value, times)
         self._choose_rows(value, times)
         if self._quantity is not PRICE:
             value = self._parts(value)
@@ -261,6 +264,19 @@ class Recognition:
             self._fill("end_column", self._name(end))
         return ways[0]
 
+    def _choose_table(self, value: int, times: list[int]) -> None:
+        """Ask which table to read if several tables have values for the same times."""
+        tables = rival_tables(self._table, self.rows, times, value)
+        if not tables:
+            return
+        totals = {line: sum(self._numbers(value, rows)) for line, rows in tables.items()}
+        chosen = max(totals, key=totals.__getitem__) if self._given.header_line is None else min(tables)
+        listed = ", ".join(f"{total:,.1f} below {self._table.place(line)}" for line, total in totals.items())
+        doubt = f"it has several tables for the same times, which add up to {listed}"
+        self._fill("header_line", chosen, doubt, list(tables))
+        self.rows = tables[chosen]
+        self.notes.append(f"of its tables for the same times, the one below {self._table.place(chosen)} is read")
+
     def _choose_rows(self, value: int, times: list[int]) -> None:
         """Ask which rows to read if the times repeat, and another column tells them apart."""
         chosen: dict[str, str] = {}
@@ -363,7 +379,7 @@ class Recognition:
     def _by_size(self, unit: str, value: int) -> str:
         """Return W or Wh in place of kW or kWh if the numbers are whole, and would else be those of megawatts."""
         numbers = self._numbers(value, self.rows[:_ROWS_COMPARED])
-        if _only_rises(numbers):
+        if only_rises(numbers):
             numbers = [after - before for before, after in pairwise(numbers)]
         is_huge = max(numbers) > _UNSTATED_MAX[unit]
         return unit.removeprefix("k") if is_huge and all(number % 1 == 0 for number in numbers) else unit
@@ -438,7 +454,7 @@ class Recognition:
         if self._given.running_total is not None:
             return
         numbers = self._numbers(value, [row for row in self.rows if row.cells[value] not in MISSING][:_ROWS_COMPARED])
-        rises = _only_rises(numbers) or _only_rises(numbers[::-1])
+        rises = only_rises(numbers) or only_rises(numbers[::-1])
         steps = {round(abs(after - before), 9) for before, after in pairwise(numbers)}
         is_ramp = len(steps) == 1 and min(numbers) < 100 * min(steps)  # as in invented files
         if self._candidates.words[value] & REGISTER_WORDS:
@@ -557,20 +573,6 @@ def _is_reading(row: Row, value: int, times: list[int]) -> bool:
 
 def _may_be_time(text: str) -> bool:
     return text[:1].isdigit() or TIME.match(text) is not None
-
-
-def _only_rises(numbers: list[float]) -> bool:
-    """Whether numbers rise like a running total. They may be reset, as a day's yield is at midnight, or rarely be wrong."""
-    rises = [after - before for before, after in pairwise(numbers) if after > before]
-    falls = [(before, after) for before, after in pairwise(numbers) if after < before]
-    if rises and not falls and min(numbers) > 100 * max(rises):  # even in a few rows
-        return True
-    fallen = sum(before - after for before, after in falls)
-    if len(rises) >= 20 and sum(rises) > 2 * fallen:  # a jittery total
-        return True
-    are_resets = all(after <= before / 10 for before, after in falls)
-    rises_per_fall = 4 if are_resets else 10
-    return len(rises) >= rises_per_fall * (len(falls) + 1)
 
 
 def _yaml(value: Any) -> str:

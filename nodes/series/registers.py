@@ -18,6 +18,20 @@ _STILL_MAX_S = 4 * HOUR_S
 _QUARTER_S = 900
 
 
+def only_rises(numbers: list[float]) -> bool:
+    """Whether numbers rise like a running total. They may be reset, as a day's yield is at midnight, or rarely be wrong."""
+    rises = [after - before for before, after in pairwise(numbers) if after > before]
+    falls = [(before, after) for before, after in pairwise(numbers) if after < before]
+    if rises and not falls and min(numbers) > 100 * max(rises):  # even in a few rows
+        return True
+    fallen = sum(before - after for before, after in falls)
+    if len(rises) >= 20 and sum(rises) > 2 * fallen:  # a jittery total
+        return True
+    are_resets = all(after <= before / 10 for before, after in falls)
+    rises_per_fall = 4 if are_resets else 10
+    return len(rises) >= rises_per_fall * (len(falls) + 1)
+
+
 def differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> list[Entry]:
     """Return the energy between the readings of a running total. A reset, or over 23 hours without a reading, is a gap."""
     readings = [

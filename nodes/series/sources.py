@@ -42,7 +42,16 @@ _TIME_FORMAT = re.compile(r"\W*($|dd|yy|mm\W|tt\W|hh)", re.IGNORECASE)
 def table_of(file: str | SeriesFile) -> Table:
     """Read a file as a table with a row for each interval. Raises ``DocumentError``."""
     given = SeriesFile(file=file) if isinstance(file, str) else file
-    return with_row_per_interval(_parsed(given), given)
+    table = _parsed(given)
+    if (
+        given.header_line
+    ):  # a row that equals a title is skipped, so the readings of an earlier table must not be titles
+        table = replace(table, titles=tuple(cells for cells in table.titles if not _is_reading(cells)))
+    return with_row_per_interval(table, given)
+
+
+def _is_reading(cells: list[str]) -> bool:
+    return any(map(TIME.match, cells)) and any(is_value(cell) and not TIME.match(cell) for cell in cells)
 
 
 def _parsed(file: SeriesFile) -> Table:

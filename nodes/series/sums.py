@@ -2,11 +2,11 @@
 
 import re
 from collections.abc import Callable, Sequence
-from itertools import pairwise
 from math import fsum, isclose
 
 from nodes.documents.tables import Table, column_name
 from nodes.series.layouts import PART_WORDS
+from nodes.series.registers import only_rises
 from nodes.series.units import words_of
 
 NumbersOf = Callable[[int], list[float]]
@@ -45,7 +45,7 @@ def total_lines(table: Table, columns: Sequence[int], numbers_of: NumbersOf) -> 
     lines = []
     for at in columns[:_TOTALS_SHOWN]:
         numbers = numbers_of(at)
-        rises = all(before <= after for before, after in pairwise(numbers)) and numbers[-1] > numbers[0]
+        rises = (numbers == sorted(numbers) or only_rises(numbers)) and numbers[-1] > numbers[0]
         total = f"rises by {numbers[-1] - numbers[0]:,.1f}" if rises else f"adds up to {fsum(numbers):,.1f}"
         lines.append(f"# column {at + 1}, {column_name(table.header[at])}, {total}")
     return lines

@@ -72,6 +72,8 @@ def _kind_of(path: Path) -> _Kind:
     if path.suffix.lower() not in (".yaml", ".yml") and _is_series(path):
         return "series"
     content = read_content(str(path))
+    if content.lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<?xml"):  # only series are read from XML
+        return "series"
     if is_workbook(content):
         return _kind_of_workbook(path)
     text = content.decode(encoding_of(content, str(path))) if content else ""

@@ -11,6 +11,7 @@ from zoneinfo import ZoneInfo
 import typer
 
 from nodes.documents import DocumentError, parse_document
+from nodes.documents.problems import Plain
 from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Candidates, indices_of, layout_of
@@ -83,9 +84,7 @@ def _has_equal_steps(stamps_s: list[float]) -> bool:
 
 def show_series(path: Path, changes: list[str], *, json: bool) -> None:
     """Print how a file is read, and what it has. ``changes``: members of a ``SeriesFile``. Raises ``DocumentError``."""
-    members = {"file": str(path)} | {
-        key: parse_document(value, f"--set {key}").data for key, _, value in (text.partition("=") for text in changes)
-    }
+    members = {"file": str(path)} | dict(map(_member_of, changes))
     file = parse_document("{}", "--set").with_data(members).validate(SeriesFile)
     quantity = _quantity_of(table_of(file), file)
     series = _in_fitting_zone(file, quantity)
@@ -138,6 +137,14 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
     for name, text in lines.items():
         typer.echo(f"{name}: {text}")
     typer.echo(summary)
+
+
+def _member_of(change: str) -> tuple[str, Plain]:
+    """Return the key and value of a ``--set``. A column's name needs no quotes, even with a colon in it."""
+    key, _, text = change.partition("=")
+    if key.endswith("column") and ": " in text and not text.startswith(("[", '"', "'")):
+        return key, text
+    return key, parse_document(text, f"--set {key}").data
 
 
 def _sum_words(series: Series) -> str:

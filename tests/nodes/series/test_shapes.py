@@ -166,3 +166,29 @@ def test_prices_in_cents_and_beside_gas_are_not_misread(as_advised):
     assert as_advised(table("time,price", lambda _: 7.92), quantity=PRICE).entries[0].value == pytest.approx(0.0792)
     text = table("time,ElectricityEpexPrice,GasTtfPrice", lambda row: f"{row % 2 / 10},0.3{row}")
     assert as_advised(text, quantity=PRICE).file.column == "ElectricityEpexPrice"
+
+
+def watts_of(series):
+    return [entry.value for entry in series.entries]
+
+
+def test_one_of_several_tables_for_the_same_times_is_chosen_by_its_header(read_as, as_advised):
+    fed_in = table("time,energy_kwh", lambda row: row % 2, minutes=60, rows=24)
+    bought = table("time,energy_kwh", lambda row: 3 * (row % 2), minutes=60, rows=24)
+    text = f"{fed_in}\n{bought}\n{fed_in}"
+
+    assert watts_of(as_advised(text)) == [0, 3_000] * 12
+    assert watts_of(read_as(text, header_line=1)) == [0, 1_000] * 12
+    assert watts_of(read_as(text, header_line=53)) == [0, 1_000] * 12
+
+
+def test_hourly_energy_among_rows_for_quarters_of_an_hour_keeps_its_power(read_as):
+    series = read_as(table("time,energy_kwh", lambda row: "-" if row % 4 else 2))
+
+    assert watts_of(series) == [2_000] * 24
+
+
+def test_a_signed_load_keeps_what_is_fed_in(as_advised):
+    series = as_advised(table("time,load_kw", lambda row: -2 if row % 2 else 5))
+
+    assert watts_of(series) == [5_000, -2_000] * 48
