@@ -142,6 +142,7 @@ class Node(Core):
         self.billing = billing = add(BillingFeature(self, sites, tariffs, stations))
         self.history = history = add(HistoryFeature(self, tariffs, directory, trips, drivers, stations, billing))
         self.waiting = add(WaitingFeature(self, sites, drivers))  # after the history, whose erasures block drivers
+        history.eraser.on_erasing.add(self.waiting.forget)
         self.partners = add(PartnersFeature(self, tariffs, directory, trips, drivers, stations, billing, history))
         self.ocpi = add(OcpiFeature(self, tariffs, stations, self.partners, web, public_url or url))
         self.mail = add(MailFeature(self, drivers, power, history, mailer))

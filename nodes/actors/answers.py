@@ -18,6 +18,7 @@ from nodes.domain.commands import (
     NoteClock,
     PlugIn,
     PrepareStop,
+    Relocate,
     ReportChargeState,
     ReportFault,
     ReportStationState,
@@ -54,7 +55,7 @@ def subject_id(action: Action) -> str | None:
     """Return the reservation or session that a request is about, if it is about one."""
     if isinstance(action, Reserve):  # the most frequent; each class that doesn't match takes time
         return None
-    if isinstance(action, (Cancel, CommitStop, StartReservation, ReadReservation, MoveReservation)):
+    if isinstance(action, (Cancel, CommitStop, StartReservation, ReadReservation, MoveReservation, Relocate)):
         return action.reservation_id
     if isinstance(action, (Meter, Stop, StateNeeds, ReadSession)):
         return action.session_id

@@ -13,6 +13,7 @@ from nodes.actors.strategies import RESERVING, TRANSACTIONS, MakeTransactions
 from nodes.actors.timers import PointTimers
 from nodes.config import NodeConfig, Strategy
 from nodes.domain.commands import CreatePoint
+from nodes.domain.events import ReservationReleased
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import is_session_id
 from nodes.domain.point import Holdings, Point
@@ -20,6 +21,7 @@ from nodes.domain.refusals import UnknownPoint
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.waiting.line import Line
+from nodes.domain.waiting.used_days import UsedDays
 from nodes.domain.waiting.walk_ins import WalkIns
 from nodes.errors import Draining, NodeBusy, PointBusy, StoreError
 from nodes.ports import Buggify, Clock, JournalEvent, Loader, Start, Store, T
@@ -69,8 +71,12 @@ class NodeActor:
         """See ``ActorContext.on_over``."""
         self.booked: Observers[[Point, Reservation]] = Observers()
         """See ``ActorContext.on_booked``."""
+        self.relocating: Observers[[Reservation, ReservationReleased]] = Observers()
+        """See ``ActorContext.on_relocating``."""
         self.line = Line()
         self.walk_ins = WalkIns()
+        self.used_days = UsedDays()
+        self._points: dict[str, Point] = {}
         self.is_station_offline: Hook[[str], bool] = Hook(lambda _point_id: False)
         """Whether a point has a charging station at which nothing can be started now."""
         self.why_station_not_ready: Hook[[Point], str | None] = Hook(lambda _point: None)
@@ -118,6 +124,7 @@ class NodeActor:
             why_not_ready=self.why_station_not_ready,
             on_over=self.booking_over,
             on_booked=self.booked,
+            on_relocating=self.relocating,
             on_start_repeated=self.start_repeated,
         )
         self._holdings: Holdings = {}
@@ -293,6 +300,9 @@ class NodeActor:
         point.holdings = self._holdings
         point.line = self.line
         point.walk_ins = self.walk_ins
+        point.used_days = self.used_days
+        point.node_points = self._points
+        self._points[point.id] = point
 
     def _may_be_stored(self, key: str) -> bool:
         """Whether the store may hold a response under the key that memory does not."""

@@ -46,6 +46,7 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.transaction_rules import transaction_of
+from nodes.domain.waiting import relocation
 from nodes.domain.waiting.rules import LookAgain, bookings
 from nodes.errors import DeadlineExceeded, StoreError, StoreFailed
 from nodes.ports import Buggify, Clock
@@ -87,6 +88,8 @@ class ActorContext:
     """Called within the transaction in which a booking ends, or a session changes that is over."""
     on_booked: Callable[[Point, Reservation], None] = lambda _point, _reservation: None
     """Called within the transaction in which a reservation gets its window, if entries wait at the node."""
+    on_relocating: Callable[[Reservation, ReservationReleased], None] = lambda _reservation, _event: None
+    """Called within the transaction in which a reservation is cancelled so that its driver gets another point."""
 
 
 class PointActor:
@@ -180,7 +183,9 @@ class PointActor:
                 self._answer(message, now_ms)
                 if message.request.is_timed:
                     message.decided_s = self._context.clock.stopwatch_s()
-            # 5. Give the time that the request has freed to the line, in the same transaction.
+            # 5. In the same transaction, relocate what the request has broken, and give what it has freed to the line.
+            if self.point.spec.site_id is not None and not self.point.is_working:
+                self._catch_up(now_ms)
             if self._line_ms == 0:
                 self._serve_line(now_ms)
             # 6. Set the timer for what is due next.
@@ -341,11 +346,24 @@ class PointActor:
             self._context.on_over(point, ended[0], True)  # a session comes before its reservation
         elif isinstance(subject, Session) and subject.ended_ms is not None:
             self._context.on_over(point, subject, False)
+        if ended and point.spec.site_id is not None:
+            self._tell_site(events, ended)
         if point.line.entries:
             self._tell_line(events)
         if subject is point:
             self._context.on_point(point.id)
         return subject
+
+    def _tell_site(self, events: Sequence[Event], ended: list[Reservation | Session]) -> None:
+        """Count the days that ended reservations have used, and put the drivers of relocated ones in line."""
+        reservations = {booking.id: booking for booking in ended if isinstance(booking, Reservation)}
+        site = self.point.tariffs.site_of(self.point.id)
+        if site is not None and site.max_days_per_week:
+            for reservation in reservations.values():
+                self.point.used_days.add(site.id, reservation)
+        for event in events:
+            if isinstance(event, ReservationReleased) and event.to_site_id is not None:
+                self._context.on_relocating(reservations[event.reservation_id], event)
 
     def _tell_line(self, events: Sequence[Event]) -> None:
         """End the entries that the events have made needless, and note whether they have freed time."""
@@ -369,6 +387,9 @@ class PointActor:
         self._timer_ms = self.point.next_timer_ms(now_ms)
         if self._line_ms is not None:
             self._timer_ms = min(self._line_ms, self._timer_ms or self._line_ms)
+        if self.point.spec.site_id is not None and (due := relocation.next_due(self.point, now_ms)) is not None:
+            due_ms = max(due.at_ms, now_ms)
+            self._timer_ms = due_ms if self._timer_ms is None else min(due_ms, self._timer_ms)
         self._context.timers.set(self.point.id, self._timer_ms)
 
 

@@ -61,6 +61,8 @@ WINDOW_PROBLEMS = (
     "window-beyond-horizon",
     "too-many-reservations",
     "too-much-reserved",
+    "too-many-at-once",
+    "too-many-days",
     "point-restricted",
     "others-waiting",
 )

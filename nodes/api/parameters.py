@@ -1,7 +1,7 @@
 """Parameters in paths and queries that the operations of several features share, and their errors."""
 
 from collections.abc import Iterable
-from typing import Annotated
+from typing import Annotated, Literal
 
 from fastapi import Path, Query
 from fastapi.exceptions import RequestValidationError
@@ -25,6 +25,12 @@ WhoseQuery = Annotated[
     DriverId | None,
     Query(
         description="limits the request to this driver. With a driver's token, it is always limited to the token's driver"
+    ),
+]
+ByQuery = Annotated[
+    Literal["operator"] | None,
+    Query(
+        description="`operator`: an operator cancels, at any time and free of charge, and the driver is told by mail"
     ),
 ]
 PointPath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.centro-01"])]

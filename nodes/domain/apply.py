@@ -94,6 +94,7 @@ def _of_point(point: Point, event: PointCreated | PointChanged | StationStateCha
             if point.station_state is not None and event.station_state is None:
                 point.restored_ms = at_ms
             point.station_state = event.station_state
+            point.station_changed_ms = at_ms
     return point
 
 
@@ -113,6 +114,9 @@ def _reserved(point: Point, event: ReservationReserved, key: str | None) -> Rese
     reservation.departure_ms = event.departure_ms
     reservation.wanted_wh = event.wanted_wh
     reservation.entry_id = event.entry_id
+    reservation.is_any_point = event.is_any_point
+    reservation.asked_connector = event.asked_connector
+    reservation.replaces = event.replaces
     return reservation
 
 

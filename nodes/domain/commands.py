@@ -114,6 +114,18 @@ class Cancel:
     """If given, the reservation must be this driver's. The same holds for the commands below."""
     coordinator: str | None = None
     """If given, the reservation must be a stop of a trip that this node coordinates."""
+    by_operator: bool = False
+    """Whether an operator cancels, and not the driver. The driver then pays nothing."""
+    ignores_deadline: bool = False
+    """Whether the reservation is cancelled even after ``cancel_until_ms``."""
+
+
+@statically_frozen
+class Relocate:
+    """Give a reservation's driver the same time at another point of the site."""
+
+    reservation_id: str
+    point_id: str
 
 
 @statically_frozen
@@ -312,6 +324,7 @@ Command = (
     | ReserveAny
     | Cancel
     | MoveReservation
+    | Relocate
     | PrepareStop
     | CommitStop
     | AbortStop

@@ -24,6 +24,7 @@ from nodes.domain.commands import (
     NoteClock,
     PlugIn,
     PrepareStop,
+    Relocate,
     ReportChargeState,
     ReportFault,
     ReportStationState,
@@ -52,6 +53,7 @@ from nodes.domain.session import SessionStatus
 from nodes.domain.stations import transaction_rules
 from nodes.domain.tariffs import rules
 from nodes.domain.trips import stop_rules
+from nodes.domain.waiting import relocation, site_limits
 from nodes.domain.waiting import rules as waiting_rules
 
 Decision = Sequence[Event] | Refusal
@@ -79,6 +81,9 @@ def decide(point: Point, command: Command, now_ms: int) -> Decision:
     may_overtake = point.station_state is not None and type(command) in _LIMITED
     if may_overtake and (refusal := waiting_rules.others_waiting(point, decision, now_ms)) is not None:
         return refusal
+    has_site_limits = point.spec.site_id is not None and type(command) in _LIMITED
+    if has_site_limits and (over := site_limits.refusal_of_events(point, decision, now_ms)) is not None:
+        return over
     terms = point.spec.terms
     if (terms.max_reservations or terms.max_reserved_s) and type(command) in _LIMITED:
         return over_limit(point, decision, now_ms) or decision
@@ -95,7 +100,7 @@ def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
         case Meter():
             return charging_rules.meter(point, command, now_ms)
         case Tick():
-            return _tick(point, now_ms) or _repriced(point, now_ms)
+            return relocation.due_relocation(point, now_ms) or _tick(point, now_ms) or _repriced(point, now_ms)
         case StartReservation():
             return charging_rules.start_reservation(point, command, now_ms)
         case PlugIn():
@@ -104,7 +109,7 @@ def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
             return charging_rules.stop(point, command, now_ms)
         case StateNeeds():
             return charging_rules.state_needs(point, command, now_ms)
-        case Cancel() | MoveReservation():
+        case Cancel() | MoveReservation() | Relocate():
             return _of_reservation(point, command, now_ms)
         case BeginTransaction() | ReportTransaction() | DropSession():
             return transaction_rules.decide_transaction(point, command, now_ms)
@@ -143,7 +148,9 @@ def _clock_noted(point: Point, command: NoteClock) -> Decision:
     return [command.event] if any(session.id == command.event.session_id for session in in_memory) else []
 
 
-def _of_reservation(point: Point, command: Cancel | MoveReservation, now_ms: int) -> Decision:
+def _of_reservation(point: Point, command: Cancel | MoveReservation | Relocate, now_ms: int) -> Decision:
+    if isinstance(command, Relocate):
+        return relocation.relocate(point, command, now_ms)
     if isinstance(command, Cancel):
         return reservation_rules.cancel(point, command, now_ms)
     return move(point, command, now_ms)

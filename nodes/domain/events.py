@@ -57,6 +57,9 @@ class ReservationReserved:
     time_zone: str | None = None
     entry_id: str | None = None
     """The waiting entry that it is booked for."""
+    is_any_point: bool | None = None
+    asked_connector: str | None = None
+    replaces: str | None = None
 
 
 @statically_frozen
@@ -98,6 +101,10 @@ class ReservationReleased:
     status: ReservationStatus
     released_ms: int
     reason: str
+    to_site_id: str | None = None
+    """The site at which the driver gets a waiting entry for the same time, if the reservation is relocated."""
+    to_point_id: str | None = None
+    """The point that this entry waits for, if an operator has chosen one."""
 
 
 @statically_frozen

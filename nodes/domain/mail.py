@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Annotated, Literal, NamedTuple
 
 from nodes.domain.billing.usage import SHORTEST_IDLE_MS, full_since_ms
-from nodes.domain.fields import IN_MEMORY, Millis
+from nodes.domain.fields import IN_MEMORY, Layout, Millis
 from nodes.domain.point import Point, StationState
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
@@ -40,6 +40,8 @@ class Contact:
     """Values of ``MailKind``."""
     last_error: str | None = None
     created_ms: Millis
+    staff_number: Annotated[str, Layout(since=19)] = ""
+    """The number by which the driver's employer knows the driver."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

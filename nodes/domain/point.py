@@ -32,6 +32,7 @@ from nodes.domain.session import Session
 from nodes.domain.sites.site import SiteId
 from nodes.domain.tariffs.catalog import Catalog
 from nodes.domain.waiting.line import Line
+from nodes.domain.waiting.used_days import UsedDays
 from nodes.domain.waiting.walk_ins import WalkIns
 
 _DAY_S = 86_400
@@ -232,8 +233,27 @@ class Point:
     has_station: Annotated[bool, IN_MEMORY] = field(default=False, compare=False)
     """Whether it is the connector of an OCPP station."""
     line: Annotated[Line, IN_MEMORY] = field(default_factory=Line, compare=False, repr=False)
-    """This and the walk-ins are shared by all points of its node."""
+    """The line, the walk-ins, the used days and ``node_points`` are shared by all points of a node."""
     walk_ins: Annotated[WalkIns, IN_MEMORY] = field(default_factory=WalkIns, compare=False, repr=False)
+    used_days: Annotated[UsedDays, IN_MEMORY] = field(default_factory=UsedDays, compare=False, repr=False)
+    node_points: Annotated[dict[str, "Point"], IN_MEMORY] = field(default_factory=dict, compare=False, repr=False)
+    """All points of the node by id. Rules only read the other points."""
+    station_changed_ms: Annotated[Millis, IN_MEMORY] = field(default=0, compare=False)
+    """When ``station_state`` last changed; 0 if that was before the node's start."""
+
+    @property
+    def is_working(self) -> bool:
+        """Whether the point is in service, and its station is neither offline nor unavailable."""
+        return self.out_of_service is None and self.station_state in (None, StationState.OCCUPIED)
+
+    @property
+    def overstaying_session(self) -> Session | None:
+        """The ended session whose car is still plugged in: the station has shown a car ever since that session."""
+        ended = self.ended_session
+        if self.station_state is not StationState.OCCUPIED or self.session is not None or ended is None:
+            return None
+        has_stayed = ended.station_id is not None and (ended.ended_ms or 0) >= self.restored_ms
+        return ended if has_stayed else None
 
     @property
     def out_of_service(self) -> PointStatus | None:

@@ -12,6 +12,7 @@ from nodes.domain.point import Connector, Point, PointSpec
 from nodes.domain.refusals import PointInvalid, Refusal
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.tariffs import rules
+from nodes.domain.waiting.relocation import is_worth_relocating
 
 RETIRED = "point-retired"
 """Why a reservation or session has ended."""
@@ -73,7 +74,14 @@ def _cleared(point: Point, now_ms: int) -> list[Event]:
     session = point.session
     ended: list[Event] = [] if session is None else [stopped(session, session.energy_wh, now_ms, RETIRED)]
     held = (point.reservations[entry.reservation_id] for entry in point.calendar)
-    return ended + [released(each, now_ms) for each in held if each.status is ReservationStatus.RESERVED]
+    return ended + [_withdrawn(point, unused, now_ms) for unused in held if unused.status is ReservationStatus.RESERVED]
+
+
+def _withdrawn(point: Point, reservation: Reservation, now_ms: int) -> ReservationReleased:
+    """Cancel a reservation of a point that is being retired. One for any point of the site is relocated."""
+    event = released(reservation, now_ms)
+    is_relocated = reservation.is_any_point and is_worth_relocating(point, reservation, now_ms)
+    return replace(event, to_site_id=point.spec.site_id) if is_relocated else event
 
 
 def _corrected(point: Point, command: ChangePoint) -> PointSpec:

@@ -5,8 +5,8 @@ of a point       UnknownPoint, PointExists, PointInvalid, PointUnavailable, Poin
                  OthersWaiting, NoPointFits
 of a window      WindowInvalid, WindowInPast, WindowTooShort, WindowTooLong, WindowBeyondHorizon, WindowTaken
 of a reservation UnknownReservation, ReservationPending, ReservationOver, TooLateToCancel, TooLateToMove,
-                 TooEarlyToStart
-of a driver      TooManyReservations, TooMuchReserved, AlreadyBooked
+                 TooEarlyToStart, CannotRelocate
+of a driver      TooManyReservations, TooMuchReserved, TooManyAtOnce, TooManyDays, AlreadyBooked
 of a session     UnknownSession, SessionOver, MeterWentBack, EnergyImplausible, DepartureTooEarly
 ================ =======================================================================================
 
@@ -290,6 +290,36 @@ class TooManyReservations(Refusal):
     def __str__(self) -> str:
         held = f"a driver may hold {self.max_reservations} at this node, and this one holds {self.reservations}"
         return f"too many reservations: {held}; cancel or move one"
+
+
+@statically_frozen
+class TooManyAtOnce(Refusal):
+    """The driver holds as many of the site's points for some of that time as the site allows."""
+
+    max_reservations: int
+
+    def __str__(self) -> str:
+        return f"a driver may hold {self.max_reservations} of this site's points at the same time; cancel or move one"
+
+
+@statically_frozen
+class TooManyDays(Refusal):
+    """The driver has reserved or used the site on as many days of that week as the site allows."""
+
+    max_days_per_week: int
+
+    def __str__(self) -> str:
+        return f"a driver may reserve {self.max_days_per_week} of a week's days at this site; cancel another day"
+
+
+@statically_frozen
+class CannotRelocate(Refusal):
+    """The reservation can't go to the chosen point."""
+
+    why: str
+
+    def __str__(self) -> str:
+        return self.why
 
 
 @statically_frozen

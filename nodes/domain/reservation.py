@@ -58,7 +58,7 @@ class Reservation:
     """Whether the window was extended for an overrunning session (at most once)."""
     reason: str | None = None
     """Why it ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``, ``trip-aborted``,
-    ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``."""
+    ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``, ``operator``, ``relocated``."""
     created_ms: Millis
     epoch: Counter
     """With ``seq``: the version of the point at the last change of this reservation."""
@@ -77,3 +77,9 @@ class Reservation:
     """That of the tariff's local times."""
     entry_id: Annotated[str | None, Layout(is_sparse=True, since=16)] = None
     """The waiting entry that it was booked for. Then it costs nothing unless it is used."""
+    is_any_point: Annotated[bool | None, Layout(is_sparse=True, since=19)] = None
+    """True if the driver asked for any point of a site. Such a reservation is relocated when its point fails."""
+    asked_connector: Annotated[str | None, Layout(is_public=False, since=19)] = None
+    """The connector that the driver asked the site for."""
+    replaces: Annotated[str | None, Layout(is_sparse=True, since=19)] = None
+    """The id of the relocated reservation whose place this reservation takes."""

@@ -137,8 +137,10 @@ def cancel(point: Point, command: Cancel, now_ms: int) -> Sequence[Event] | Refu
     until_ms = point.cancel_until_ms(reservation)
     if point.has_charged_nearby(reservation):
         reason = "charged-nearby"
-    elif now_ms > until_ms:
+    elif now_ms > until_ms and not command.ignores_deadline:
         return TooLateToCancel(until_ms)
+    elif command.by_operator:
+        reason = "operator"
     else:
         reason = "driver" if reservation.entry_id is None else "declined"
     return [ReservationReleased(reservation.id, ReservationStatus.CANCELED, now_ms, reason)]

@@ -365,6 +365,7 @@ class LeaveLine:
 
     entry_id: str
     driver_id: str | None = None
+    by_operator: bool = False
 
 
 PublicQuery = ReadPoint | ReadCalendar | FindPoints

@@ -173,6 +173,9 @@ class ReservationRow(Row, table=True):
     tariff_id: str | None = None
     time_zone: str | None = None
     entry_id: str | None = None
+    is_any_point: bool | None = None
+    asked_connector: str | None = None
+    replaces: str | None = None
 
 
 IS_WAITING = text("status = 'WAITING'")
@@ -209,6 +212,8 @@ class WaitingEntryRow(Row, table=True):
     number: int
     first_ver: int
     last_ver: int | None = None
+    replaces: str | None = None
+    reserved_ms: int | None = None
 
 
 _AT_STATION = column("station_id").is_not(None)
@@ -780,6 +785,7 @@ class ContactRow(Row, table=True):
     muted: str = Field(sa_type=_JSON)
     last_error: str | None = None
     created_ms: int
+    staff_number: str | None = None
 
 
 class SentMailRow(Row, table=True):
@@ -820,6 +826,8 @@ class SiteRow(Row, table=True):
     grid_limits: str = Field(sa_type=_JSON)
     file_digest: str | None = None
     tariff: str | None = None
+    max_parallel_reservations: int | None = Field(default=None, sa_type=INTEGER)
+    max_days_per_week: int | None = Field(default=None, sa_type=INTEGER)
 
 
 class AllotmentRow(Row, table=True):

@@ -115,15 +115,15 @@ class Chooser:
             return None
         catalog = self._node_actor.tariffs
 
-        def preference(point: Point) -> tuple[bool, bool]:
+        def preference(point: Point) -> tuple[bool, bool, bool]:
             is_for_others = not catalog.admits(point.id, wish.driver_id)
             is_shared = point.id not in catalog.kept_for
-            return is_for_others, is_shared
+            return is_for_others, not point.is_working, is_shared
 
         return sorted(filter(None, (self._node_actor.point(wired.point_id) for wired in site.points)), key=preference)
 
     def _choose(self, points: list[Point], wish: ReserveAny, window: Window, now_ms: int) -> Point | Refusals:
-        """Return the first point that fits, if possible one that no other request is about to take; or else all refusals."""
+        """Return the first point that fits, if possible one that works and isn't about to be taken; or else all refusals."""
         contested = {point_id for point_id, other in self._attempts if other.overlaps(window)}
         refusals: Refusals = []
         fitting: list[Point] = []
@@ -133,7 +133,7 @@ class Chooser:
             decision = decide(point, wish, point_time_ms(point, now_ms))
             if isinstance(decision, Refusal):
                 refusals.append((point, decision))
-            elif point.id in contested:
+            elif point.id in contested or not point.is_working:
                 fitting.append(point)
             else:
                 return point

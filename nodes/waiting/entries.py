@@ -9,6 +9,7 @@ from nodes.actors.timers import PointTimers
 from nodes.domain import ids
 from nodes.domain.calendar import Window
 from nodes.domain.commands import ReserveAny
+from nodes.domain.events import ReservationReleased
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.reservation_rules import entries_there
@@ -51,10 +52,37 @@ class Entries:
 
     def add(self, wish: ReserveAny, wait_until_ms: int) -> WaitingEntry:
         """Put a request at the end of the line."""
-        self._made += 1
-        node_actor = self._node_actor
         asked: Json = asdict(wish) | {"wait_until_ms": wait_until_ms}
         del asked["wait"]
+        return self._add(asked)
+
+    def on_relocating(self, cancelled: Reservation, event: ReservationReleased) -> None:
+        """Put the driver of a relocated reservation at the head of the line, and let the site's points serve it."""
+        asked = {
+            "driver_id": cancelled.driver_id,
+            "site_id": event.to_site_id if cancelled.is_any_point else None,
+            "point_id": event.to_point_id,
+            "connector": cancelled.asked_connector,
+            "start_ms": cancelled.start_ms,
+            "end_ms": cancelled.end_ms,
+            "departure_ms": cancelled.departure_ms if (cancelled.departure_ms or 0) > event.released_ms else None,
+            "wanted_wh": cancelled.wanted_wh,
+            "wait_until_ms": cancelled.end_ms,
+            "replaces": cancelled.id,
+            "reserved_ms": cancelled.created_ms,
+        }
+        self._add(asked)
+        site = self._sites.get(event.to_site_id or "")
+        others = [wired.point_id for wired in site.points if wired.point_id != cancelled.point_id] if site else []
+        points = filter(None, map(self._node_actor.point, others))
+        for point in sorted(points, key=lambda point: not point.is_working):  # the first to be woken is asked first
+            actor = self._node_actor.actors[point.id]
+            if not actor.is_repricing:
+                actor.reprice()
+
+    def _add(self, asked: Json) -> WaitingEntry:
+        self._made += 1
+        node_actor = self._node_actor
         entry = WaitingEntry(
             id=ids.entry_id(node_actor.config.node_id, node_actor.epoch, self._made),
             created_ms=self._clock.now_ms(),
@@ -64,7 +92,7 @@ class Entries:
             **asked,
         )
         self.line.add(entry)
-        self._timers.set(entry.id, wait_until_ms)
+        self._timers.set(entry.id, entry.wait_until_ms)
         node_actor.journal.register(entry)
         return entry
 
@@ -93,7 +121,7 @@ class Entries:
                 detail = f"{entry.id} has been booked; cancel {entry.reservation_id} instead, which is free"
                 return problem(PROBLEM_TYPES["entry-booked"], detail, reservation_id=entry.reservation_id)
             if isinstance(action, LeaveLine) and entry.status is EntryStatus.WAITING:
-                entry = self._end(entry, EntryStatus.CANCELED, "driver")
+                entry = self._end(entry, EntryStatus.CANCELED, "operator" if action.by_operator else "driver")
             answer = Answer(200, json_bytes(self.shown(entry)))
             await self._node_actor.flushed()
             return answer

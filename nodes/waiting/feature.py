@@ -5,6 +5,7 @@ from typing import TYPE_CHECKING
 
 from nodes.core import Core
 from nodes.domain.commands import ReserveAny
+from nodes.domain.history.erasure import Person
 from nodes.domain.session import Session
 from nodes.drivers.blocks import Blocks
 from nodes.feature import Feature
@@ -36,10 +37,17 @@ class WaitingFeature(Entries, Feature):
         core.dispatcher.route([ReserveWeekly], Weekly(actor, sites, chooser).answer)
         core.dispatcher.route([ReadEntry, LeaveLine], self.answer)
         actor.booked.add(self.on_booked)
+        actor.relocating.add(self.on_relocating)
         actor.point_changed.add(self.on_point_changed)
         sites.watch(self.on_site_changed)
         blocks.on_change.add(self._on_blocks)
         self._recover_walk_ins()
+        for site_id, ended in actor.recovered(queries.load).used_days:
+            actor.used_days.add(site_id, ended)
+
+    def forget(self, person: Person) -> None:
+        """Forget the days that a driver has used, because the driver is being erased."""
+        self._node_actor.used_days.forget(person.name or "")
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """See ``Feature.routers``."""

@@ -1,6 +1,6 @@
 """Reads waiting entries, the walk-ins that may excuse a no-show, and the reservations of a site."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 from sqlalchemy import Connection
@@ -10,23 +10,39 @@ from nodes.domain.calendar import Window
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.waiting.entry import WaitingEntry
+from nodes.domain.waiting.used_days import KEPT_MS
 from nodes.ports import Start
-from nodes.store.models import IS_WAITING, ReservationRow, SessionRow, WaitingEntryRow
+from nodes.store.models import IS_WAITING, ReservationRow, SessionRow, SiteRow, WaitingEntryRow
 from nodes.store.queries import first_record, records
+
+_USED_DAYS_MAX = 200_000
+"""The most reservations that are loaded for one site: a week of a thousand busy points."""
 
 
 class Loaded(NamedTuple):
-    """Both are oldest first."""
+    """What the waiting list keeps in memory. Entries and walk-ins are oldest first."""
 
     entries: list[WaitingEntry]
     walk_ins: list[Session]
+    used_days: Sequence[tuple[str, Reservation]] = ()
+    """The recent reservations of the sites that limit the days per week, each with its site's id."""
 
 
 def load(start: Start) -> Loaded:
     """Return the entries that wait, and the walk-ins that are running or may count for a reservation in force."""
     waiting = select(WaitingEntryRow).filter(IS_WAITING)
     entries = waiting.order_by(col(WaitingEntryRow.epoch), col(WaitingEntryRow.number))
-    return Loaded(records(start.connection, WaitingEntry, entries), _load_walk_ins(start))
+    return Loaded(records(start.connection, WaitingEntry, entries), _load_walk_ins(start), _load_used_days(start))
+
+
+def _load_used_days(start: Start) -> list[tuple[str, Reservation]]:
+    limited = select(SiteRow.id).where(col(SiteRow.max_days_per_week).is_not(None))
+    recent = Window(start.now_ms - KEPT_MS, start.now_ms)
+    found = []
+    for site_id in start.connection.scalars(limited).all():
+        point_ids = [point.id for point in start.points.values() if point.spec.site_id == site_id]
+        found += [(site_id, held) for held in reservations_at(start.connection, point_ids, recent, _USED_DAYS_MAX)]
+    return found
 
 
 def _load_walk_ins(start: Start) -> list[Session]:

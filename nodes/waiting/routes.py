@@ -9,9 +9,9 @@ from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import command_docs, listed, query_docs
-from nodes.api.middleware.caller import caller_of, driver_of, driver_who
+from nodes.api.middleware.caller import caller_of, driver_of, driver_who, is_by_operator
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
-from nodes.api.parameters import WhoseQuery, invalid
+from nodes.api.parameters import ByQuery, WhoseQuery, invalid
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import NodeId
 from nodes.api.schemas.responses import EntryAnswer
@@ -94,9 +94,12 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
     @api.delete(
         "/{id}", "leaveLine", "Leave the line", DRIVERS, EntryAnswer, "unknown-entry", "entry-booked", docs=query_docs()
     )
-    async def leave_line(entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
+    async def leave_line(
+        entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None, by: ByQuery = None
+    ) -> Response:
         """Repeating it changes nothing. Of an entry that has been booked, cancel the reservation instead."""
-        return await handler.send(http, entry_id, LeaveLine(entry_id, driver_of(http, driver_id)))
+        action = LeaveLine(entry_id, driver_of(http, driver_id), is_by_operator(http, driver_id, by))
+        return await handler.send(http, entry_id, action)
 
     return api.router
 

@@ -197,6 +197,20 @@ def driver_of(http: HttpRequest, named: str | None) -> str | None:
     return identity.principal.sub
 
 
+def is_by_operator(http: HttpRequest, driver_id: str | None, by: str | None) -> bool:
+    """Whether an operator cancels in their own name: the request says so, or has an operator's token and names no driver.
+
+    Raises ``Forbidden`` if another caller claims to be an operator.
+    """
+    identity = identity_of(http)
+    if identity is None:
+        return by is not None
+    is_operator = identity.principal.role is Role.OPERATOR
+    if by is not None and not is_operator:
+        raise Forbidden("by: only an operator cancels as the operator")
+    return is_operator and (by is not None or driver_id is None)
+
+
 def coordinator_of(http: HttpRequest) -> str | None:
     """Return the node that sends the request for itself, which may only release stops of its own trips; None if the
     caller is no node.

@@ -6,14 +6,14 @@ from fastapi import APIRouter, Depends, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query_docs, success
-from nodes.api.middleware.caller import coordinator_of, driver_of, driver_who
-from nodes.api.operations import DRIVERS, NODES, Operations
-from nodes.api.parameters import ReservationPath, WhoseQuery
+from nodes.api.middleware.caller import coordinator_of, driver_of, driver_who, is_by_operator
+from nodes.api.operations import DRIVERS, NODES, OPERATORS, Operations
+from nodes.api.parameters import ByQuery, ReservationPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver_or_point
-from nodes.api.schemas.requests import MoveBody, ReservationBody, StartBody
+from nodes.api.schemas.requests import MoveBody, RelocateBody, ReservationBody, StartBody
 from nodes.api.schemas.responses import EntryAnswer, ReservationAnswer, ReservationPage, SessionAnswer
-from nodes.domain.commands import Cancel, StartReservation
+from nodes.domain.commands import Cancel, Relocate, StartReservation
 from nodes.domain.ids import RESERVATION_ID_PATTERN, owner_of, point_of
 from nodes.requests.request import BookingKind, ReadReservation
 from nodes.responses.problems import METHOD_NOT_ALLOWED, problem
@@ -46,7 +46,7 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
     async def reserve(body: ReservationBody, http: HttpRequest) -> Response:
         """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free one.
 
-        At a site, the node prefers points that are kept for the driver, then the site's order. With `wait`, a driver for whom
+        At a site, the node prefers points that work, then points that are kept for the driver, then the site's order. With `wait`, a driver for whom
         nothing is free gets a waiting entry, which is booked as soon as it is the oldest that fits a point.
         """
         return await handler.send(http, body.place, body.action(driver_who(http, body.driver_id)), needs_key=True)
@@ -135,12 +135,41 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         reservation_id: ReservationPath,
         http: HttpRequest,
         driver_id: WhoseQuery = None,
+        by: ByQuery = None,
     ) -> Response:
-        """Possible until `cancel_until_ms`. Repeating it changes nothing. A node without a caller's token
-        can only cancel stops of trips that it coordinates; other reservations are not found.
+        """Possible until `cancel_until_ms`, and with `by=operator` until the charge begins. Repeating it changes nothing.
+        An operator who names no driver cancels free of charge, with the reason `operator`.
+
+        A node without a caller's token can only cancel stops of trips that it coordinates; other reservations are not found.
         """
-        action = Cancel(reservation_id, driver_of(http, driver_id), coordinator_of(http))
+        action = Cancel(
+            reservation_id,
+            driver_of(http, driver_id),
+            coordinator_of(http),
+            by_operator=is_by_operator(http, driver_id, by),
+            ignores_deadline=by is not None,
+        )
         return await handler.send(http, point_of(reservation_id), action)
+
+    @api.post(
+        "/{id}/relocate",
+        "relocateReservation",
+        "Move a reservation to another point of its site",
+        OPERATORS,
+        success(ReservationAnswer, 200, "The reservation that was given up"),
+        "unknown-point",
+        "unknown-reservation",
+        "reservation-over",
+        "cannot-relocate",
+        "point-unavailable",
+        *WINDOW_PROBLEMS,
+        docs=command_docs(),
+    )
+    async def relocate_reservation(reservation_id: ReservationPath, body: RelocateBody, http: HttpRequest) -> Response:
+        """The reservation is cancelled with the reason `relocated`. The chosen point then books the same time for the driver,
+        in a new reservation whose `replaces` names the old one. After a refusal the reservation is as it was.
+        """
+        return await handler.send(http, point_of(reservation_id), Relocate(reservation_id, body.point_id))
 
     @api.post(
         "/{id}/start",

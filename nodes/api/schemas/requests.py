@@ -281,6 +281,12 @@ class ReservationBody(_WithNeeds, PlaceBody):
         )
 
 
+class RelocateBody(Body):
+    """The point of the same site that is to take the reservation."""
+
+    point_id: PointId
+
+
 class MoveBody(Body):
     """A new start (`start_ms` or `start`), a new end (`end_ms` or `end`), or both. What is missing stays as it is."""
 

@@ -19,6 +19,7 @@ from nodes.domain.commands import (
     MoveReservation,
     PlugIn,
     PrepareStop,
+    Relocate,
     ReportFault,
     Reserve,
     ReserveAny,
@@ -195,7 +196,7 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
         case ReserveNow():
             wish = {"driver_id": action.driver_id, "duration_s": action.duration_s, **needs_json(action)}
             return "POST", "/v1/reservations", {"point_id": request.point_id, **wish}
-        case Cancel() | MoveReservation() | StartReservation():
+        case Cancel() | MoveReservation() | StartReservation() | Relocate():
             return _of_reservation(action)
         case PrepareStop():
             body = {name: getattr(action, name) for name in ("trip_id", "stop", "driver_id", "start_ms", "end_ms")}
@@ -222,11 +223,15 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
             raise AssertionError(f"{type(action).__name__} is never sent to another node")
 
 
-def _of_reservation(action: Cancel | MoveReservation | StartReservation) -> tuple[str, str, dict[str, Any] | None]:
+def _of_reservation(
+    action: Cancel | MoveReservation | StartReservation | Relocate,
+) -> tuple[str, str, dict[str, Any] | None]:
     path = f"/v1/reservations/{action.reservation_id}"
     match action:
         case Cancel():
-            return "DELETE", path + _whose(action.driver_id), None
+            return "DELETE", path + _who_cancels(action.driver_id, by_operator=action.ignores_deadline), None
+        case Relocate():
+            return "POST", f"{path}/relocate", {"point_id": action.point_id}
         case MoveReservation():
             return "PATCH", path, {"driver_id": action.driver_id, "start_ms": action.start_ms, "end_ms": action.end_ms}
         case StartReservation():
@@ -241,7 +246,15 @@ def _of_line(action: ReserveAny | ReserveWeekly | LeaveLine) -> tuple[str, str, 
         case ReserveWeekly():
             return "POST", "/v1/reservations/weekly", asdict(action)
         case LeaveLine():
-            return "DELETE", f"/v1/waiting/{action.entry_id}{_whose(action.driver_id)}", None
+            query = _who_cancels(action.driver_id, by_operator=action.by_operator)
+            return "DELETE", f"/v1/waiting/{action.entry_id}{query}", None
+
+
+def _who_cancels(driver_id: str | None, *, by_operator: bool) -> str:
+    whose = _whose(driver_id)
+    if not by_operator:
+        return whose
+    return f"{whose}&by=operator" if whose else "?by=operator"
 
 
 def _whose(driver_id: str | None) -> str:

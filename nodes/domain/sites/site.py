@@ -23,6 +23,7 @@ MIN_CURRENT_A = 6
 MAX_SITES = 2_000
 MAX_SITE_POWER_W = 1_000_000_000
 MAX_CURRENT_A = 100_000
+_LIMIT_PER_DRIVER = Layout(is_sparse=True, since=19)
 
 SiteId = Annotated[str, Value(example="server1.depot", pattern=POINT_ID_PATTERN)]
 LimitW = Annotated[int, Value("watts, on all phases together", 100_000, maximum=MAX_SITE_POWER_W)]
@@ -163,6 +164,18 @@ class Site:
     """Of the entry of the points file that it was last imported from."""
     tariff: Annotated[TariffName | None, Layout(since=9)] = None
     """That of its points which have none of their own."""
+    max_parallel_reservations: Annotated[
+        int | None,
+        Value(
+            "reservations that one driver may hold here for the same time; none: no limit", 1, minimum=1, maximum=1_000
+        ),
+        _LIMIT_PER_DRIVER,
+    ] = None
+    max_days_per_week: Annotated[
+        int | None,
+        Value("days from Monday to Sunday that one driver may reserve here; none: no limit", 3, minimum=1, maximum=7),
+        _LIMIT_PER_DRIVER,
+    ] = None
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

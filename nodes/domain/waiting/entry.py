@@ -5,7 +5,7 @@ from enum import StrEnum
 from typing import Annotated
 
 from nodes.domain.calendar import Window
-from nodes.domain.fields import INTERNAL, Counter, Millis, PointId
+from nodes.domain.fields import INTERNAL, Counter, Layout, Millis, PointId
 from nodes.domain.sites.site import SiteId
 
 
@@ -42,7 +42,7 @@ class WaitingEntry:
     wait_until_ms: Millis
     status: EntryStatus = EntryStatus.WAITING
     reason: str | None = None
-    """Why it was cancelled: ``driver``, ``driver-blocked``, ``booked-otherwise``, ``site-deleted``, ``point-retired``."""
+    """Why it was cancelled: ``driver``, ``operator``, ``driver-blocked``, ``booked-otherwise``, ``site-deleted``, ``point-retired``."""
     reservation_id: str | None = None
     created_ms: Millis
     ended_ms: Millis | None = None
@@ -53,6 +53,15 @@ class WaitingEntry:
     """The journal's last ``ver`` when it began."""
     last_ver: Annotated[Counter | None, INTERNAL] = None
     """The same when it ended. Of a booked entry, that is its reservation's event."""
+    replaces: Annotated[str | None, Layout(is_sparse=True, since=19)] = None
+    """The id of the relocated reservation for which this entry seeks another point."""
+    reserved_ms: Annotated[Millis | None, Layout(is_public=False, since=19)] = None
+    """When the relocated reservation was made."""
+
+    @property
+    def rank(self) -> tuple[bool, int, int, int]:
+        """The key by which entries are served. Relocated reservations come first, in the order in which they were made."""
+        return self.replaces is None, self.reserved_ms or 0, self.epoch, self.number
 
     @property
     def order(self) -> tuple[int, int]:

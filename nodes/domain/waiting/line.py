@@ -11,10 +11,11 @@ MAX_DRIVER_ENTRIES = 100
 """Of one driver at one node: as many as a weekly request can make."""
 
 _Index = dict[str, dict[str, WaitingEntry]]
+_RANK = attrgetter("rank")
 
 
 class Line:
-    """Waiting entries by id, by the site or point that they wait for, and by driver. Each index is oldest first."""
+    """Waiting entries by id, by the site or point that they wait for, and by driver. Each index is sorted by ``WaitingEntry.rank``."""
 
     __slots__ = ("_by_driver", "_by_point", "_by_site", "entries")
 
@@ -29,6 +30,8 @@ class Line:
         self.entries[entry.id] = entry
         for index, key in self._places_of(entry):
             index.setdefault(key, {})[entry.id] = entry
+            if entry.replaces is not None:
+                index[key] = {other.id: other for other in sorted(index[key].values(), key=_RANK)}
 
     def remove(self, entry: WaitingEntry) -> None:
         """Remove an entry."""
@@ -39,15 +42,15 @@ class Line:
                 del index[key]
 
     def of_driver(self, driver_id: str) -> list[WaitingEntry]:
-        """Return a driver's entries, oldest first."""
+        """Return a driver's entries, in the order of service."""
         return list(self._by_driver.get(driver_id, {}).values())
 
     def waiting_for(self, site_id: str | None, point_ids: Iterable[str] = ()) -> list[WaitingEntry]:
-        """Return the entries for a site and those for some points, oldest first."""
+        """Return the entries for a site and those for some points, in the order of service."""
         for_site = self._by_site.get(site_id or "", {})
         for_points = [entry for point_id in point_ids for entry in self._by_point.get(point_id, {}).values()]
         entries = [*for_site.values(), *for_points]
-        return sorted(entries, key=attrgetter("epoch", "number")) if for_points else entries
+        return sorted(entries, key=_RANK) if for_points else entries
 
     def _places_of(self, entry: WaitingEntry) -> list[tuple[_Index, str]]:
         by_target = (self._by_point, entry.point_id) if entry.point_id else (self._by_site, entry.site_id or "")

@@ -14,14 +14,16 @@ from nodes.domain.refusals import (
     OthersWaiting,
     PointOccupied,
     Refusal,
+    TooManyDays,
     TooManyReservations,
     TooMuchReserved,
     WindowBeyondHorizon,
     WindowTaken,
     WindowTooLong,
 )
-from nodes.domain.reservation_rules import entries_there, held_by, is_neighbour, over_limit_with, reserve
+from nodes.domain.reservation_rules import entries_there, over_limit_with, reserve
 from nodes.domain.waiting.entry import WaitingEntry, asked_window
+from nodes.domain.waiting.site_limits import held_at_site, refusal_of_window
 
 READY_WITHIN_MS = 900_000
 """A point whose station is offline, unavailable or occupied is given to nobody for a window that begins within this time."""
@@ -65,7 +67,7 @@ def bookings(point: Point, now_ms: int) -> Iterator[ReservationReserved | LookAg
             continue
         reserved = _reserve(point, entry, window, now_ms)
         if isinstance(reserved, ReservationReserved):
-            yield replace(reserved, entry_id=entry.id)
+            yield replace(reserved, entry_id=entry.id, replaces=entry.replaces)
         elif (later_ms := _retry_ms(point, reserved, window, now_ms)) is not None and later_ms > now_ms:
             yield LookAgain(later_ms)
 
@@ -77,7 +79,7 @@ def _retry_ms(point: Point, refusal: Refusal, window: Window, now_ms: int) -> in
         return window.start_ms - terms.horizon_s * 1000
     if isinstance(refusal, WindowTooLong):
         return window.end_ms - terms.max_window_s * 1000  # what is left of it is short enough by then
-    if isinstance(refusal, (AlreadyBooked, TooManyReservations, TooMuchReserved)):
+    if isinstance(refusal, (AlreadyBooked, TooManyReservations, TooMuchReserved, TooManyDays)):
         return now_ms + DRIVER_RETRY_MS
     return None
 
@@ -119,10 +121,17 @@ def _reserve(
     reserved = reserve(point, Reserve(driver_id, *window, wish.departure_ms, wish.wanted_wh), now_ms)
     if not isinstance(reserved, (ReservationReserved, WindowTaken)):
         return reserved
-    for held in held_by(point, driver_id):
-        if window.overlaps(Window(held.start_ms, held.end_ms)) and is_neighbour(point, held.point_id):
+    if isinstance(reserved, ReservationReserved) and wish.site_id is not None:
+        reserved = replace(reserved, is_any_point=True, asked_connector=wish.connector)
+    if isinstance(wish, WaitingEntry) and wish.replaces is not None:
+        return reserved  # the driver had this time before, so no limit applies
+    for held in held_at_site(point, driver_id):
+        if window.overlaps(Window(held.start_ms, held.end_ms)):
             return AlreadyBooked(held.id)
-    return over_limit_with(point, driver_id, window, now_ms) or reserved
+    over_limit = over_limit_with(point, driver_id, window, now_ms) or refusal_of_window(
+        point, driver_id, window, now_ms
+    )
+    return over_limit or reserved
 
 
 def _is_held_back(point: Point, start_ms: int, now_ms: int) -> bool:

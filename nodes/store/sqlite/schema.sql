@@ -161,6 +161,7 @@ CREATE TABLE contact (
   muted TEXT NOT NULL,
   last_error VARCHAR,
   created_ms BIGINT NOT NULL,
+  staff_number VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -479,6 +480,9 @@ CREATE TABLE reservation (
   tariff_id VARCHAR,
   time_zone VARCHAR,
   entry_id VARCHAR,
+  is_any_point BOOLEAN,
+  asked_connector VARCHAR,
+  replaces VARCHAR,
   PRIMARY KEY (id)
 );
 
@@ -593,6 +597,8 @@ CREATE TABLE site (
   grid_limits TEXT NOT NULL,
   file_digest VARCHAR,
   tariff VARCHAR,
+  max_parallel_reservations INTEGER,
+  max_days_per_week INTEGER,
   PRIMARY KEY (id)
 );
 
@@ -712,6 +718,8 @@ CREATE TABLE waiting_entry (
   number BIGINT NOT NULL,
   first_ver BIGINT NOT NULL,
   last_ver BIGINT,
+  replaces VARCHAR,
+  reserved_ms BIGINT,
   PRIMARY KEY (id)
 );
 

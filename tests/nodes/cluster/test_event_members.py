@@ -19,6 +19,11 @@ from nodes.responses.record_json import availability_json, public_fault
 
 HIDDEN = {
     "entry_id",
+    "is_any_point",
+    "asked_connector",
+    "replaces",
+    "to_site_id",
+    "to_point_id",
     "driver_id",
     "id_tag",
     "trip_id",

@@ -124,3 +124,18 @@ async def test_taking_a_sites_limit_away_is_warned_of(net):
     await ok(operator.send("POST", "/v1/points", {"id": "b", **POINT}), 201)
     assert "warnings" not in await ok(operator.send("PUT", "/v1/sites/garage", {"points": ["b"], "limit_a": 32}))
     assert "no limit" in (await ok(operator.send("PUT", "/v1/sites/garage", {"points": ["b"]})))["warnings"][0]
+
+
+async def test_an_operator_relocates_and_cancels_through_another_node(net):
+    operator = net.operator()
+    spare = {"id": "spare", "name": "Spare", "max_power_w": 11_000, "price_per_kwh_minor": 30}
+    await ok(operator.send("POST", "/v1/points", spare | {"node": "server2"}, Idempotency_Key=uuid4().hex), 201)
+    await ok(operator.send("PUT", f"/v1/sites/{YARD}", {"points": ["a", "spare"], "max_parallel_reservations": 1}))
+    ana = of_network(net, "ana")
+    held = await ok(post(ana, WISH), 201)
+    await ok(post(ana, {"point_id": "server2.spare"}, f"/v1/reservations/{held['id']}/relocate"), 403)
+    await ok(post(operator, {"point_id": "server2.spare"}, f"/v1/reservations/{held['id']}/relocate"))
+    moved, _ = (await ok(ana.send("GET", "/v1/reservations")))["items"]
+    assert (moved["point_id"], moved["replaces"]) == ("server2.spare", held["id"])
+    await ok(ana.send("DELETE", f"/v1/reservations/{moved['id']}?by=operator"), 403)
+    assert (await ok(operator.send("DELETE", f"/v1/reservations/{moved['id']}")))["reason"] == "operator"

@@ -1,0 +1,107 @@
+"""Rules for relocating a reservation: giving its driver the same time at another point of the site.
+
+A relocation has two steps, and each step changes one point in one transaction.
+
+1. The old point cancels the reservation, and the driver gets a waiting entry that is ahead of the ordinary entries.
+2. A free point serves the line, as it always does.
+
+So after a crash at any moment the driver has exactly one of these: the old reservation, the entry, or the new reservation.
+"""
+
+from typing import NamedTuple
+
+from nodes.domain.commands import Relocate, Reserve
+from nodes.domain.events import ReservationReleased
+from nodes.domain.partners.contract import home_of
+from nodes.domain.point import Point
+from nodes.domain.refusals import CannotRelocate, Refusal, ReservationOver, UnknownPoint, UnknownReservation
+from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.reservation_rules import reserve
+from nodes.domain.waiting.rules import READY_WITHIN_MS
+
+RELOCATED = "relocated"
+"""The reason of a reservation that was cancelled in favour of another point."""
+_OUT_OF_SERVICE_LEAD_MS = 3 * 86_400_000
+"""Reservations leave a point that is out of service this long before their start. Later ones wait for the repair."""
+_STATION_LEAD_MS = 600_000
+"""The same for a station that is offline or unavailable. It must be below ``READY_WITHIN_MS``, or the point would take the
+reservation back."""
+_LATE_TIMER_MS = 60_000
+"""A timer may be this late. A reservation that lapsed earlier, while the node was down, is not revived."""
+_STATION_GRACE_MS = 120_000
+"""How long a station may be offline or unavailable without consequences, as it is while it restarts."""
+_UNPLUG_GRACE_MS = 60_000
+"""How long a car may stay plugged in after its session before it counts as blocking the next driver."""
+
+
+class Due(NamedTuple):
+    """A reservation that has to leave its point at a time, unless the point recovers."""
+
+    at_ms: int
+    reservation: Reservation
+
+
+def next_due(point: Point, now_ms: int) -> Due | None:
+    """Return the first reservation that a failure of the point will relocate."""
+    if point.spec.site_id is None or (point.is_working and point.overstaying_session is None):
+        return None
+    for window in point.calendar:
+        held = point.reservations[window.reservation_id]
+        if not held.is_any_point or held.status is not ReservationStatus.RESERVED:
+            continue
+        due_ms = _due_ms(point, held)
+        if due_ms is not None and is_worth_relocating(point, held, max(now_ms, due_ms)):
+            return Due(due_ms, held)
+    return None
+
+
+def _due_ms(point: Point, held: Reservation) -> int | None:
+    """Return when a reservation leaves its failed point: at the latest when the reservation would lapse."""
+    if point.out_of_service is not None:
+        return held.start_ms - _OUT_OF_SERVICE_LEAD_MS
+    blocking = point.overstaying_session
+    if blocking is None:
+        down_since_ms = max(point.station_changed_ms, point.restored_ms)
+        due_ms = max(held.start_ms - _STATION_LEAD_MS, down_since_ms + _STATION_GRACE_MS)
+    elif blocking.driver_id != held.driver_id:
+        due_ms = max(held.start_ms, (blocking.ended_ms or 0) + _UNPLUG_GRACE_MS)
+    else:
+        return None
+    return min(due_ms, point.no_show_ms(held))
+
+
+def is_worth_relocating(point: Point, held: Reservation, at_ms: int) -> bool:
+    """Whether a reservation hasn't lapsed by a time, and the rest of its window is long enough to be reserved."""
+    rest_ms = held.end_ms - max(held.start_ms, at_ms)
+    return at_ms <= point.no_show_ms(held) + _LATE_TIMER_MS and rest_ms >= point.spec.terms.min_window_s * 1000
+
+
+def due_relocation(point: Point, now_ms: int) -> list[ReservationReleased]:
+    """Return the first step of a relocation that is due by now, if any."""
+    due = next_due(point, now_ms)
+    if due is None or now_ms < due.at_ms:
+        return []
+    return [ReservationReleased(due.reservation.id, ReservationStatus.CANCELED, now_ms, RELOCATED, point.spec.site_id)]
+
+
+def relocate(point: Point, command: Relocate, now_ms: int) -> list[ReservationReleased] | Refusal:
+    """Begin the relocation that an operator asks for, if the chosen point could take the reservation now."""
+    held = point.reservations.get(command.reservation_id)
+    if held is None:
+        return UnknownReservation(command.reservation_id)
+    if held.trip_id is not None or home_of(held.driver_id):
+        return CannotRelocate("a trip's stop or a partner's reservation stays at its point")
+    if held.status is not ReservationStatus.RESERVED:
+        return ReservationOver(held.id, held.status)
+    target = point.node_points.get(command.point_id)
+    if target is None:
+        return UnknownPoint(command.point_id)
+    if target is point or point.spec.site_id is None or target.spec.site_id != point.spec.site_id:
+        return CannotRelocate(f"{target.id} is not another point of the same site")
+    start_ms = max(held.start_ms, now_ms)
+    if target.station_state is not None and start_ms < now_ms + READY_WITHIN_MS:
+        return CannotRelocate(f"the station of {target.id} is {target.station_state.lower()}")
+    reserved = reserve(target, Reserve(held.driver_id, start_ms, held.end_ms), now_ms)
+    if isinstance(reserved, Refusal):
+        return reserved
+    return [ReservationReleased(held.id, ReservationStatus.CANCELED, now_ms, RELOCATED, point.spec.site_id, target.id)]
