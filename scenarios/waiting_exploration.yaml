@@ -5,7 +5,7 @@
 name: waiting_exploration
 description: >-
   Drivers wait in line at full sites and for single points, while others name a point, come without a reservation, move their
-  window or plan a trip. Nobody may be passed over, and unused bookings from the line are free.
+  window or plan a trip. Points fail and are retired. Nobody may be passed over or stranded, and unused bookings from the line are free.
 seed: 1
 time:
   start: 2026-05-04T07:00:00Z
@@ -64,4 +64,5 @@ fleet:
       trip_drive_s: {uniform: [0, 120]}
       lead_s: {uniform: [0, 600]}
       stay_s: {uniform: [60, 180]}
+virtual: {retirements_per_hour: 8}
 client: {timeout_ms: 3000, retries_max: 4}

@@ -1,5 +1,6 @@
 """The life of a node's waiting entries: they are made, read and ended here. Points book them (``nodes.domain.waiting.rules``)."""
 
+import asyncio
 from collections.abc import Callable, Iterable
 from dataclasses import asdict, replace
 from itertools import takewhile
@@ -23,6 +24,9 @@ from nodes.responses.record_json import Json, json_bytes, record_json
 from nodes.sites.registry import SiteRegistry
 from nodes.waiting import queries
 
+_CANCELLED_PER_TURN = 250
+"""How many entries of a deleted site are cancelled before other work runs."""
+
 
 class Entries:
     """A change of an entry is in memory at once, and on disk with the journal's next batch."""
@@ -34,6 +38,7 @@ class Entries:
         self._clock = clock
         self._sites = sites
         self._made = 0
+        self._is_halted = False
         self._timers = PointTimers(clock, self._expire, burst=node_actor.config.limits.alarms_burst)
         for entry in node_actor.recovered(queries.load).entries:
             self.line.add(entry)
@@ -42,12 +47,15 @@ class Entries:
         """Let entries expire, and the points serve those that fit by now."""
         for entry in self.line.entries.values():
             self._timers.set(entry.id, entry.wait_until_ms)
+        for site_id in sorted({entry.site_id for entry in self.line.entries.values() if entry.site_id}):
+            self.on_site_changed(site_id)  # a stop may have interrupted the site's deletion
         for point in self._node_actor.points() if self.line.entries else ():
             if self.line.waiting_for(point.spec.site_id, [point.id]):
                 self._node_actor.actors[point.id].reprice()
 
     def halt(self) -> None:
-        """Let no more entries expire."""
+        """Let no more entries expire or be cancelled."""
+        self._is_halted = True
         self._timers.stop()
 
     def add(self, wish: ReserveAny, wait_until_ms: int) -> WaitingEntry:
@@ -134,9 +142,13 @@ class Entries:
         self._cancel(entries_there(point, reservation.driver_id, window, point.updated_ms), "booked-otherwise")
 
     def on_site_changed(self, site_id: str) -> None:
-        """Cancel the entries for a site that was deleted."""
-        if self._sites.get(site_id) is None:
-            self._cancel(self.line.waiting_for(site_id), "site-deleted")
+        """Cancel the entries for a site that was deleted. Many entries take several turns of the event loop."""
+        if self._sites.get(site_id) is not None or self._is_halted:
+            return
+        orphans = self.line.waiting_for(site_id)
+        self._cancel(orphans[:_CANCELLED_PER_TURN], "site-deleted")
+        if orphans[_CANCELLED_PER_TURN:]:
+            asyncio.get_running_loop().call_soon(self.on_site_changed, site_id)
 
     def on_point_changed(self, point_id: str) -> None:
         """Cancel the entries for a point that was retired."""

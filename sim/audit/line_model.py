@@ -22,7 +22,7 @@ class LineModel:
 
     def __init__(self) -> None:
         self.entries: dict[str, EntryRow] = {}
-        """Those that wait, oldest first."""
+        """The entries that wait, in the order of service: those of relocated reservations, then the others by age."""
         self._points: dict[str, PointState] = {}
         self._restricted: dict[str, bool] = {}
         self._held: dict[str, dict[str, ReservationRow]] = defaultdict(dict)
@@ -45,6 +45,9 @@ class LineModel:
     def add(self, entry: EntryRow) -> None:
         """Add an entry that is younger than all others."""
         self.entries[entry.id] = entry
+        if entry.replaces is not None:
+            in_order = sorted(self.entries.values(), key=lambda other: (other.replaces is None, other.reserved_ms or 0))
+            self.entries = {other.id: other for other in in_order}
         self._changed_ms[entry.driver_id] = entry.created_ms
 
     def end(self, entry: EntryRow) -> None:
@@ -53,7 +56,7 @@ class LineModel:
         self._changed_ms[entry.driver_id] = entry.ended_ms or 0
 
     def pairs_at(self, point_id: str) -> list[Pair]:
-        """Return the entries that wait for a point, oldest first."""
+        """Return the entries that wait for a point, in the order of service."""
         return [Pair(point_id, entry) for entry in self.entries.values() if self._waits_for(entry, point_id)]
 
     def pairs_of(self, entry: EntryRow) -> list[Pair]:
@@ -95,6 +98,8 @@ class LineModel:
     def _may_have(self, pair: Pair, at_ms: int) -> bool:
         """Whether the driver has no reservation for that time, and stays within the limits with all their entries."""
         state = self._points[pair.point_id]
+        if pair.entry.replaces is not None:
+            return True
         driver_id = pair.entry.driver_id
         start_ms, end_ms = _window(pair.entry, at_ms)
         held = [(row.start_ms, row.end_ms) for row in self._held[driver_id].values()]

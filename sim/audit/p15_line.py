@@ -4,6 +4,7 @@
 - No entry fits for more than five seconds while its node serves (``left-waiting``).
 - An acknowledged entry exists (``entry-lost``). It has one reservation if it is booked, and otherwise none (``entry-differs``).
 - Such a reservation costs nothing unless it is used (``unused-billed``).
+- A relocated reservation is replaced exactly once, and none is left at a failed point (``sim.audit.p15_relocations``).
 
 Only what certainly fits counts. So points that are kept for groups are left out, because the journal doesn't say who was in these.
 """
@@ -14,6 +15,7 @@ from collections.abc import Iterator
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.line_model import LineModel, Pair
+from sim.audit.p15_relocations import check_relocations
 from sim.audit.requests import IN_LINE
 from sim.audit.rows import EntryRow, Event
 from sim.audit.verdicts import Findings
@@ -31,6 +33,7 @@ def check_line(audit_input: AuditInput, findings: Findings) -> None:
     for database in audit_input.databases.values():
         _check_bookings(database, findings)
         _check_unused(audit_input, database, findings)
+        check_relocations(database, findings)
         if database.entries:
             _Replay(audit_input, database, findings).run()
 
@@ -154,7 +157,7 @@ class _Replay:
             overlaps = window is not None and window[0] < data["end_ms"] and data["start_ms"] < window[1]
             if overlaps and entry.driver_id != data["driver_id"]:
                 given = f"{data['driver_id']} got {span(data['start_ms'], data['end_ms'])}"
-                message = f"{given}, although {entry.id} of {entry.driver_id} is older, and fitted"
+                message = f"{given}, although {entry.id} of {entry.driver_id} was ahead, and fitted"
                 self._findings.violated("passed-over", event.point_id, message, events=[event], rows=[entry])
 
     def _open(self, pair: Pair, at_ms: int) -> None:

@@ -200,7 +200,7 @@ class Callers:
             case "reservation.prepared" | "reservation.confirmed":
                 planned = self.by_key.get(self._trip_keys.get(_trip_of(reservation), ""))
                 return [] if planned is None else [planned]
-            case "reservation.released" if data["reason"] in ("driver", "declined"):
+            case "reservation.released" if data["reason"] in ("driver", "declined", "operator"):
                 trip = _trip_of(reservation)
                 return [*self.about("cancel", data["reservation_id"]), *self.about("cancel_trip", trip)]
             case "reservation.moved":

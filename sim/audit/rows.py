@@ -183,6 +183,10 @@ class EntryRow(NamedTuple):
     number: int
     first_ver: int
     last_ver: int | None
+    replaces: str | None = None
+    """The relocated reservation for which the entry seeks another point."""
+    reserved_ms: int | None = None
+    """When the relocated reservation was made."""
 
 
 class AnswerRow(NamedTuple):

@@ -6,7 +6,7 @@ from typing import Any
 from simpy.events import Event
 
 from nodes.domain.commands import ReserveAny
-from nodes.domain.ids import point_of
+from nodes.domain.ids import is_entry_id, point_of
 from nodes.requests.request import LeaveLine, ReadEntry, ReadReservation, Request
 from sim.fleet.driver import Driver
 from sim.fleet.request_outcome import IN_LINE, RequestOutcome
@@ -16,6 +16,8 @@ _LOOKS_PER_NO_SHOW = 3
 """How often a driver in line looks at the app within ``no_show_s``, besides whenever a vehicle leaves. It stands for the mail."""
 _PAUSE_S = (1.0, 300.0)
 """The shortest and the longest time between two looks."""
+_RELOCATED = ("relocated", "point-retired")
+"""The reasons of a reservation that the node may have replaced."""
 
 
 class Asker:
@@ -48,6 +50,22 @@ class Asker:
             if driver.now_s > until_s:
                 break
         return None
+
+    def find_replacement(self, lost: Json) -> Generator[Event, Any, Json | None]:
+        """Return the reservation that replaces a relocated one, perhaps after a wait in line; None if there is none."""
+        ended = yield from self._read(lost["id"])
+        if ended is None or ended["reason"] not in _RELOCATED:
+            return None
+        # The driver asks again. The refusal names the entry or the reservation that the node has made.
+        outcome = yield from self._ask(self._driver.now_s, self._driver.now_s)
+        if outcome.kind == "ok":
+            return dict(outcome.body)
+        if outcome.error != "already-booked":
+            return None
+        booking_id = outcome.body["booking_id"]
+        if not is_entry_id(booking_id):
+            return (yield from self._read(booking_id))
+        return (yield from self._wait({"id": booking_id, "status": "WAITING", "wait_until_ms": lost["end_ms"]}))
 
     def _ask(self, start_s: float, until_s: float) -> Generator[Event, Any, RequestOutcome]:
         driver = self._driver
@@ -91,6 +109,10 @@ class Asker:
         reservation_id = entry.get("reservation_id")
         if reservation_id is None:
             return None
+        return (yield from self._read(reservation_id))
+
+    def _read(self, reservation_id: str) -> Generator[Event, Any, Json | None]:
+        driver = self._driver
         request = Request(point_of(reservation_id), ReadReservation(reservation_id, driver.id))
         read = yield from driver.request("read", request, {"what": "reservation", "id": reservation_id})
         return dict(read.body) if read.kind == "ok" else None

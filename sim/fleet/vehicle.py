@@ -130,7 +130,7 @@ class Vehicle:
         if not plan.shows_up:
             driver.end("no_show", attempts=driver.attempts)
             return
-        yield from self._arrive_and_charge(reservation, wished_s)
+        yield from self._arrive_and_charge(reservation, wished_s, asker)
 
     def _asker(self) -> Asker | None:
         """Return what asks for a site or a place in line; None: the driver asks for single points."""
@@ -226,11 +226,18 @@ class Vehicle:
         outcome = yield from driver.request("cancel", request, {"id": reservation["id"]})
         driver.end("canceled" if outcome.kind == "ok" else "lost", error=outcome.error)
 
-    def _arrive_and_charge(self, reservation: Json, wished_s: float) -> Generator[Event, Any, None]:
-        """Plug in, waiting if the point is still occupied, and charge."""
+    def _arrive_and_charge(
+        self, reservation: Json, wished_s: float, asker: Asker | None = None
+    ) -> Generator[Event, Any, None]:
+        """Plug in, waiting if the point is still occupied, and charge. A driver follows a relocation to the new point."""
         plan = self._plan
         driver = self._driver
         started = yield from self._stay.arrive(reservation, wished_s + plan.patience_s + plan.stay_s)
+        if asker is not None and started.error == "reservation-over":
+            replacement = yield from asker.find_replacement(reservation)
+            if replacement is not None:
+                yield from self._arrive_and_charge(replacement, wished_s, asker)
+                return
         if started.kind == "ok":
             waited_s = driver.now_s - wished_s
             end_ms = reservation["end_ms"]

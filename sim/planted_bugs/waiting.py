@@ -100,3 +100,28 @@ async def key_per_point(original: Callable[..., Awaitable[Answer]], node_actor: 
 def cleared_fault_serves_nobody(original: Callable[..., None], actor: PointActor, events: Sequence[Event]) -> None:
     """Only the end of a booking makes a point serve the line, and not its return into service. Reported as ``left-waiting``."""
     original(actor, [event for event in events if event.type != "point.changed"])
+
+
+@planted_bug(
+    "nodes.domain.waiting.relocation:next_due",
+    "P15",
+    budget_seeds=20,
+    scenario=(*_LINE, "operator_acts_per_hour"),
+    settings={"virtual": {"operator_acts_per_hour": 60}},
+)
+def failed_point_keeps_reservations(_original: Callable[..., object], *_arguments: object) -> None:
+    """A reservation for any point stays at a point that has failed. Reported as ``stranded``."""
+
+
+@planted_bug(
+    "nodes.actors.point_actor:PointActor._tell_site",
+    "P15",
+    budget_seeds=30,
+    scenario=(*_LINE, "operator_acts_per_hour", "crash_at_commit_share"),
+    settings={"virtual": {"operator_acts_per_hour": 60, "crash_at_commit_share": 0.02}},
+)
+def relocation_in_two_commits(original: Callable[..., None], actor: PointActor, *arguments: object) -> None:
+    """A relocated driver gets the waiting entry after the cancellation's commit, so a crash between them leaves the driver
+    with nothing. Reported as ``relocation-differs``.
+    """
+    _after_commit(actor._context.journal, lambda: original(actor, *arguments))

@@ -53,7 +53,7 @@ class WaitingEntry:
     """The journal's last ``ver`` when it began."""
     last_ver: Annotated[Counter | None, INTERNAL] = None
     """The same when it ended. Of a booked entry, that is its reservation's event."""
-    replaces: Annotated[str | None, Layout(is_sparse=True, since=19)] = None
+    replaces: Annotated[str | None, Layout(since=19)] = None
     """The id of the relocated reservation for which this entry seeks another point."""
     reserved_ms: Annotated[Millis | None, Layout(is_public=False, since=19)] = None
     """When the relocated reservation was made."""

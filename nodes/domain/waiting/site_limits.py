@@ -1,8 +1,6 @@
 """A site's limits per driver: reservations at the same time, and days per week."""
 
 from collections.abc import Sequence
-from datetime import datetime
-from zoneinfo import ZoneInfo
 
 from nodes.domain.calendar import Window
 from nodes.domain.events import Event, ReservationMoved, ReservationPrepared, ReservationReserved
@@ -11,7 +9,11 @@ from nodes.domain.refusals import Refusal, TooManyAtOnce, TooManyDays
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.reservation_rules import held_by, is_neighbour
 from nodes.domain.sites.site import Site
+from nodes.domain.tariffs.pricing.calendar import local_day
 from nodes.domain.tariffs.rules import zone_of
+
+_FIRST_MONDAY = 4
+"""The number of 5 January 1970, counted in days from the first of that month."""
 
 
 def refusal_of_events(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | None:
@@ -45,7 +47,7 @@ def refusal_of_window(
         *point.used_days.starts_ms(site.id, driver_id),
         *_waiting_starts_ms(point, site, driver_id, now_ms),
     ]
-    other_days = _other_days_in_week(starts_ms, wanted.start_ms, ZoneInfo(zone_of(point.spec, site) or "UTC"))
+    other_days = _other_days_in_week(starts_ms, wanted.start_ms, zone_of(point.spec, site) or "UTC")
     return TooManyDays(site.max_days_per_week) if other_days >= site.max_days_per_week else None
 
 
@@ -81,10 +83,11 @@ def _waiting_starts_ms(point: Point, site: Site, driver_id: str, now_ms: int) ->
     ]
 
 
-def _other_days_in_week(starts_ms: list[int], wanted_ms: int, zone: ZoneInfo) -> int:
+def _other_days_in_week(starts_ms: list[int], wanted_ms: int, zone: str) -> int:
     """Return on how many days of the wanted day's week there are starts; 0 if the wanted day already has one."""
-    wanted = datetime.fromtimestamp(wanted_ms / 1000, zone).isocalendar()
-    days = {datetime.fromtimestamp(start_ms / 1000, zone).isocalendar() for start_ms in starts_ms}
+    wanted = local_day(wanted_ms, zone)
+    days = {local_day(start_ms, zone) for start_ms in starts_ms}
     if wanted in days:
         return 0
-    return sum((day.year, day.week) == (wanted.year, wanted.week) for day in days)
+    monday = wanted - (wanted - _FIRST_MONDAY) % 7
+    return sum(monday <= day < monday + 7 for day in days)

@@ -120,6 +120,7 @@ def test_refusals_have_only_members_that_were_checked_for_other_drivers_data() -
     harmless = {"point_id", "point_status", "reservation_id", "reservation_status", "session_id", "session_status"}
     assert {(kind, name) for kind, name in texts if name not in harmless} == {
         ("AlreadyBooked", "booking_id"),
+        ("CannotRelocate", "why"),
         ("PointInvalid", "error"),
         ("ReservationPending", "trip_id"),
     }

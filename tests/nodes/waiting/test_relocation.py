@@ -101,7 +101,7 @@ async def test_a_car_that_stays_plugged_in_sends_the_next_driver_to_another_poin
     await yard.ask("bia", **from_now(yard, 20))
     await box.shows("Preparing")
     assert await box.begin() == "Accepted"
-    await box.end()
+    await box.end(5_000)
     await box.shows("Finishing")
     await asyncio.sleep(19 * 60)
     assert points_of(yard, "bia") == [POINT]

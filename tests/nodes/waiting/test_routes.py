@@ -129,7 +129,7 @@ async def test_taking_a_sites_limit_away_is_warned_of(net):
 async def test_an_operator_relocates_and_cancels_through_another_node(net):
     operator = net.operator()
     spare = {"id": "spare", "name": "Spare", "max_power_w": 11_000, "price_per_kwh_minor": 30}
-    await ok(operator.send("POST", "/v1/points", spare | {"node": "server2"}, Idempotency_Key=uuid4().hex), 201)
+    await ok(post(net.operator(at="server2"), spare, "/v1/points"), 201)
     await ok(operator.send("PUT", f"/v1/sites/{YARD}", {"points": ["a", "spare"], "max_parallel_reservations": 1}))
     ana = of_network(net, "ana")
     held = await ok(post(ana, WISH), 201)

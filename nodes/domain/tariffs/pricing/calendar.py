@@ -76,3 +76,9 @@ def day_text(day: int) -> str:
 def time_text(time_s: int) -> str:
     """Return a time of day; its end is ``00:00``."""
     return f"{time_s // 3600 % 24:02}:{time_s // 60 % 60:02}"
+
+
+def local_day(at_ms: int, zone: str) -> int:
+    """Return the number of a time's date in a time zone, counted in days from 1 January 1970."""
+    at_s = at_ms // 1000
+    return (at_s + _offset_s(at_s, zone)) // DAY_S
