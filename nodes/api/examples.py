@@ -99,8 +99,9 @@ def add_examples(document: dict[str, Any], now_ms: int) -> None:
     for path in document["paths"].values():
         for operation in path.values():
             name = operation["operationId"]
-            if (body := operation.get("requestBody")) is not None:
-                body["content"]["application/json"]["example"] = _body(name, now_ms)
+            content = operation.get("requestBody", {}).get("content", {})
+            if "application/json" in content:
+                content["application/json"]["example"] = _body(name, now_ms)
             for parameter in operation.get("parameters", ()):
                 if parameter["name"] == "Idempotency-Key" and parameter["required"]:
                     parameter["example"] = f"{_KEY}{name}"

@@ -16,6 +16,10 @@ _LABELS = r"[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+"
 _ATOM = r"[A-Za-z0-9#$&'*+/=^_`{|}~-]+"
 ADDRESS_PATTERN = rf"{_ATOM}(?:\.{_ATOM})*@{_LABELS}"
 """One address in ASCII. Without ``%`` and ``!``, which some servers route by, and ``?``, which could encode a header."""
+ADDRESS_CHARS_MAX = 254
+"""Longest address that SMTP allows."""
+STAFF_NUMBER_CHARS_MAX = 40
+"""Long enough for a UUID."""
 _IDLE_FEE_NOTICE_MS = 600_000
 
 

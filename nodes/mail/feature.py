@@ -51,9 +51,13 @@ class MailFeature(Feature):
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """See ``Feature.routers``."""
+        from nodes.driver_import.routes import import_router
         from nodes.mail.routes import contacts_router
 
-        return [contacts_router(handler, self.contacts, self.change_contact, has_mail=self.sender is not None)]
+        return [
+            contacts_router(handler, self.contacts, self.change_contact, has_mail=self.sender is not None),
+            import_router(handler, self._blocks, self.contacts.by_driver.values()),
+        ]
 
     async def on_start(self) -> None:
         """See ``Feature.on_start``."""

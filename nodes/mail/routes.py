@@ -7,16 +7,19 @@ from fastapi import APIRouter, Path, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.middleware.caller import driver_of
-from nodes.api.operations import DRIVERS, Operations
+from nodes.api.operations import DRIVERS, OPERATORS, Operations
 from nodes.api.parameters import AskedNode
 from nodes.api.request_handler import RequestHandler, ok
 from nodes.api.schemas.fields import DriverId
+from nodes.domain.mail import Contact
 from nodes.errors import Forbidden
 from nodes.mail.contacts import Contacts
-from nodes.mail.schemas import ContactAnswer, ContactBody
+from nodes.mail.schemas import ContactAnswer, ContactBody, ContactList
 from nodes.responses.answer import Answer
+from nodes.util.long_work import paced
 
 _DriverPath = Annotated[DriverId, Path(examples=["ana"])]
+_SHOWN = ("email", "staff_number", "language", "muted", "last_error")
 
 
 def contacts_router(
@@ -26,11 +29,25 @@ def contacts_router(
     api = Operations("drivers", "/v1/contacts")
     path = "/{driver_id:path}"  # a driver's id may have slashes
 
+    def contact_json(contact: Contact) -> dict[str, object]:
+        members = {name: getattr(contact, name) for name in _SHOWN}
+        return {"driver_id": contact.id, **members, "has_mail": has_mail}
+
     async def shown(driver_id: str) -> Answer:
         contact = contacts.get(driver_id)
         await handler.node.actor.flushed()
-        members = {name: getattr(contact, name) for name in ("email", "language", "muted", "last_error")}
-        return ok({"driver_id": driver_id, **members, "has_mail": has_mail})
+        return ok(contact_json(contact))
+
+    @api.get("", "listContacts", "List a node's contacts", OPERATORS, ContactList)
+    async def list_contacts(http: HttpRequest, asked: AskedNode = None) -> Response:
+        """The response has all contacts of one node, without pages. An import finds drivers by their staff numbers in it."""
+
+        async def answer() -> Answer:
+            items = [contact_json(contact) async for contact in paced(contacts.by_driver.values())]
+            await handler.node.actor.flushed()
+            return ok({"items": items})
+
+        return await handler.answer_at(http, asked, answer)
 
     @api.get(path, "getContact", "Get a driver's address for mail", DRIVERS, ContactAnswer)
     async def get_contact(http: HttpRequest, driver_id: _DriverPath, asked: AskedNode = None) -> Response:
@@ -45,9 +62,10 @@ def contacts_router(
         """Each node has its own contacts, as it has its own cards. Drivers set their own `language` and `muted`."""
         driver_of(http, driver_id)
         is_by_driver = driver_of(http, None) is not None
-        if is_by_driver and body.email is not None:
-            raise Forbidden("email: only an operator can set it")
         members = body.model_dump(mode="json", exclude_none=True)
+        for name in ("email", "staff_number"):
+            if is_by_driver and name in members:
+                raise Forbidden(f"{name}: only an operator can set it")
         if "muted" in members:
             members["muted"] = tuple(sorted(set(members["muted"])))
 

@@ -5,9 +5,9 @@ from typing import Annotated
 
 from pydantic import AfterValidator, Field
 
-from nodes.api.schemas.fields import Body, DriverId
+from nodes.api.schemas.fields import Body, DriverId, Text
 from nodes.api.schemas.responses import AnswerModel
-from nodes.domain.mail import ADDRESS_PATTERN, Language, MailKind
+from nodes.domain.mail import ADDRESS_CHARS_MAX, ADDRESS_PATTERN, STAFF_NUMBER_CHARS_MAX, Language, MailKind
 
 
 def _one_address(text: str) -> str:
@@ -16,13 +16,16 @@ def _one_address(text: str) -> str:
     return text
 
 
-Email = Annotated[str, Field(max_length=254, examples=["ana@example.com"]), AfterValidator(_one_address)]
+Email = Annotated[str, Field(max_length=ADDRESS_CHARS_MAX, examples=["ana@example.com"]), AfterValidator(_one_address)]
 
 
 class ContactBody(Body):
     """What to change. Members that are missing or null stay."""
 
     email: Email | None = Field(default=None, description="only operators set it; empty: no mail")
+    staff_number: Annotated[Text, Field(max_length=STAFF_NUMBER_CHARS_MAX)] | None = Field(
+        default=None, description="only operators set it; empty: none"
+    )
     language: Language | None = None
     muted: list[MailKind] | None = Field(default=None, max_length=20, description="the kinds that aren't sent")
 
@@ -32,7 +35,14 @@ class ContactAnswer(AnswerModel):
 
     driver_id: DriverId
     email: str = Field(description="empty: none")
+    staff_number: str = Field(default="", description="the employer's number for the driver; empty: none")
     language: Language
     muted: list[MailKind]
     last_error: str | None = Field(description="why the last attempt to send a mail has failed, if it has")
     has_mail: bool = Field(description="whether this node sends mail")
+
+
+class ContactList(AnswerModel):
+    """All contacts of one node."""
+
+    items: list[ContactAnswer]

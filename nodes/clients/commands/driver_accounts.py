@@ -70,13 +70,14 @@ async def _contact(
         typer.Option(metavar="KINDS", help="Which of booked,no-show,full,idle-fee aren't sent; '' for none."),
     ] = None,
     new: _New = False,
+    staff_number: Annotated[str | None, typer.Option(help="The employer's number for the driver; '' for none.")] = None,
 ) -> None:
     """Show or change a driver's address for mail, at all nodes. What isn't given stays."""
     from nodes.clients.driver_api import Contact, contact_path
 
     await check_name(context, name, is_new=new)
     muted = None if mute is None else mute.replace(",", " ").split()
-    given = {"email": email, "language": mail_language, "muted": muted}
+    given = {"email": email, "language": mail_language, "muted": muted, "staff_number": staff_number}
     body = {member: value for member, value in given.items() if value is not None}
     contacts: dict[str, Contact] = {}
 
@@ -96,6 +97,8 @@ async def _contact(
 
 def _contact_line(node_id: str, contact: "Contact") -> str:
     parts = [contact.email or "no address", contact.language]
+    if contact.staff_number:
+        parts.append(f"staff number: {contact.staff_number}")
     if contact.muted:
         parts.append(f"muted: {', '.join(contact.muted)}")
     if contact.last_error is not None:

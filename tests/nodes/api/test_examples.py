@@ -23,7 +23,7 @@ reserveWeekly listWaiting getEntry leaveLine listSiteReservations deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff
 putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
-changeContact getContact exportDriver exportDriverPage eraseDriver getErasure
+changeContact getContact listContacts previewDriverImport exportDriver exportDriverPage eraseDriver getErasure
 takeHomeMessage takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
 putLocation getLocation listLocations connectParty repeatRefused
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
@@ -68,7 +68,7 @@ async def test_every_example_works_as_it_is(client: Client) -> None:
             assert "example" in parameter or not parameter["required"] or "$ref" in parameter["schema"], parameter
         if "Idempotency-Key" in sent["header"]:
             sent["header"]["Idempotency-Key"] += str(number)
-        body = operation.get("requestBody", {"content": {"application/json": {}}})["content"]["application/json"]
+        body = operation.get("requestBody", {}).get("content", {}).get("application/json", {})
         target = path.format_map({"table": "all", **sent["path"]})
         reply = await client.send(
             method, filled(target, ids), filled(body.get("example"), ids),

@@ -89,6 +89,8 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "eraseDriver": ("POST", "/v1/erasures?node=server2", {"driver_id": "ana"}),
     "getErasure": ("GET", "/v1/erasures?node=server2&driver_id=ana", None),
     "getContact": ("GET", "/v1/contacts/ana?node=server2", None),
+    "listContacts": ("GET", "/v1/contacts?node=server2", None),
+    "previewDriverImport": ("POST", "/v1/driver-imports/preview", None),
     "changeContact": ("PATCH", "/v1/contacts/ana?node=server2", {"language": "pt"}),
     "listAlerts": ("GET", "/v1/alerts?node=server2", None),
     "dismissAlert": ("DELETE", "/v1/alerts/server2.a1-1", None),
@@ -137,7 +139,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "reservar": ("POST", "/reservar", {"server_id": 2, "nome_posto": POINT["name"], "nome_cliente": "ana"}),
 }
 """A request about server2 for each operation that not every role may use."""
-ABOUT_THE_NODE_ASKED = ("exportTable", "getMetrics", "criarPonto", "previewTariff")
+ABOUT_THE_NODE_ASKED = ("exportTable", "getMetrics", "criarPonto", "previewTariff", "previewDriverImport")
 
 
 @pytest.mark.slow

@@ -66,3 +66,14 @@ def test_nothing_is_imported_while_a_node_is_down(nodes, driver, table):
     driver.run("import", table("leo,,LEO1,"), "--deadline", "1", code=6)
     assert "LEO1" not in cards(nodes[0])
     nodes[1].start()
+
+
+def test_namesakes_stay_apart_when_one_of_them_is_imported_again(nodes, driver, tmp_path):
+    file = tmp_path / "staff.csv"
+    file.write_text("Employee ID;Name;Badge\n1041;Timo Brandt;T1\n1187;Timo Brandt;T2\n")
+    assert "Timo Brandt (1187)" in driver.run("import", str(file)).stderr
+    file.write_text("Employee ID;Name;Badge\n1187;Timo Brandt;T3\n")
+    driver.run("import", str(file))
+    holders = [cards(nodes[1])[card][0] for card in ("T1", "T2", "T3")]
+    assert holders == ["Timo Brandt (1041)", "Timo Brandt (1187)", "Timo Brandt (1187)"]
+    assert "staff number: 1041" in driver.run("contact", "Timo Brandt (1041)").stdout

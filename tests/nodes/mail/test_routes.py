@@ -16,6 +16,7 @@ WRONG_ADDRESSES = ("ana", "a@b", "a@b.c, d@e.f", "a@b.c\n", "Ana <a@b.c>", "a%b.
 async def test_a_change_keeps_other_members_and_a_wrong_one_keeps_all(tmp_path):
     async with running_node(tmp_path) as client:
         empty = {"driver_id": "ana", "email": "", "language": "en", "muted": [], "last_error": None, "has_mail": False}
+        empty["staff_number"] = ""
         assert await ok(client, "GET", ANA) == empty
         await ok(client, "PATCH", ANA, {"email": "o'ana+car@works.example", "muted": ["full", "full"]})
         changed = await ok(client, "PATCH", ANA, {"language": "pt"})
@@ -35,6 +36,8 @@ async def test_drivers_change_only_their_own_language_and_kinds_at_any_node(tmp_
             assert (await operator.get(ANA + query)).body["email"] == ""
             assert (await operator.send("PATCH", ANA + query, {"email": "ana@works.example"})).status == 200
             assert (await ana.send("PATCH", ANA + query, {"email": ""})).status == 403
+            assert (await ana.send("PATCH", ANA + query, {"staff_number": "7"})).status == 403
+            assert (await ana.get(f"/v1/contacts{query}")).status == 403
             assert (await ana.send("PATCH", f"/v1/contacts/rui{query}", {"language": "pt"})).status == 403
             assert (await ana.get(f"/v1/contacts/rui{query}")).status == 403
             assert (await ana.send("PATCH", ANA + query, {"language": "pt"})).status == 200

@@ -3,8 +3,8 @@
 import openpyxl
 import pytest
 
-from nodes.clients.driver_table import DriverRow, read_drivers
 from nodes.documents import DocumentError
+from nodes.driver_import.table import DriverRow, read_drivers
 
 
 @pytest.mark.parametrize(
@@ -33,7 +33,7 @@ def test_a_workbook_is_read(tmp_path):
 
 
 def test_all_wrong_cells_are_found(tmp_path):
-    rows = ["name;email;card;group", ";a@b.c;;", "a;a@b;1,2E+101;two words", "b;;A1, B2;", "c;;;;more", "d;;1.2E+101;"]
+    rows = ["name;email;card;group", ";a@b.c;;", "a;a@b;1,2E+101;a, b", "b;;A1, B2;", "c;;;;more", "d;;1.2E+101;"]
     (tmp_path / "staff.csv").write_text("\n".join(rows))
     problems = sorted(read_drivers(tmp_path / "staff.csv").problems)
     places = [(2, 1), (3, 2), (3, 3), (3, 4), (4, 3), (5, 1), (6, 3)]

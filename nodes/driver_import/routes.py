@@ -1,0 +1,96 @@
+"""``/v1/driver-imports``."""
+
+import asyncio
+from collections.abc import Iterable, Sequence
+from dataclasses import asdict
+
+from fastapi import APIRouter, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.middleware.caller import caller_of
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.documents import DocumentError, Problem
+from nodes.documents.problems import WHOLE_DOCUMENT
+from nodes.documents.workbooks import is_workbook
+from nodes.domain.drivers import DriverQuery
+from nodes.domain.mail import Contact
+from nodes.driver_import.plan import KnownDrivers, PlannedDriver, plan_import
+from nodes.driver_import.schemas import ImportPreviewAnswer
+from nodes.driver_import.table import parse_drivers
+from nodes.drivers.blocks import Blocks
+from nodes.drivers.invitations import Invitations
+from nodes.drivers.routes.accounts import all_drivers
+from nodes.responses.answer import Answer
+
+_FILE = {"schema": {"type": "string"}, "example": "name,email\nana,ana@example.com\n"}
+_FILE_BODY = {"requestBody": {"required": True, "content": {"text/csv": _FILE, "application/octet-stream": _FILE}}}
+
+
+def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Contact]) -> APIRouter:
+    """Return the route. ``contacts`` is a live view of the node's contacts."""
+    api = Operations("drivers", "/v1/driver-imports")
+    node = handler.node
+    invitations = Invitations(node.actor, node.clock, blocks, handler.authenticator)
+
+    async def read_known(http: HttpRequest) -> tuple[KnownDrivers, set[str]]:
+        """Return what the table is compared with, and the nodes that did not respond."""
+        known = KnownDrivers(())
+        missing_nodes = set()
+        cursor = None
+        while True:
+            query = DriverQuery(node.config.limits.page_size_max, after=cursor)
+            page = await all_drivers(node, blocks, invitations, query, caller_of(http))
+            known.names.update(driver["id"] for driver in page["items"])
+            missing_nodes |= {missing["node"] for missing in page["missing"]}
+            cursor = page["next_cursor"]
+            if cursor is None:
+                break
+        for contact in contacts:
+            known.add_contact(contact.id, contact.email, contact.staff_number)
+        for card in blocks.cards():
+            known.card_holders[card.id_tag].add(card.driver_id)
+        return known, missing_nodes
+
+    @api.post(
+        "/preview",
+        "previewDriverImport",
+        "Check a table of drivers",
+        OPERATORS,
+        ImportPreviewAnswer,
+        docs=_FILE_BODY,
+        is_forwarded=False,
+    )
+    async def preview_import(http: HttpRequest) -> Response:
+        """The body is a CSV or .xlsx file of at most 64 kB, which holds about 1,000 rows. Nothing is written. The table is
+        compared with the names at all nodes, and with the contacts and cards of the node that is asked.
+        """
+        content = await http.body()
+
+        async def answer() -> Answer:
+            # Only an .xlsx file has its size checked before it is parsed. A huge sheet would abort the node's process.
+            if is_workbook(content) and b"xl/workbook.xml" not in content:
+                return _preview(problems=[Problem("", 1, 1, WHOLE_DOCUMENT, "save the workbook as .xlsx or as CSV")])
+            try:
+                table = await asyncio.to_thread(parse_drivers, content, "file")
+            except DocumentError as error:
+                return _preview(problems=error.problems)
+            known, missing_nodes = await read_known(http)
+            for node_id in sorted(missing_nodes):
+                table.note(f"{node_id} did not respond, so its drivers were not compared")
+            return _preview(plan_import(table, known), table.problems, table.notes)
+
+        return await handler.answer_at(http, None, answer)
+
+    return api.router
+
+
+def _preview(
+    drivers: Iterable[PlannedDriver] = (), problems: Iterable[Problem] = (), notes: Sequence[str] = ()
+) -> Answer:
+    """Return an ``ImportPreviewAnswer``."""
+    row_problems = []
+    for problem in sorted(set(problems)):
+        column = "" if problem.path == WHOLE_DOCUMENT else f"{problem.path}: "
+        row_problems.append({"line": problem.line, "message": column + problem.message})
+    return ok({"drivers": list(map(asdict, drivers)), "problems": row_problems, "notes": notes})

@@ -1,0 +1,32 @@
+"""The response to the preview of an import."""
+
+from pydantic import Field
+
+from nodes.api.schemas.fields import DriverId
+from nodes.api.schemas.responses import AnswerModel
+
+
+class PlannedDriverAnswer(AnswerModel):
+    """One person of the table, with the cells of all their rows."""
+
+    driver_id: DriverId
+    staff_number: str = Field(description="empty: the table has none")
+    email: str = Field(description="empty: the table has none")
+    cards: list[str]
+    groups: list[str]
+    is_new: bool = Field(description="whether no node knows the driver yet")
+
+
+class RowProblemAnswer(AnswerModel):
+    """An error in the table."""
+
+    line: int
+    message: str
+
+
+class ImportPreviewAnswer(AnswerModel):
+    """What an import would write. Write nothing while there are `problems`."""
+
+    drivers: list[PlannedDriverAnswer]
+    problems: list[RowProblemAnswer]
+    notes: list[str] = Field(description="what the import ignores or decides by itself")
