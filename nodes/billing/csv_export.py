@@ -1,7 +1,8 @@
-"""Bills as CSV that a spreadsheet opens without an import dialog."""
+"""Bills and their totals as CSV that a spreadsheet opens without an import dialog."""
 
 import csv
 import io
+import re
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime, tzinfo
@@ -48,7 +49,10 @@ _COLUMNS = {
     "by": "por",
     "reason": "motivo",
 }
-"""In English and Portuguese."""
+"""The columns of bills, in English and Portuguese."""
+_PORTUGUESE = _COLUMNS | {"staff_number": "matrícula", "charges": "recargas"}
+_PLAIN_NUMBER = re.compile(r"[1-9][0-9]{0,10}")
+"""A number that a spreadsheet shows as it is written. Such a staff number needs no apostrophe."""
 _BOM = "\N{ZERO WIDTH NO-BREAK SPACE}"
 """Without it, Excel reads UTF-8 as the system's code page."""
 
@@ -65,8 +69,21 @@ class CsvFormat:
 
     def header(self) -> bytes:
         """Return the beginning of the file."""
-        is_portuguese = self.language.lower().partition("-")[0] == "pt"
-        return _BOM.encode() + self._text([list(_COLUMNS.values() if is_portuguese else _COLUMNS)])
+        return self._header(_COLUMNS)
+
+    def totals(self, by: str, subtotals: Iterable[Json]) -> bytes:
+        """Return a whole file of totals ``by`` driver or point. Only drivers have the column of staff numbers."""
+        names = ["driver", "staff_number"] if by == "driver" else ["point"]
+        rows = []
+        for subtotal in subtotals:
+            row = [_as_text(subtotal["id"])]
+            if by == "driver":
+                staff_number = subtotal["staff_number"]
+                row.append(staff_number if _PLAIN_NUMBER.fullmatch(staff_number) else _as_text(staff_number))
+            energy = self._number(subtotal["energy_wh"], 3)
+            gross = self._number(subtotal["incl_minor"], minor_digits(subtotal["currency"]))
+            rows.append([*row, str(subtotal["charges"]), energy, subtotal["currency"], gross])
+        return self._header([*names, "charges", "energy_kwh", "currency", "gross"]) + self._text(rows)
 
     def rows(self, bills: Iterable[Json]) -> bytes:
         """Return a row for each bill."""
@@ -82,6 +99,13 @@ class CsvFormat:
         has_comma = tag not in _POINT_AND_COMMA and not _DECIMAL_COMMA.isdisjoint((tag, language))
         return (";", ",") if has_comma else (",", ".")
 
+    def _header(self, columns: Iterable[str]) -> bytes:
+        is_portuguese = self.language.lower().partition("-")[0] == "pt"
+        return _BOM.encode() + self._text([[_PORTUGUESE[name] if is_portuguese else name for name in columns]])
+
+    def _number(self, value: int, decimals: int) -> str:
+        return f"{Decimal(value).scaleb(-decimals):f}".replace(".", self._marks[1])
+
     def _text(self, rows: Iterable[Sequence[str]]) -> bytes:
         text = io.StringIO()
         csv.writer(text, delimiter=self._marks[0]).writerows(rows)
@@ -92,7 +116,7 @@ class CsvFormat:
         mark = self._marks[1]
 
         def number(value: int, decimals: int = digits) -> str:
-            return f"{Decimal(value).scaleb(-decimals):f}".replace(".", mark)
+            return self._number(value, decimals)
 
         times = (
             datetime.fromtimestamp(bill[name] // 1000, self.zone) for name in ("issued_ms", "started_ms", "ended_ms")

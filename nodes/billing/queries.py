@@ -28,6 +28,7 @@ from nodes.store.models import (
     NOT_COMPLETED,
     OF_SETTINGS,
     BillRow,
+    ContactRow,
     DueBillRow,
     JournalRow,
     OldChargeRow,
@@ -126,6 +127,12 @@ def sum_bills_by(connection: Connection, name: str, query: BillQuery, limit: int
     # A driver whose only bill was corrected to somebody else has no charge left.
     totals = totals.where(*_bill_conditions(query)).group_by(*keys).having(charges != 0).order_by(*keys).limit(limit)
     return [Subtotal(key, currency, *map(int, sums)) for key, currency, *sums in connection.execute(totals)]
+
+
+def staff_numbers(connection: Connection) -> dict[str, str]:
+    """Return the staff number of each driver who has one."""
+    numbered = select(col(ContactRow.id), col(ContactRow.staff_number)).where(col(ContactRow.staff_number) != "")
+    return {driver_id: str(staff_number) for driver_id, staff_number in connection.execute(numbered)}
 
 
 def _by_currency(connection: Connection, sums: Select[*tuple[Any, ...]], currency: Any) -> list[tuple[str, list[int]]]:

@@ -8,6 +8,7 @@ from functools import partial
 from typing import Annotated
 from zoneinfo import ZoneInfo
 
+import orjson
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
 from fastapi.responses import StreamingResponse
@@ -16,7 +17,7 @@ from nodes.api.documentation import listed, success
 from nodes.api.middleware.caller import caller_of, driver_of, identity_of
 from nodes.api.operations import DRIVERS, OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
-from nodes.api.request_handler import RequestHandler
+from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import linked
 from nodes.billing.cdr_export import CdrFormat
 from nodes.billing.corrections import Assignment
@@ -49,7 +50,9 @@ from nodes.domain.billing.bill import BILL_ID_PATTERN, BillQuery, Correction
 from nodes.domain.billing.charges import ChargeQuery
 from nodes.domain.ids import owner_of
 from nodes.domain.stations.station import canonical_tag
+from nodes.errors import PeerUnreachable
 from nodes.responses.answer import Answer
+from nodes.responses.problems import error_answer
 from nodes.stations.routes.stations import StationPath
 
 BillPath = Annotated[str, Path(alias="id", pattern=BILL_ID_PATTERN, examples=["server1.b1"])]
@@ -161,6 +164,19 @@ async def _list(handler: RequestHandler, billing: Billing, http: HttpRequest, as
     return StreamingResponse(file(), 200, {"Content-Disposition": f'attachment; filename="{name}"'}, media_type)
 
 
+def _totals_file(http: HttpRequest, asked: TotalsParameters, response: Response) -> Response:
+    """Return totals as CSV. Incomplete totals are an error, because a file can't tell payroll that it lacks something."""
+    totals = orjson.loads(response.body)
+    if totals["missing"]:
+        missing = totals["missing"][0]
+        return respond(error_answer(PeerUnreachable(missing["node"], "the totals would lack its bills")))
+    if totals["has_more"]:
+        raise invalid("query", "format", "there are too many rows for one file; narrow the filters", asked.format)
+    content = _csv_format(http, asked).totals(asked.by, totals["items"])
+    headers = {"Content-Disposition": f'attachment; filename="totals-by-{asked.by}.csv"'}
+    return Response(content, headers=headers, media_type="text/csv")
+
+
 def _chosen(asked: Filters | FiguresParameters, concerned: list[str]) -> list[str]:
     """Return the node that a request names, or else those of the ``concerned`` that it doesn't leave out."""
     if asked.node is not None:
@@ -200,6 +216,10 @@ def export_format(http: HttpRequest, asked: ExportParameters) -> CsvFormat | Cdr
     """Return the form of the file that is asked for."""
     if asked.format != "csv":
         return _cdr_format(asked)
+    return _csv_format(http, asked)
+
+
+def _csv_format(http: HttpRequest, asked: ExportParameters | TotalsParameters) -> CsvFormat:
     accepted = _LANGUAGE.match(http.headers.get("accept-language", ""))
     language = asked.language or ("en" if accepted is None else accepted[0])
     return CsvFormat(language, UTC if asked.time_zone == "UTC" else ZoneInfo(asked.time_zone))
@@ -232,10 +252,15 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
         page = partial(billing.charges.page, query, node_ids, caller, asked.cursor)
         return linked(await handler.answer_of_nodes(http, node_ids, page), http)
 
-    @api.get("/totals", "listTotals", "Add up bills per driver or point", OPERATORS, SubtotalList)
+    totals = success(SubtotalList, point=False)
+    totals[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
+
+    @api.get("/totals", "listTotals", "Add up bills per driver or point", OPERATORS, totals)
     async def list_totals(http: HttpRequest, asked: Annotated[TotalsParameters, Query()]) -> Response:
         """Of all nodes that the token is for, by the end of the charges. Each currency has a row of its own. Charges
         without a bill don't count. At most 2,000 rows are returned: narrow the filters if `has_more` is true.
+
+        `format=csv` returns the same rows as a file. It fails if a node doesn't respond, or if there are more rows.
         """
         bills = filtered(handler, http, asked, is_by_end=True)
         caller = caller_of(http)
@@ -251,7 +276,10 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
             caller,
             billing.at_partners,
         )
-        return await handler.answer_of_nodes(http, node_ids, read)
+        response = await handler.answer_of_nodes(http, node_ids, read)
+        return (
+            _totals_file(http, asked, response) if asked.format == "csv" and response.status_code == 200 else response
+        )
 
     @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer)
     async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> Response:

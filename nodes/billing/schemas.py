@@ -126,15 +126,20 @@ class Filters(BaseModel):
     totals: bool = True
 
 
+_SpreadsheetLanguage = Annotated[
+    str | None,
+    Field(
+        pattern=r"^[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}$",
+        description="of the spreadsheet, such as `pt-BR`; default: `Accept-Language`",
+    ),
+]
+
+
 class ExportParameters(CdrParameters):
     """The form of several bills."""
 
     format: Literal["json", "ocpi", "csv"] = "json"
-    language: str | None = Field(
-        default=None,
-        pattern=r"^[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}$",
-        description="of the spreadsheet, such as `pt-BR`; default: `Accept-Language`",
-    )
+    language: _SpreadsheetLanguage = None
     time_zone: TimeZone = Field(default="UTC", description="of the times in CSV")
 
 
@@ -237,6 +242,9 @@ class TotalsParameters(Filters):
     """Which bills to add up, and by what. `limit` and `totals` have no effect."""
 
     by: Literal["driver", "point"] = "driver"
+    format: Literal["json", "csv"] = "json"
+    language: _SpreadsheetLanguage = None
+    time_zone: TimeZone = Field(default="UTC", description="accepted as for bills; totals have no times")
 
 
 class SubtotalAnswer(AnswerModel):
@@ -247,6 +255,7 @@ class SubtotalAnswer(AnswerModel):
     charges: int = Field(description="bills in force")
     energy_wh: int
     incl_minor: int
+    staff_number: str = Field(default="", description="only with `by=driver`; empty: the driver has none")
 
 
 class SubtotalList(AnswerModel):

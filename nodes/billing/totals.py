@@ -10,7 +10,7 @@ from pydantic import TypeAdapter
 from nodes.actors.node_actor import NodeActor
 from nodes.billing import queries
 from nodes.billing.other_items import OtherItems
-from nodes.cluster.fan_out import FanOut, Question, api_get
+from nodes.cluster.fan_out import FanOut, Json, Question, api_get
 from nodes.domain.billing.bill import BillQuery
 from nodes.ports import Store
 from nodes.requests.principal import Caller
@@ -38,7 +38,16 @@ async def read_totals(
 
     Each node gives its first rows in the order of their ids. So the rows that are returned are exact even if there are
     more. The largest rows of each node would not add up to the largest of all.
+
+    A driver's staff number is that of this node's contact, or else that of a node that has bills of the driver.
     """
+    staff_numbers = await store.read_long(queries.staff_numbers) if by == "driver" else {}
+
+    def read_part(_node_id: str, body: Json) -> tuple[list[queries.Subtotal], bool]:
+        for item in body["items"]:
+            if staff_number := item.pop("staff_number", None):
+                staff_numbers.setdefault(item["id"], str(staff_number))
+        return _ROWS.validate_python(body["items"]), body["has_more"]
 
     async def own() -> tuple[list[queries.Subtotal], bool]:
         with node_actor.count_request():
@@ -53,7 +62,7 @@ async def read_totals(
         caller,
         own,
         call,
-        lambda _, body: (_ROWS.validate_python(body["items"]), body["has_more"]),
+        read_part,
         is_slow=True,
         driver_id=query.driver_id,
     )
@@ -64,5 +73,8 @@ async def read_totals(
         queries.Subtotal(*key, *map(sum, zip(*(row[2:] for row in same), strict=True)))._asdict()
         for key, same in groupby(rows, _KEY)
     ]
+    if by == "driver":
+        for item in items:
+            item["staff_number"] = staff_numbers.get(item["id"], "")
     has_more = len(items) > MAX_TOTALS or any(is_cut for _, is_cut in parts)
     return gathered.answer({"items": items[:MAX_TOTALS], "has_more": has_more})

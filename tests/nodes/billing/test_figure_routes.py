@@ -157,12 +157,27 @@ async def test_totals_add_up_nodes_and_corrections_but_no_currencies(
         body = (await first.get("/v1/totals", params=query)).body
         return [tuple(row.values()) for row in body["items"]], body["has_more"]
 
-    of_drivers = [("ana", "BRL", 2, 3_000, 500), ("ana", "EUR", 1, 3_000, 90), ("rui", "BRL", 1, 4_000, 800)]
+    await first.send("PATCH", "/v1/contacts/ana", {"staff_number": "1041"})
+    await first.send("PATCH", "/v1/contacts/rui?node=server2", {"staff_number": "=A1"})
+    of_drivers = [
+        ("ana", "BRL", 2, 3_000, 500, "1041"),
+        ("ana", "EUR", 1, 3_000, 90, "1041"),
+        ("rui", "BRL", 1, 4_000, 800, "=A1"),
+    ]
+    assert (await first.get("/v1/totals?format=csv&language=pt-BR")).body.splitlines() == [
+        "\ufeffmotorista;matrícula;recargas;energia_kwh;moeda;total",
+        "ana;1041;2;3,000;BRL;5,00",
+        "ana;1041;1;3,000;EUR;0,90",
+        "rui;'=A1;1;4,000;BRL;8,00",
+    ]
+    assert "server2.euro,1,3.000,EUR,0.90" in (await first.get("/v1/totals?format=csv&by=point")).body
     assert await totals() == (of_drivers, False)
     assert await totals(by="point", driver_id="rui") == ([("server2.centro-01", "BRL", 1, 4_000, 800)], False)
     assert await totals(from_ms=wrong["ended_ms"] + 1) == ([], False)
     for most in (1, 2):  # the rows that remain are still complete
         monkeypatch.setattr("nodes.billing.totals.MAX_TOTALS", most)
         assert await totals() == (of_drivers[:most], True)
+        assert (await first.get("/v1/totals?format=csv")).status == 422
     await of_second.aclose()
+    assert (await first.get("/v1/totals?format=csv")).status == 503
     assert [each["node"] for each in (await first.get("/v1/totals")).body["missing"]] == ["server2"]
