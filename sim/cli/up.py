@@ -12,9 +12,14 @@ if TYPE_CHECKING:
     from sim.charger.background import StationPlan
     from sim.fleet.city import City
 
+_EMPTY_MARK = "no-samples"
+"""A file in the data folder. It keeps a later start without ``--empty`` from adding samples to the user's own data."""
+
 
 def up(
-    nodes: Annotated[int, typer.Option(min=1, max=20, help="Number of nodes.")] = 3,
+    nodes: Annotated[
+        int | None, typer.Option(min=1, max=20, help="Number of nodes. Default: 3, or 1 if empty.")
+    ] = None,
     points_per_node: Annotated[int, typer.Option(min=1, max=1_000, help="Charging points of each node.")] = 20,
     port: Annotated[
         int, typer.Option(min=1, max=65_000, help="Port of the first node; the others use the next ones.")
@@ -37,13 +42,25 @@ def up(
             help="Begin a new data folder with a week of charges and bills. Default: unless --no-stations.",
         ),
     ] = None,
+    empty: Annotated[
+        bool,
+        typer.Option(
+            "--empty", help="Begin a new data folder without sample points, drivers or charges. Later starts add none."
+        ),
+    ] = False,
 ) -> None:
     """Start a broker and nodes on this machine, print their addresses, and keep them running until Ctrl-C."""
     with foreseen(json=json):
         try:
-            city = _city(nodes, points_per_node)
             # A checkout has points files there. A WAL file that was left behind would be applied to a new database.
             is_new = not data.is_file() and not any(data.glob("*.db*"))
+            if empty or (data / _EMPTY_MARK).exists():
+                if history:
+                    raise CommandError("--history needs the sample company, which an empty network doesn't have")
+                _mark_as_empty(data, is_new=is_new)
+                asyncio.run(_up(_empty_city(nodes or 1), port, data, json=json, has_stations=False))
+                return
+            city = _city(nodes or 3, points_per_node)
             if is_new and (stations if history is None else history):
                 _write_history(city, data, json=json, has_stations=stations)
             elif history:
@@ -51,6 +68,23 @@ def up(
             asyncio.run(_up(city, port, data, json=json, has_stations=stations))
         except KeyboardInterrupt:
             raise CommandError("interrupted before the network was up") from None
+
+
+def _mark_as_empty(data: Path, *, is_new: bool) -> None:
+    mark = data / _EMPTY_MARK
+    if data.is_file() or not (is_new or mark.exists()):
+        raise CommandError(f"{data} isn't a new folder, so it can't start empty; name another folder with --data")
+    data.mkdir(parents=True, exist_ok=True)
+    mark.touch()
+
+
+def _empty_city(nodes: int) -> "City":
+    from sim.fleet.city import City
+    from sim.scenario.schema import Network
+
+    network = Network(nodes=nodes, points_per_node=1)
+    files = {node_id: {"points": list[object]()} for node_id in network.node_ids}
+    return City(network.node_ids, network.area, [], files, zipf_s=1.0)
 
 
 def _city(nodes: int, points_per_node: int) -> "City":
@@ -109,10 +143,10 @@ async def _run_network(
     try:
         await world.wait_until_ready()
         await _make_partners(world.urls)
-        if prints_mail:
+        if prints_mail and city.points:
             await give_addresses(world.urls.values())
         with stop_signals() as stop:
-            _say_where(world.urls, json=json, has_stations=has_stations)
+            _say_where(world.urls, json=json, has_stations=has_stations, is_empty=not city.points)
             if has_stations:
                 charging = asyncio.create_task(_charge(city, world.urls, json=json))
             stopping = asyncio.ensure_future(stop.wait())
@@ -157,14 +191,17 @@ async def _charge(city: "City", urls: dict[str, str], *, json: bool) -> None:
     await charge_in_background(_stations(city, urls), tell)
 
 
-def _say_where(urls: dict[str, str], *, json: bool, has_stations: bool) -> None:
+def _say_where(urls: dict[str, str], *, json: bool, has_stations: bool, is_empty: bool) -> None:
     if json:
         say(event="ready", urls=urls)
         return
     for node_id, url in urls.items():
         console().print(f"{node_id}: {url}/ui/ (web client), {url}/docs (API)")
     first = next(iter(urls.values()))
-    console().print(f"\nthe network is up; try: curl '{first}/v1/points?available=true&limit=3'")
+    if is_empty:
+        console().print(f"\nthe network is up; add your points and drivers: {first}/ui/#/operator")
+    else:
+        console().print(f"\nthe network is up; try: curl '{first}/v1/points?available=true&limit=3'")
     if has_stations:
         console().print(f"drivers begin to charge; see what ana pays: {first}/ui/#/mine (enter the name ana)")
         console().print(f"see the company's day: {first}/ui/#/operator")

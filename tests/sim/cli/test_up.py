@@ -195,3 +195,24 @@ def test_a_port_that_is_taken_is_said(tmp_path: Path) -> None:
     assert str(port) in said.err
     assert [event["error"] for event in said.events] == ["ChildError"]
     assert running(children) == []
+
+
+def test_an_empty_network_has_no_samples_and_gets_none_at_a_later_start(tmp_path: Path) -> None:
+    port = free_ports(1)
+    for options in (["--empty"], []):
+        with command(tmp_path, "up", "--port", str(port), *options) as started:
+            started.wait_for_line("Ctrl-C stops everything")
+            for name in ("points", "drivers", "tariffs", "bills"):
+                assert json.loads(get(f"http://127.0.0.1:{port}/v1/{name}")[1])["items"] == []
+            started.process.send_signal(signal.SIGINT)
+            said = started.end()
+        assert (said.code, said.err) == (0, "")
+
+
+def test_a_folder_with_samples_does_not_start_empty(tmp_path: Path) -> None:
+    (tmp_path / "data").mkdir()
+    (tmp_path / "data" / "server1.db").touch()
+    with command(tmp_path, "up", "--empty") as started:
+        said = started.end()
+    assert said.code != 0
+    assert "isn't a new folder" in said.err
