@@ -63,6 +63,18 @@ class InvitationUsed(Forbidden):
     """Another device has used the invitation."""
 
 
+class NoMailServer(RequestError):
+    """A mail is asked for, but the node was started without a mail server."""
+
+
+class NoMailAddress(RequestError):
+    """A mail is asked for, but the driver's contact has no address."""
+
+
+class MailFailed(RequestError):
+    """The mail server has not accepted a mail that a caller waits for."""
+
+
 class RecordChanged(Forbidden):
     """A record isn't the version that the caller wants to replace."""
 

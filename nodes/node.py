@@ -113,6 +113,7 @@ class Node(Core):
         ``key_limits``: of a node with keys; they tell which peers are other companies'.
         ``mailer`` sends mail to drivers; None: they get none.
         ``web`` reaches outside parties; None: it can't. They reach this node at ``public_url``; None: at ``url``.
+        Links in mails lead to that address, too.
         """
         super().__init__(
             config,
@@ -145,7 +146,7 @@ class Node(Core):
         history.eraser.on_erasing.add(self.waiting.forget)
         self.partners = add(PartnersFeature(self, tariffs, directory, trips, drivers, stations, billing, history))
         self.ocpi = add(OcpiFeature(self, tariffs, stations, self.partners, web, public_url or url))
-        self.mail = add(MailFeature(self, drivers, power, history, mailer))
+        self.mail = add(MailFeature(self, drivers, sites, power, history, mailer, public_url or url))
         self.alerts = add(AlertsFeature(self, stations, power, billing, history))
 
         self.dispatcher.check_routes()

@@ -1,4 +1,4 @@
-"""Drivers' contacts, and which mails follow from the state of a point."""
+"""Drivers' contacts, and which mails follow from the state of a point or from the end of a booking."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -7,9 +7,11 @@ from typing import Annotated, Literal, NamedTuple
 
 from nodes.domain.billing.usage import SHORTEST_IDLE_MS, full_since_ms
 from nodes.domain.fields import IN_MEMORY, Layout, Millis
-from nodes.domain.point import Point, StationState
+from nodes.domain.ids import point_of
+from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
+from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 
 Language = Literal["en", "pt"]
 _LABELS = r"[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+"
@@ -21,6 +23,20 @@ ADDRESS_CHARS_MAX = 254
 STAFF_NUMBER_CHARS_MAX = 40
 """Long enough for a UUID."""
 _IDLE_FEE_NOTICE_MS = 600_000
+GATHER_MS = 2_000
+"""How long bad news waits. In this time another point may take a booking over, and the rest of a series may follow."""
+NEWS_AGE_MS_MAX = 3 * 86_400_000
+"""How long after its end a booking can cause a mail. The rows of sent mails must be kept for longer than this."""
+_LATE_NEWS_MS = 3_600_000
+"""How long the end of a booking is still worth a mail if the booked time is over."""
+_OUT_OF_SERVICE_NOTICE_MS = 3 * 86_400_000
+"""How long before a reservation its driver is warned of a broken point. Until then the point may be repaired."""
+_ARRIVAL_NOTICE_MS = 600_000
+"""How long before a reservation a car that overstays, or a station that is offline, causes a mail."""
+_STATION_GRACE_MS = 120_000
+"""How long a station may be offline or unavailable without a mail, as it is while it restarts."""
+_UNPLUG_GRACE_MS = 30_000
+"""How long a car may stay plugged in after its session without a mail."""
 
 
 class MailKind(StrEnum):
@@ -30,6 +46,22 @@ class MailKind(StrEnum):
     NO_SHOW = "no-show"
     FULL = "full"
     IDLE_FEE = "idle-fee"
+    CANCELLED = "cancelled"
+    MOVED = "moved"
+    LOST = "lost"
+    POINT_DOWN = "point-down"
+    EXPIRED = "expired"
+    OVERSTAY = "overstay"
+    BLOCKED = "blocked"
+
+
+KINDS_BY_REASON = {
+    "operator": MailKind.CANCELLED,
+    "point-retired": MailKind.LOST,
+    "point-unavailable": MailKind.LOST,
+    "site-deleted": MailKind.LOST,
+}
+"""The reasons for which a driver is told that a reservation or a waiting entry was cancelled."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -65,30 +97,87 @@ class SentMail:
 
 
 class Mail(NamedTuple):
-    """A mail that is true from ``due_ms`` on, unless its point changes."""
+    """A mail that is true from ``due_ms`` on, unless its booking or its point changes."""
 
     kind: MailKind
-    booking: Reservation | Session
+    booking: Reservation | Session | WaitingEntry
     due_ms: int
 
     @property
+    def topic(self) -> str:
+        """What the mail says. That is its kind, except that a driver who has lost a point may still wait for another."""
+        is_waiting = isinstance(self.booking, WaitingEntry) and self.booking.status is EntryStatus.WAITING
+        return "first-in-line" if is_waiting else self.kind.value
+
+    @property
     def key(self) -> str:
-        """The same whenever this kind of mail is about this booking."""
-        return f"{self.booking.id}/{self.kind}"
+        """The same whenever a mail has this topic and this booking."""
+        return f"{self.booking.id}/{self.topic}"
+
+
+def news_of(booking: Reservation | WaitingEntry, now_ms: int) -> Mail | None:
+    """Return the mail about a booking that has ended against its driver's will, or about an entry that seeks another point.
+
+    A reservation that an entry replaces must not be passed, because that entry has the news.
+    """
+    if isinstance(booking, WaitingEntry) and booking.status is EntryStatus.WAITING:
+        return None if booking.replaces is None else Mail(MailKind.LOST, booking, booking.created_ms + GATHER_MS)
+    kind = MailKind.EXPIRED if booking.status is EntryStatus.EXPIRED else KINDS_BY_REASON.get(booking.reason or "")
+    ended_ms = (booking.ended_ms if isinstance(booking, WaitingEntry) else booking.released_ms) or 0
+    is_of_interest = now_ms < max(booking.end_ms or 0, ended_ms + _LATE_NEWS_MS)
+    return Mail(kind, booking, ended_ms + GATHER_MS) if kind is not None and is_of_interest else None
 
 
 def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
     """Yield the mails about a point that are due or still to come, whether or not they have been sent."""
     for reservation in point.reservations.values():
-        if reservation.entry_id is not None and reservation.status is ReservationStatus.RESERVED:
+        if reservation.status is not ReservationStatus.RESERVED:
+            continue
+        if reservation.replaces is not None:
+            yield Mail(MailKind.MOVED, reservation, reservation.created_ms + GATHER_MS)
+        elif reservation.entry_id is not None:
             yield Mail(MailKind.BOOKED, reservation, now_ms)
-    first = point.first()  # windows are disjoint, so no later one starts before this one has ended
-    release_ms = None if first is None else point.unused_until_ms(first)
-    is_usable = point.out_of_service is None and point.station_state in (None, StationState.OCCUPIED)
-    if first and release_ms is not None and now_ms < release_ms and is_usable and not point.has_charged_nearby(first):
-        yield Mail(MailKind.NO_SHOW, first, (first.start_ms + release_ms) // 2)
+        if not point.is_working and not reservation.is_any_point:
+            yield Mail(MailKind.POINT_DOWN, reservation, _point_down_ms(point, reservation))
+    yield from _mails_of_next_reservation(point, now_ms)
+    if (overstaying := point.overstaying_session) is not None:
+        yield from _mails_of_overstay(point, overstaying)
     if (session := point.session or point.ended_session) is not None:
         yield from _mails_of_session(session, now_ms)
+
+
+def _point_down_ms(point: Point, reservation: Reservation) -> int:
+    """Return when a driver is warned that the point which they have named doesn't work."""
+    if point.out_of_service is not None:
+        return reservation.start_ms - _OUT_OF_SERVICE_NOTICE_MS
+    down_since_ms = max(point.station_changed_ms, point.restored_ms)
+    return max(reservation.start_ms - _ARRIVAL_NOTICE_MS, down_since_ms + _STATION_GRACE_MS)
+
+
+def _mails_of_next_reservation(point: Point, now_ms: int) -> Iterator[Mail]:
+    """Yield the reminder to start charging or, if another driver's car prevents that, the mail that says so."""
+    first = point.first()  # windows are disjoint, so no later one starts before this one has ended
+    release_ms = None if first is None else point.unused_until_ms(first)
+    if first is None or release_ms is None or now_ms >= release_ms:
+        return
+    if not point.is_working or point.has_charged_nearby(first):
+        return
+    overstaying = point.overstaying_session
+    if overstaying is None or overstaying.driver_id == first.driver_id:
+        yield Mail(MailKind.NO_SHOW, first, (first.start_ms + release_ms) // 2)
+    elif not first.is_any_point:
+        yield Mail(MailKind.BLOCKED, first, max(first.start_ms, (overstaying.ended_ms or 0) + _UNPLUG_GRACE_MS))
+
+
+def _mails_of_overstay(point: Point, session: Session) -> Iterator[Mail]:
+    """Yield the request to unplug, if another driver has reserved the point, or had reserved it and now waits."""
+    bookings: list[Reservation | WaitingEntry | None] = [point.first()]
+    waiting = point.line.waiting_for(point.spec.site_id)
+    bookings += (entry for entry in waiting if entry.replaces is not None and point_of(entry.replaces) == point.id)
+    starts_ms = [booking.start_ms or 0 for booking in bookings if booking and booking.driver_id != session.driver_id]
+    if starts_ms:
+        unplugged_by_ms = (session.ended_ms or 0) + _UNPLUG_GRACE_MS
+        yield Mail(MailKind.OVERSTAY, session, max(min(starts_ms) - _ARRIVAL_NOTICE_MS, unplugged_by_ms))
 
 
 def _mails_of_session(session: Session, now_ms: int) -> Iterator[Mail]:

@@ -9,6 +9,7 @@ import asyncio
 from collections import Counter
 from collections.abc import Iterable
 from dataclasses import replace
+from typing import Protocol
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import NodeView, View
@@ -22,11 +23,11 @@ from nodes.domain.commands import (
     ReserveNow,
     StartReservation,
 )
-from nodes.domain.drivers import LEEWAY_MS, NOTICES_AT_ONCE, DriverNotice
+from nodes.domain.drivers import LEEWAY_MS, NOTICES_AT_ONCE, DriverNotice, Invitation
 from nodes.domain.history.erasure import name_digest
 from nodes.domain.stations.station import Card
 from nodes.drivers import queries
-from nodes.errors import DriverBlocked, NodeBusy, Unauthenticated
+from nodes.errors import DriverBlocked, NodeBusy, NoMailServer, Unauthenticated
 from nodes.ports import Clock
 from nodes.requests.principal import Principal, Role
 from nodes.requests.request import Ask, CallApi, PlanTrip, Request, ReserveWeekly
@@ -60,6 +61,20 @@ def device_subject(invitation_id: str) -> str:
     return f"device:{invitation_id}"
 
 
+class InvitationMailer(Protocol):
+    """Mails an invitation to one driver."""
+
+    page_url: str
+    """The web client's public address."""
+
+    async def send(self, invitation: Invitation, url: str) -> None:
+        """Send the link. Raises ``MailFailed``."""
+
+
+def _without_mail_server(_driver_id: str) -> InvitationMailer:
+    raise NoMailServer("this node sends no mail; start it with --mail-url, or pass the link on yourself")
+
+
 class Blocks:
     """The notices that count at this node: in memory, and durable before anybody is told."""
 
@@ -71,6 +86,8 @@ class Blocks:
         """Called when somebody has been blocked or unblocked."""
         self.cards: Hook[[], Iterable[Card]] = Hook(tuple)
         """Returns the cards at this node. Their holders count as its drivers."""
+        self.invitation_mailer: Hook[[str], InvitationMailer] = Hook(_without_mail_server)
+        """Returns the mailer for a driver. Raises ``NoMailServer`` or ``NoMailAddress``."""
         self.erasing: set[str] = set()
         """Hashes of the names that this node is erasing. They are blocked meanwhile."""
         self._node_actor = node_actor

@@ -46,6 +46,7 @@ class InvitationBody(Body):
         None,
         description="the web client's address, as the driver reaches it; default: `/ui/` of the node that is asked",
     )
+    mail: bool = Field(False, description="true: also mail the link; `page_url` then defaults to the public address")
 
 
 class InvitationAnswer(DeviceAnswer):

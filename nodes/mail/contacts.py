@@ -6,8 +6,8 @@ from typing import Any
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.history.erasure import Person
 from nodes.domain.ids import point_of
-from nodes.domain.mail import Contact, Mail, SentMail
-from nodes.domain.reservation import Reservation
+from nodes.domain.mail import NEWS_AGE_MS_MAX, Contact, Mail, SentMail
+from nodes.domain.session import Session
 from nodes.mail import queries
 from nodes.ports import Clock
 
@@ -18,6 +18,8 @@ _EARLY_MAILS_PER_HOUR_MAX = 5
 """For reservations that begin in more than an hour. So the days of a holiday leave room for today's mail."""
 _KEPT_MS = 7 * 24 * _HOUR_MS
 """How long a mail's row is kept at least, for operators who are asked about it."""
+_FIRST_START = "first-start"
+"""The id of a row without a driver, whose time is the node's first start with mail about ended bookings."""
 
 
 class Contacts:
@@ -58,23 +60,40 @@ class Contacts:
         sent_mails = self._sent.get(contact.id, {})
         if mail.key in sent_mails:
             return None
-        times_ms = sorted(sent.sent_ms for sent in sent_mails.values())
-        urgent_ms = mail.booking.start_ms - _HOUR_MS if isinstance(mail.booking, Reservation) else 0
+        # A mail that lists several bookings has a row for each, all with the same time and topic.
+        letters = {(sent.sent_ms, sent.id.rpartition("/")[2]) for sent in sent_mails.values()}
+        times_ms = sorted(sent_ms for sent_ms, _ in letters)
+        urgent_ms = 0 if isinstance(mail.booking, Session) else (mail.booking.start_ms or 0) - _HOUR_MS
         if_urgent_ms = max(urgent_ms, _room_from_ms(times_ms, _MAILS_PER_HOUR_MAX))
         return min(if_urgent_ms, _room_from_ms(times_ms, _EARLY_MAILS_PER_HOUR_MAX))
 
-    def record(self, mail: Mail, driver_id: str, *, is_refused: bool) -> None:
-        """Note that a mail needs no further attempt. Deletes the driver's old rows, so the table doesn't grow."""
+    def news_since_ms(self) -> int:
+        """Return how far back an ended booking can cause a mail.
+
+        The first call records the time, so that neither an upgrade nor a new mail server sends old news.
+        """
+        now_ms = self._clock.now_ms()
+        rows = self._sent.setdefault("", {})
+        if _FIRST_START not in rows:
+            rows[_FIRST_START] = SentMail(
+                id=_FIRST_START, driver_id="", booking_id="", sent_ms=now_ms, is_refused=False
+            )
+            self._journal.register(rows[_FIRST_START])
+        return max(rows[_FIRST_START].sent_ms, now_ms - NEWS_AGE_MS_MAX)
+
+    def record(self, mails: list[Mail], driver_id: str, *, is_refused: bool) -> None:
+        """Note that the mails of one letter need no further attempt. Deletes the driver's old rows, so the table doesn't grow."""
         now_ms = self._clock.now_ms()
         sent_mails = self._sent.setdefault(driver_id, {})
         for old in list(sent_mails.values()):
             if now_ms - old.sent_ms > _KEPT_MS and not self._is_current(old.booking_id):
                 self._journal.register(replace(sent_mails.pop(old.id), is_deleted=True))
-        sent = SentMail(
-            id=mail.key, driver_id=driver_id, booking_id=mail.booking.id, sent_ms=now_ms, is_refused=is_refused
-        )
-        sent_mails[sent.id] = sent
-        self._journal.register(sent)
+        for mail in mails:
+            sent = SentMail(
+                id=mail.key, driver_id=driver_id, booking_id=mail.booking.id, sent_ms=now_ms, is_refused=is_refused
+            )
+            sent_mails[sent.id] = sent
+            self._journal.register(sent)
 
     def erase(self, person: Person) -> None:
         """Delete a driver's contact and mails, unless they are of a new driver with the same name."""
@@ -90,7 +109,7 @@ class Contacts:
         """Whether a booking may still cause mails."""
         point = self._node_actor.point(point_of(booking_id))
         if point is None:
-            return False
+            return booking_id in self._node_actor.line.entries
         session = point.session or point.ended_session
         return booking_id in point.reservations or (session is not None and session.id == booking_id)
 

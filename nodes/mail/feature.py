@@ -2,6 +2,7 @@
 
 import asyncio
 from collections.abc import Iterable
+from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from nodes.core import Core
@@ -11,8 +12,10 @@ from nodes.feature import Feature
 from nodes.history.feature import HistoryFeature
 from nodes.mail import queries
 from nodes.mail.contacts import Contacts
+from nodes.mail.invitations import InvitationSender
 from nodes.mail.sender import MailSender
 from nodes.ports import Mailer
+from nodes.sites.registry import SiteRegistry
 from nodes.sites.service import PowerControl
 from nodes.util.tasks import end
 
@@ -28,16 +31,28 @@ class MailFeature(Feature):
     loaders = (queries.load,)
 
     def __init__(
-        self, core: Core, blocks: Blocks, power: PowerControl, history: HistoryFeature, mailer: Mailer | None
+        self,
+        core: Core,
+        blocks: Blocks,
+        sites: SiteRegistry,
+        power: PowerControl,
+        history: HistoryFeature,
+        mailer: Mailer | None,
+        public_url: str,
     ) -> None:
+        """``public_url`` is the node's address in the links of mails."""
+        page_url = f"{public_url.rstrip('/')}/ui/"
         self.contacts = Contacts(core.actor, core.clock)
-        self.sender = None if mailer is None else MailSender(core, self.contacts, power, mailer)
+        self.sender = None if mailer is None else MailSender(core, self.contacts, sites, power, mailer, page_url)
         self._node_actor = core.actor
         self._blocks = blocks
         self._task: asyncio.Task[None] | None = None
+        if mailer is not None:
+            blocks.invitation_mailer.register(partial(InvitationSender, self.contacts, mailer, page_url))
         history.eraser.on_erasing.add(self._erase)
         if self.sender is not None:
             core.events.durable.add(self.sender.on_durable)
+            core.actor.journal.on_records.add(self.sender.on_records)
             core.condition_sources.append(self.sender.conditions)
 
     def change_contact(self, driver_id: str, **members: Any) -> None:
@@ -48,6 +63,7 @@ class MailFeature(Feature):
         if self.sender is not None:
             for reservation in self._node_actor.reservations_of(driver_id):
                 self.sender.review(reservation.point_id)
+            self.sender.on_records(self._node_actor.line.of_driver(driver_id))
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """See ``Feature.routers``."""

@@ -1,21 +1,29 @@
-"""Sends the mails that are due. There is no queue of texts: each attempt derives its mail from the point's present state."""
+"""Sends the mails that are due. There is no queue of texts: each attempt derives its mail from the present state."""
 
 import asyncio
 import logging
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from functools import partial
 from typing import NamedTuple
 
 from nodes.actors.timers import PointTimers
 from nodes.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.billing.usage import full_since_ms
-from nodes.domain.mail import Mail, MailKind, mails_of
+from nodes.domain.events import ReservationReleased
+from nodes.domain.ids import is_trip_id
+from nodes.domain.mail import GATHER_MS, KINDS_BY_REASON, Mail, MailKind, mails_of, news_of
 from nodes.domain.point import Point
+from nodes.domain.reservation import Reservation
+from nodes.domain.sites.site import Site
+from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.errors import StoreError
+from nodes.mail import queries
 from nodes.mail.contacts import Contacts
 from nodes.mail.texts import compose
 from nodes.ports import JournalEvent, Mailer, MailFailure
+from nodes.sites.registry import SiteRegistry
 from nodes.sites.safety import CLOCK_ERROR_MS
 from nodes.sites.service import PowerControl
 from nodes.util.backoff import backoff
@@ -24,6 +32,10 @@ _RETRY_S = (5.0, 60.0)
 """The first and the longest pause. Most mails are useful only for some minutes."""
 _FAILING_MS = 900_000
 """The alert opens when attempts have failed for this long, which outlasts greylisting and a server's restart."""
+_LISTED_KINDS = (MailKind.BOOKED, MailKind.MOVED, MailKind.POINT_DOWN)
+"""The kinds of a point's mails for which one letter lists the driver's reservations at all points."""
+_ALL_NEWS = "*"
+"""The subject that stands for the bad news of all drivers, which is looked for once after a start."""
 
 _log = logging.getLogger(__name__)
 
@@ -34,19 +46,27 @@ class _Retry(NamedTuple):
 
 
 class MailSender:
-    """One task that reviews a point after its durable events, and when its next mail is due. It sends one mail at a time."""
+    """One task that reviews subjects, and sends one letter at a time.
 
-    def __init__(self, core: Core, contacts: Contacts, power: PowerControl, mailer: Mailer) -> None:
+    A subject is the id of a point, or of a booking with bad news. It is reviewed after a change, and when its next mail is
+    due. A point's mails follow from memory. Ended bookings are only in the store, so their mails are read from there.
+    """
+
+    def __init__(
+        self, core: Core, contacts: Contacts, sites: SiteRegistry, power: PowerControl, mailer: Mailer, page_url: str
+    ) -> None:
         self.retries: dict[str, _Retry] = {}
         """By driver, so that one recipient's failures delay nobody else."""
         self._core = core
         self._clock = core.clock
         self._contacts = contacts
+        self._sites = sites
         self._power = power
         self._mailer = mailer
+        self._page_url = page_url
         self._timers = PointTimers(core.clock, self.review, burst=core.config.limits.alarms_burst)
         self._to_review: dict[str, None] = {}
-        """Ids of points, in order."""
+        """The subjects, in order."""
         self._wake = asyncio.Event()
         self._idle_causes: dict[str, tuple[int, bool]] = {}
         """By point: since when a car without a tariff is idle, and whether its site had paused it then."""
@@ -55,13 +75,23 @@ class MailSender:
         self._alert: Condition | None = None
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
-        """Review the points that have changed."""
+        """Review the points that have changed, and the reservations that have ended against their driver's will."""
         for event in events:
             self.review(event.point_id)
+            if isinstance(event.event, ReservationReleased) and event.event.reason in KINDS_BY_REASON:
+                self.review(event.event.reservation_id)
 
-    def review(self, point_id: str) -> None:
-        """Look for a point's mails soon."""
-        self._to_review[point_id] = None
+    def on_records(self, records: Sequence[object]) -> None:
+        """Review the waiting entries that have bad news for a driver with a contact."""
+        for record in records:
+            if not isinstance(record, WaitingEntry) or record.driver_id not in self._contacts.by_driver:
+                continue
+            if news_of(record, self._clock.now_ms()) is not None:
+                self.review(record.id)
+
+    def review(self, subject: str) -> None:
+        """Look for the mails about a point or a booking soon."""
+        self._to_review[subject] = None
         self._wake.set()
 
     def conditions(self, _now_ms: int) -> Iterator[Condition]:
@@ -73,6 +103,8 @@ class MailSender:
         """Send mails until this is cancelled, or the store fails."""
         for point in self._core.actor.points():
             self.review(point.id)
+        self._contacts.news_since_ms()
+        self.review(_ALL_NEWS)
         try:
             with suppress(StoreError):  # the node says why, and stops
                 while True:
@@ -82,36 +114,85 @@ class MailSender:
 
     async def _review_next(self) -> None:
         await self._wake.wait()
-        point_id = next(iter(self._to_review))
-        del self._to_review[point_id]
+        subject = next(iter(self._to_review))
+        del self._to_review[subject]
         if not self._to_review:
             self._wake.clear()
-        point = self._core.actor.point(point_id)  # None for a trip's event
         try:
-            if point is not None and (mail := self._due_mail(point)) is not None:
-                await self._send(point, mail)
-                self.review(point_id)
+            if (point := self._core.actor.point(subject)) is not None:
+                await self._send(subject, partial(self._due_at_point, point))
+            elif not is_trip_id(subject):
+                await self._review_news(subject)
         except StoreError:
             raise
         except Exception:  # noqa: BLE001 - one mail must not end all others
-            _log.exception("a mail about %s could not be made", point_id)
+            _log.exception("a mail about %s could not be made", subject)
         await self._clock.sleep_s(0)  # requests go first
 
-    def _due_mail(self, point: Point) -> Mail | None:
-        """Return a mail that may be sent now. If there is none, set the point's timer for the next."""
+    async def _review_news(self, subject: str) -> None:
+        """Send the bad news of the driver who has this booking. For ``_ALL_NEWS``, queue each booking with news."""
+        await self._core.actor.flushed()
+        booking_id = None if subject == _ALL_NEWS else subject
+        try:
+            bookings = await self._core.store.read_long(
+                queries.bookings_with_news, self._contacts.news_since_ms(), booking_id
+            )
+        except StoreError:  # a failed read doesn't stop the node
+            self._timers.set(subject, self._clock.now_ms() + round(1000 * _RETRY_S[0]))
+            return
+        if booking_id is not None:
+            await self._send(subject, partial(self._due_news, subject, bookings))
+            return
+        for booking in bookings:
+            self.review(booking.id)
+
+    def _due_news(self, subject: str, bookings: list[Reservation | WaitingEntry]) -> list[Mail]:
+        """Return the mails for the next letter about one driver's bad news."""
+        mails = []
+        for booking in bookings:
+            has_left_line = booking.status is EntryStatus.WAITING and booking.id not in self._core.actor.line.entries
+            if not has_left_line and (mail := news_of(booking, self._clock.now_ms())) is not None:
+                mails.append(mail)
+        due = self._first_due(subject, mails)
+        return [] if due is None else self._same_letter(due, mails)
+
+    def _due_at_point(self, point: Point) -> list[Mail]:
+        """Return the mails for the next letter about a point."""
         now_ms = self._clock.now_ms()
+        mails = (
+            mail
+            for mail in mails_of(point, now_ms)
+            if mail.kind is not MailKind.FULL or not self._was_paused_by_site(point, now_ms)
+        )
+        due = self._first_due(point.id, mails)
+        if due is None:
+            return []
+        if due.kind not in _LISTED_KINDS:
+            return [due]
+        point_ids = dict.fromkeys(held.point_id for held in self._core.actor.reservations_of(due.booking.driver_id))
+        points = filter(None, map(self._core.actor.point, point_ids))
+        return self._same_letter(due, (mail for held_point in points for mail in mails_of(held_point, now_ms)))
+
+    def _first_due(self, subject: str, mails: Iterable[Mail]) -> Mail | None:
+        """Return a mail that may be sent now. If there is none, set the subject's timer for the next."""
         times_ms = []
-        for mail in mails_of(point, now_ms):
+        for mail in mails:
             allowed_ms = self._contacts.allowed_from_ms(mail)
-            if allowed_ms is None or (mail.kind is MailKind.FULL and self._was_paused_by_site(point, now_ms)):
+            if allowed_ms is None:
                 continue
             retry = self.retries.get(mail.booking.driver_id, _Retry())
             at_ms = max(mail.due_ms, allowed_ms, retry.at_ms)
-            if at_ms <= now_ms:
+            if at_ms <= self._clock.now_ms():
                 return mail
             times_ms.append(at_ms)
-        self._timers.set(point.id, min(times_ms, default=None))
+        self._timers.set(subject, min(times_ms, default=None))
         return None
+
+    def _same_letter(self, due: Mail, mails: Iterable[Mail]) -> list[Mail]:
+        """Return the unsent mails that have the driver and the topic of a due mail, and are due by now or in a moment."""
+        soon_ms = self._clock.now_ms() + GATHER_MS
+        alike = (mail for mail in mails if (mail.booking.driver_id, mail.topic) == (due.booking.driver_id, due.topic))
+        return [mail for mail in alike if mail.due_ms <= soon_ms and self._contacts.allowed_from_ms(mail) is not None]
 
     def _was_paused_by_site(self, point: Point, now_ms: int) -> bool:
         """Whether a car became idle under a limit that is too low to charge. Under a tariff, ``full_since_ms`` knows that.
@@ -130,32 +211,46 @@ class MailSender:
             self._idle_causes[point.id] = since_ms, is_too_low and is_wanted
         return self._idle_causes[point.id][1]
 
-    async def _send(self, point: Point, mail: Mail) -> None:
-        # 1. What the mail follows from must be on disk, and must still hold after that wait.
-        await self._core.actor.flushed()
-        still_due = self._due_mail(point)
-        if still_due is None or still_due.key != mail.key:
+    async def _send(self, subject: str, due_mails: Callable[[], list[Mail]]) -> None:
+        """Send one letter with the mails that are due, if there are any, and review the subject again."""
+        # What the mails follow from must be on disk, and must still hold after that wait.
+        durable_keys = {mail.key for mail in due_mails()}
+        if not durable_keys:
             return
+        await self._core.actor.flushed()
+        mails = [mail for mail in due_mails() if mail.key in durable_keys]
+        if mails:
+            await self._deliver(mails)
+        self.review(subject)
+
+    async def _deliver(self, mails: list[Mail]) -> None:
         if self._core.lease is not None and not self._core.lease.is_valid:
             await self._clock.sleep_s(_RETRY_S[0])
             return
 
-        # 2. Send it. Meanwhile the driver may be erased, or get another address.
-        contact = self._contacts.get(mail.booking.driver_id)
-        failure = await self._mailer.send(compose(mail, point, contact))
+        # While the letter is being sent, the driver may be erased, or get another address.
+        contact = self._contacts.get(mails[0].booking.driver_id)
+        letter = compose(mails, contact, self._place_of, self._page_url)
+        failure = await self._mailer.send(letter)
         if failure is not None and self._contacts.get(contact.id).email != contact.email:
             return
 
-        # 3. Note the outcome.
         if contact.id in self._contacts.by_driver:
-            self._note_for_driver(mail, contact.id, failure)
-        await self._note_for_server(mail, failure)
+            self._note_for_driver(mails, contact.id, failure)
+        await self._note_for_server(mails[0], failure)
 
-    def _note_for_driver(self, mail: Mail, driver_id: str, failure: MailFailure | None) -> None:
+    def _place_of(self, mail: Mail) -> Point | Site | None:
+        """Return the point of a mail's booking, or the site that an entry waits for. A deleted site is None."""
+        booking = mail.booking
+        if isinstance(booking, WaitingEntry) and booking.site_id is not None:
+            return self._sites.get(booking.site_id)
+        return self._core.actor.point(booking.point_id or "")
+
+    def _note_for_driver(self, mails: list[Mail], driver_id: str, failure: MailFailure | None) -> None:
         self._contacts.change(driver_id, last_error=None if failure is None else failure.text)
         failures = self.retries.pop(driver_id, _Retry()).failures
         if failure is None or failure.is_final:
-            self._contacts.record(mail, driver_id, is_refused=failure is not None)
+            self._contacts.record(mails, driver_id, is_refused=failure is not None)
         elif not failure.is_of_server:
             pause_ms = round(1000 * backoff(*_RETRY_S, failures))
             self.retries[driver_id] = _Retry(failures + 1, self._clock.now_ms() + pause_ms)

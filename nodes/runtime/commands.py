@@ -246,7 +246,7 @@ def node(
         typer.Option(
             envvar="RECARGA_PUBLIC_URL",
             metavar="URL",
-            help="Address at which outside parties reach this node over OCPI, if it isn't --url (docs/guides/ocpi.md).",
+            help="Address of this node in the links of mails, and for OCPI parties, if it isn't --url (docs/guides/ocpi.md).",
         ),
     ] = None,
     broker_cert: BrokerCert = None,

@@ -44,6 +44,7 @@ async def _invite(
     ] = None,
     new: _New = False,
     yes: Yes = False,
+    mail: Annotated[bool, typer.Option("--mail", help="Also mail the link to the driver's address.")] = False,
 ) -> None:
     """Print a link that signs one device in for 180 days; on a terminal also its QR code. It works once, within 7 days."""
     from nodes.clients.driver_api import Invitation
@@ -52,6 +53,8 @@ async def _invite(
     if any(each.id == name for each in drivers) and is_asked(yes):
         context.confirm(context.localizer("invite_known", name=plain(name)))
     body = {"driver_id": name, "is_new": True, "page_url": url}
+    if mail:
+        body["mail"] = True
     invitation = await context.network.read(Invitation, "POST", "/v1/invitations", body)
     if sys.stdout.isatty() and not context.json:
         import segno
@@ -67,7 +70,7 @@ async def _contact(
     mail_language: Annotated[str | None, typer.Option(metavar="en|pt", help="Language of the mail.")] = None,
     mute: Annotated[
         str | None,
-        typer.Option(metavar="KINDS", help="Which of booked,no-show,full,idle-fee aren't sent; '' for none."),
+        typer.Option(metavar="KINDS", help="Kinds that aren't sent, such as full,no-show; '' for none."),
     ] = None,
     new: _New = False,
     staff_number: Annotated[str | None, typer.Option(help="The employer's number for the driver; '' for none.")] = None,

@@ -8,7 +8,7 @@ from urllib.parse import quote
 import typer
 
 from nodes.clients.commands.command import CommandContext, ExitCode
-from nodes.clients.errors import BadInput
+from nodes.clients.errors import BadInput, Refused
 from nodes.clients.output import json_line, plain
 
 if TYPE_CHECKING:
@@ -54,6 +54,7 @@ async def import_drivers(
     invite: Annotated[bool, typer.Option("--invite", help="Print a link for each driver without a device.")] = False,
     url: Annotated[str | None, typer.Option(help="The web client's address in those links.")] = None,
     new: Annotated[bool, typer.Option("--new", help="Also names that differ only in case or accents.")] = False,
+    mail: Annotated[bool, typer.Option("--mail", help="Like --invite, but mail the links where possible.")] = False,
 ) -> None:
     """Add the addresses, cards and groups of a table to all nodes. If any row has an error, nothing is written."""
     from nodes.clients.driver_api import Driver
@@ -76,8 +77,8 @@ async def import_drivers(
         if not dry_run:
             await _write(network, additions)
         _report(context, additions, dry_run=dry_run)
-    if invite and not dry_run:
-        await _invite(context, drivers, known, url)
+    if (invite or mail) and not dry_run:
+        await _invite(context, drivers, known, url, mail=mail)
 
 
 def _read(file: Path) -> "DriverTable":
@@ -171,12 +172,21 @@ def _report(context: CommandContext, additions: _Additions, *, dry_run: bool) ->
 
 
 async def _invite(
-    context: CommandContext, drivers: list["PlannedDriver"], known: list["Driver"], url: str | None
+    context: CommandContext, drivers: list["PlannedDriver"], known: list["Driver"], url: str | None, *, mail: bool
 ) -> None:
+    """Invite the drivers who have no device. A link that can't be mailed is printed, so that nobody is left out."""
     from nodes.clients.driver_api import Invitation
 
     skipped = {driver.id for driver in known if driver.blocked or any(device.signed_in_ms for device in driver.devices)}
     for name in (driver.driver_id for driver in drivers if driver.driver_id not in skipped):
         body = {"driver_id": name, "is_new": True, "page_url": url}
+        if mail:
+            try:
+                invitation = await context.network.read(Invitation, "POST", "/v1/invitations", body | {"mail": True})
+            except Refused as error:
+                context.warn(plain(f"the link for {name} is not mailed: {error}"))
+            else:
+                context.print_object(invitation, f"{plain(name)}\tmailed")
+                continue
         invitation = await context.network.read(Invitation, "POST", "/v1/invitations", body)
         context.print_object(invitation, f"{plain(name)}\t{plain(invitation.url)}")

@@ -96,11 +96,16 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         OPERATORS,
         InvitationAnswer,
         "similar-name",
+        "no-mail-server",
+        "no-mail-address",
+        "mail-failed",
         "driver-blocked",
     )
     async def invite_driver(http: HttpRequest, body: InvitationBody, asked: AskedNode = None) -> Response:
         """The link can be used for 7 days. It signs one device in for 180 days, at the nodes that the operator's token is
         for. `similar-name` lists the known names as `similar`: send one of them, or `is_new`.
+
+        With `mail`, the response comes when the mail server has accepted the mail. After `mail-failed`, invite again.
         """
         caller = caller_of(http)
         page_url = body.page_url or _own_page(http)
@@ -115,13 +120,21 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
                     detail = f"there is a driver {similar[0]}; invite that one, or say that {body.driver_id} is new"
                     return problem(PROBLEM_TYPES["similar-name"], detail, similar=similar)
             by = None if caller is None else caller.principal
+            mailer = blocks.invitation_mailer(body.driver_id) if body.mail else None
             invitation, code = await invitations.create(body.driver_id, by, authority)
-            url = f"{page_url}#/invite/{code}"
+            if mailer is None:
+                url = f"{page_url}#/invite/{code}"
+            else:
+                url = f"{body.page_url or mailer.page_url}#/invite/{code}"
+                await mailer.send(invitation, url)
             nodes = None if by is None or by.nodes is None else sorted(by.nodes)
             link = {"driver_id": body.driver_id, "url": url, "qr": _qr_code(url), "nodes": nodes}
             return ok(device_json(node.id, invitation) | link)
 
-        forwarded = body.model_dump() | {"page_url": page_url}
+        forwarded = body.model_dump()
+        if not body.mail:
+            del forwarded["mail"]  # older nodes refuse the member
+            forwarded["page_url"] = page_url
         response = await handler.answer_at(http, asked or handler.callers_node(http), answer, forwarded)
         response.headers["Cache-Control"] = "no-store"
         return response

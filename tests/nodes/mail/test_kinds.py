@@ -32,9 +32,9 @@ def test_only_a_reservation_from_the_line_is_announced_and_only_once(tmp_path, m
         assert (letter.kind, letter.to, letter.subject) == (
             "booked",
             address,
-            "Centro is reserved for you: 2026-05-05 07:00",
+            "Centro is reserved for you: Tue 2026-05-05 07:00",
         )
-        assert "from 2026-05-05 07:00 to 2026-05-05 08:00" in letter.text
+        assert "from Tue 2026-05-05 07:00 to Tue 2026-05-05 08:00" in letter.text
         assert "costs nothing" in letter.text and "Time zone: UTC" in letter.text
 
     play(tmp_path, story)
@@ -49,7 +49,7 @@ def test_a_no_show_is_announced_halfway_with_local_times_and_its_fee(tmp_path, m
         assert mailer.kinds == []
         await asyncio.sleep(20)
         assert mailer.kinds == ["no-show"]
-        assert "até 04/05/2026 05:15" in mailer.letters[0].text and "BRL 5,00" in mailer.letters[0].text
+        assert "até seg. 04/05/2026 05:15" in mailer.letters[0].text and "BRL 5,00" in mailer.letters[0].text
 
     play(tmp_path, story)
 
@@ -73,7 +73,7 @@ def test_a_no_show_is_not_announced(tmp_path, mailer, reason):
             await garage.wait(60)
             await garage.ask(point_id, Meter(session["id"], 100))
         await asyncio.sleep(1_000)
-        assert mailer.attempts == []
+        assert mailer.kinds == (["point-down", "lost"] if reason == "faulty" else [])
 
     sites.play(tmp_path, story)
 

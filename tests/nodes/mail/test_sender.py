@@ -96,16 +96,17 @@ def test_a_mail_outlasts_a_restart_unless_it_is_no_longer_true(tmp_path, mailer,
 
 def test_mails_about_later_days_leave_half_of_the_hourly_limit_to_urgent_ones(tmp_path, mailer):
     async def story(place):
+        give_address(place)
         for number in range(6):
             await booked_from_line(place, in_h=24 + number)
-        give_address(place)
         await asyncio.sleep(10)
         assert len(mailer.letters) == 5
         for _ in range(6):
             await place.ask(Cancel(await booked_from_line(place, in_h=1)))
         assert len(mailer.letters) == 10
         await asyncio.sleep(3_620)
-        assert len(mailer.letters) == 11
+        assert len(mailer.letters) == 10  # the sixth day was listed in an urgent mail
+        assert sum("Tue 2026-05-05 12:00 to" in letter.text for letter in mailer.letters) == 1
 
     play(tmp_path, story)
 
@@ -266,8 +267,10 @@ def test_a_no_show_is_not_announced_while_the_station_is_offline(tmp_path, maile
         box = await place.box()
         await place.ask(ReserveNow("ana", 3_600))
         box.disconnect()
-        await asyncio.sleep(1_000)
+        await asyncio.sleep(100)
         assert mailer.attempts == []
+        await asyncio.sleep(900)
+        assert mailer.kinds == ["point-down", "lost"]
 
     virtual_site.play(tmp_path, story)
 
