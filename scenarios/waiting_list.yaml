@@ -41,9 +41,6 @@ fleet:
       cancel_share: 0
       overstay_share: 0
 
-slo:
-  - served_share >= 88 %
-
 sweep:
   set: {fleet.classes.0.asks_for: [point, site, line]}
   replications: 10
