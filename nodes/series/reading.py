@@ -22,6 +22,9 @@ from nodes.series.sources import table_of
 from nodes.series.times import MONDAY, Times
 from nodes.series.units import Unit, given_unit
 
+_PLAUSIBLE_PEAK_W = 10_000_000
+"""Few sites take or make more. A higher peak usually comes from a wrong unit."""
+
 
 class Columns(NamedTuple):
     """Indices of a table's columns."""
@@ -110,6 +113,8 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
         raise table.error(table.header_line, columns.value, "expected values at least every hour")
     if unit.is_energy:
         entries = _as_power(table, columns, entries)
+    if not is_price and (peak_w := max(entry.value for entry in entries)) > _PLAUSIBLE_PEAK_W:
+        notes.append(f"read as {unit.text}, its peak is {peak_w / 1000:,.0f} kW; check the unit")
     if times.typical_days:
         entries = _closed(table, columns, entries, times)
     local_zone = times.zone if times.has_local else None

@@ -377,12 +377,17 @@ class Recognition:
         self._fill("unit", best, doubt, ["kWh", "kW", "Wh", "W"], value)
 
     def _by_size(self, unit: str, value: int) -> str:
-        """Return W or Wh in place of kW or kWh if the numbers are whole, and would else be those of megawatts."""
+        """Return a smaller unit in place of kW or kWh if the numbers would else be those of megawatts."""
         numbers = self._numbers(value, self.rows[:_ROWS_COMPARED])
-        if only_rises(numbers):
+        is_register = only_rises(numbers)
+        if is_register:
             numbers = [after - before for before, after in pairwise(numbers)]
-        is_huge = max(numbers) > _UNSTATED_MAX[unit]
-        return unit.removeprefix("k") if is_huge and all(number % 1 == 0 for number in numbers) else unit
+        if max(numbers) <= _UNSTATED_MAX[unit]:
+            return unit
+        if all(number % 1 == 0 for number in numbers):
+            return unit.removeprefix("k")
+        # Meters count whole watt-hours, so large fractions are rather averages of watts.
+        return "W" if not is_register and max(numbers) > _UNSTATED_MAX["kW"] else unit
 
     def _price_unit(self, value: int, stated: Stated) -> None:
         if stated.unit is not None and not stated.doubt:

@@ -126,7 +126,7 @@ def _names_intervals(row: Row) -> bool:
 
 
 def _from_workbook(content: bytes, path: str, find_header: _FindHeader) -> Table:
-    table = parse_workbook(content, path, None, bool, "a workbook with one sheet")
+    table = parse_workbook(content, path, None, bool, "your spreadsheet program, by saving that sheet alone")
     rows = list(islice(replace(table, header=[], header_line=0).rows(), _FIRST_ROWS))
     header = find_header(rows) or Row(table.header_line, table.header)
     titles = tuple(row.cells for row in rows if row.line < header.line)

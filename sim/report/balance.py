@@ -121,7 +121,7 @@ def _battery_rows(site: SitePower, use: BatteryUse, bill: Bill) -> Iterator[list
     yield ["Energy that the battery lost", energy(site.battery_losses_wh)]
     if use.optimum_minor is not None:
         missed_minor = max(0.0, bill.total_minor - use.optimum_minor)
-        yield ["Further saving in this run, with perfect foresight", _cost(site, missed_minor)]
+        yield ["Further saving in this run, if the battery knew the future", _cost(site, missed_minor)]
 
 
 def _cost(site: SitePower, minor: float) -> str:
