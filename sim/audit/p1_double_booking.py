@@ -182,11 +182,13 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
 def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     """Return the line of the first request to cancel or move the reservation, or to start (and later end) a session.
 
-    At charging stations drivers do that without a request.
+    At charging stations drivers do that without a request. A relocation needs no request either; the journal's replay checks
+    its cause.
     """
-    if any(session.station_id is not None for session in audit_input.sessions_of[operation.told["id"]]):
-        return 0
     name = operation.told["id"]
+    is_relocated = name in audit_input.reservations and audit_input.reservations[name].reason == "relocated"
+    if is_relocated or any(session.station_id is not None for session in audit_input.sessions_of[name]):
+        return 0
     driver_id = operation.told["driver_id"]
     assert operation.point is not None
     callers = audit_input.callers

@@ -53,6 +53,7 @@ AGAINST_TERMS = {
     "no-show-blamed": "a no-show, although the point was out of service",
     "no-show-excused": "cancelled as unusable, although the point was in service",
     "not-from-line": "ended free of charge, although it was not booked from the line",
+    "relocated-needlessly": "relocated, although the point worked and no operator asked for it",
     "window-stretched": "extended by more than the terms allow",
     "moved-late": "moved or shortened when it could no longer be cancelled",
     "moved-too-far": "moved to a window that the terms don't allow",
@@ -319,6 +320,9 @@ def _wrong_release(state: PointState, event: Event, held: ReservationRow) -> str
             return "cancelled-late" if event.at_ms > state.cancel_until_ms(held) else None
         case "declined" | "not-taken":
             return "not-from-line" if held.entry_id is None else None
+        case "relocated":
+            has_cause = event.data.get("to_point_id") is not None or state.was_unusable_since(event.at_ms)
+            return None if has_cause else "relocated-needlessly"
         case "no-show":
             return "no-show-blamed" if state.was_out_since(held.start_ms) else None
         case "point-unavailable":
