@@ -19,7 +19,7 @@ import {
   statusText,
 } from "../core/dom.js";
 import { estimate, estimateText, showWhenKnown } from "../core/estimate.js";
-import { capital, moment, windowText, zoneName } from "../core/format.js";
+import { capital, duration, moment, windowText, zoneName } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { icon, warningNote } from "../core/icons.js";
 import { driver, driverInput, identity, onIdentity, setDriver } from "../core/identity.js";
@@ -36,6 +36,7 @@ import { allowedLength, lengthSelect } from "./length_select.js";
 import { needsFields } from "./needs_fields.js";
 import { moveButton } from "./request_buttons.js";
 import { repeatDialog } from "./series_dialogs.js";
+import { fullWindowsReader, pointsLike } from "./site_calendar.js";
 import { timeInput } from "./time_input.js";
 import { isAtHome, placeChoice, placeName, positionText, WAITABLE } from "./waiting.js";
 
@@ -51,11 +52,16 @@ export function bookingForm(point, { onTrip }) {
   let isOver = false; // the view has ended
   let calendarData = null; // as last read, for the time until `untilMs`
   let untilMs = 0;
+  let fullWindows = null; // of the site, on the shown day; null until they are read
+  let siteReads = 0;
+  const readFullWindows = fullWindowsReader();
   const zone = zoneOf(point);
   const calendar = dayCalendar({
     onPick: pick,
     onDay: () => {
+      fullWindows = null;
       showZone();
+      drawCalendar();
       readCalendar();
     },
     zone,
@@ -72,7 +78,7 @@ export function bookingForm(point, { onTrip }) {
   });
   const length = lengthSelect({
     id: "length",
-    onchange: () => draft.startMs !== null && pick(draft.startMs, draft.startMs + length.ms()),
+    onchange: () => (draft.startMs === null ? showOffer() : pick(draft.startMs, draft.startMs + length.ms())),
   });
   const name = driverInput("driver");
   const needs = needsFields("booking");
@@ -88,6 +94,7 @@ export function bookingForm(point, { onTrip }) {
     { class: "wide" },
   );
   const repeat = actionButton([icon("clock"), t("repeat.title")], askToRepeat, { class: "wide" });
+  const nextFree = actionButton("", askForNextFree, { class: "wide" });
   const choice = h(
     "fieldset",
     { class: "stack" },
@@ -102,6 +109,7 @@ export function bookingForm(point, { onTrip }) {
     needs.element,
     outcome,
     reserve,
+    nextFree,
     repeat,
     toTrip,
   );
@@ -126,8 +134,11 @@ export function bookingForm(point, { onTrip }) {
   function showPlace() {
     place.show();
     repeat.hidden = !isAtHome(point);
+    nextFree.hidden = !place.isAny();
     setChildren(outcome);
+    showOffer();
     drawCalendar();
+    readSiteCalendar();
   }
 
   function showZone() {
@@ -147,7 +158,7 @@ export function bookingForm(point, { onTrip }) {
     calendar.pick(startMs, endMs);
     length.show(startMs === null ? allowedLength(LENGTH_MS, point.terms) : endMs - startMs, point.terms);
     start.show(startMs, zone);
-    reserve.disabled = toTrip.disabled = startMs === null;
+    reserve.disabled = startMs === null;
     repeat.disabled = startMs === null;
     showOffer();
   }
@@ -155,7 +166,10 @@ export function bookingForm(point, { onTrip }) {
   /** Show what the chosen window will probably cost, or that the point is out of service. */
   function showOffer() {
     const { startMs, endMs } = draft;
-    choice.disabled = isOutOfService(point.status);
+    const candidates = place.isAny() ? [point, ...pointsLike(point)] : [point];
+    choice.disabled = candidates.every(({ status }) => isOutOfService(status));
+    toTrip.disabled = startMs === null || isOutOfService(point.status); // a trip names its points
+    setText(nextFree, t("booking.next_free", { span: duration(length.ms()) }));
     calendar.show({ isOut: choice.disabled });
     if (choice.disabled) return setText(summary, t("problem.point-unavailable"));
     if (startMs === null) return setText(summary, t("booking.pick"));
@@ -175,7 +189,18 @@ export function bookingForm(point, { onTrip }) {
     pick(beginMs, beginMs + length.ms());
   }
 
+  async function readSiteCalendar() {
+    if (!place.isAny()) return;
+    const read = ++siteReads;
+    const span = { from_ms: calendar.dayMs(), until_ms: midnight(calendar.dayMs(), 1, zone) };
+    const windows = await readFullWindows(point, span).catch(() => null);
+    if (read !== siteReads) return; // a later read has begun
+    fullWindows = windows;
+    drawCalendar();
+  }
+
   async function readCalendar() {
+    readSiteCalendar();
     const from = Math.max(midnight(now(), 0, zone), midnight(calendar.dayMs(), -1, zone));
     const window = { from_ms: from, until_ms: midnight(calendar.dayMs(), 2, zone) };
     const path = `/v1/points/${point.id}/calendar`;
@@ -223,10 +248,12 @@ export function bookingForm(point, { onTrip }) {
     calendar.show({
       busy: calendarData.busy,
       own,
+      full: [],
       terms: point.terms,
       knownUntilMs: calendarData.known_until_ms >= untilMs ? null : calendarData.known_until_ms,
     });
-    if (place.isAny()) calendar.show({ busy: own }); // another point may be free while this one is taken
+    if (place.isAny())
+      calendar.show({ busy: own, full: fullWindows ?? [], knownUntilMs: fullWindows === null ? 0 : null });
   }
 
   async function askToRepeat() {
@@ -235,31 +262,36 @@ export function bookingForm(point, { onTrip }) {
     await repeatDialog(place.members(), draft, zone);
   }
 
+  /** Request the chosen length from now on, or from when a point becomes free. */
+  async function askForNextFree() {
+    if (identity.authentication || name.reportValidity()) await request({ duration_s: length.ms() / 1000, wait: true });
+  }
+
   /** Request the chosen window. `more`: further members of the request. */
   async function send(more = {}) {
+    if (draft.startMs !== null) await request({ start_ms: draft.startMs, end_ms: draft.endMs, ...more });
+  }
+
+  /** Request a reservation at the chosen place. `wish` has the members that say when. */
+  async function request(wish) {
     const stated = needs.read();
-    if (draft.startMs === null || stated === null) return;
+    if (stated === null) return;
     if (!identity.authentication) setDriver(name.value);
     const entry = submit({
       kind: "reserve",
       method: "POST",
       path: "/v1/reservations",
-      body: {
-        ...place.members(),
-        driver_id: driver(),
-        start_ms: draft.startMs,
-        end_ms: draft.endMs,
-        ...stated,
-        ...more,
-      },
+      body: { ...place.members(), driver_id: driver(), ...stated, ...wish },
     });
     await watch(entry);
   }
 
   async function watch(entry) {
     reserve.disabled = true;
+    nextFree.disabled = true;
     await showProgress(outcome, entry);
-    reserve.disabled = false;
+    reserve.disabled = draft.startMs === null;
+    nextFree.disabled = false;
     if (!isOver) markReported(entry);
     if (entry.state === "done") {
       storeBooking(entry.answer.status === "WAITING" ? "waiting" : "reservations", entry.answer);
@@ -305,13 +337,13 @@ export function bookingForm(point, { onTrip }) {
 
   const unsubscribes = [
     onPoints((ids) => {
-      if (!ids.has(point.id)) return;
+      if (!ids.has(point.id) && ![...ids].some(place.includes)) return;
       point = points.get(point.id) ?? point;
       showOffer();
-      readCalendar();
+      if (ids.has(point.id)) readCalendar();
+      else readSiteCalendar();
     }),
     onBookings(drawCalendar),
-    onIdentity(showOffer),
     onIdentity(showPlace),
     onConnection(({ state }) => state === "live" && readCalendar()),
   ];

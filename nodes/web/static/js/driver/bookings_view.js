@@ -40,6 +40,7 @@ import { showMailChoices } from "./mail_choices.js";
 import { needsText } from "./needs_fields.js";
 import { isAffected } from "./notices.js";
 import { moveButton, requestButton } from "./request_buttons.js";
+import { groupSeries, seriesCard } from "./series_card.js";
 import { cancelDaysDialog } from "./series_dialogs.js";
 import { sessionCard } from "./session_card.js";
 import { beginning, fillEntry, newEntry } from "./waiting.js";
@@ -122,14 +123,9 @@ export function bookingsView(place) {
           reservations.find(({ id }) => id === item.reservation_id),
         ),
     );
-    keyed(
-      upcoming,
-      ahead.filter((item) => !item.trip_id),
-      ({ id }) => id,
-      (item) => (item.status === "WAITING" ? newEntry(item) : newReservation(item)),
-      (card, item) => (item.status === "WAITING" ? fillEntry(card, item) : fillReservation(card, item)),
-    );
-    daysOff.hidden = upcoming.childElementCount < 2;
+    const outsideTrips = ahead.filter((item) => !item.trip_id);
+    drawCards(upcoming, groupSeries(outsideTrips));
+    daysOff.hidden = outsideTrips.length < 2;
     keyed(
       trips,
       bookings("trips").filter((trip) => isAhead(trip, reservations)),
@@ -181,7 +177,7 @@ export function bookingsView(place) {
 
   function tick() {
     for (const { card } of charging.children) card.tick();
-    for (const element of [...upcoming.children, ...trips.querySelectorAll("li.stop-line")]) element.tick?.();
+    for (const element of place.querySelectorAll("li.booking, li.stop-line")) element.tick?.();
   }
 
   const unsubscribes = [
@@ -204,6 +200,20 @@ export function bookingsView(place) {
     clearInterval(timer);
     for (const end of unsubscribes) end();
   };
+}
+
+/** Fill a list with a card for each reservation, waiting entry or series. */
+function drawCards(list, items) {
+  function newCard(item) {
+    if (item.days) return seriesCard(drawCards);
+    return item.status === "WAITING" ? newEntry(item) : newReservation(item);
+  }
+  function fillCard(card, item) {
+    if (item.days) card.show(item.days);
+    else if (item.status === "WAITING") fillEntry(card, item);
+    else fillReservation(card, item);
+  }
+  keyed(list, items, ({ id }) => id, newCard, fillCard);
 }
 
 function newSessionCard(item) {
@@ -232,7 +242,7 @@ function newReservation(item) {
       smallText(),
       h("p", { class: "window-text" }),
       smallText(),
-      Boolean(item.entry_id) && h("p", { class: "note good" }, t("waiting.booked")),
+      Boolean(item.entry_id) && h("p", { class: "note good" }, t(item.replaces ? "mine.moved" : "waiting.booked")),
       warning,
       buttonRow(start.button, move, cancel.button),
       start.outcome,
@@ -280,7 +290,7 @@ function controls(held) {
     h(
       "div",
       {},
-      h("p", {}, why, " ", t("mine.out_of_service")),
+      h("p", {}, why, " ", t(held.is_any_point ? "mine.will_move" : "mine.out_of_service")),
       h("a", { class: "button", href: `#/point/${pointId}` }, t("mine.others")),
     ),
     { role: "status", hidden: true },

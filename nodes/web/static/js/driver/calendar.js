@@ -1,26 +1,28 @@
 // Calendar of one day in half hours. A free window is chosen by pointer or keyboard.
 
-import { actionButton, h, keyed, setChildren, setProp, setProps, setText } from "../core/dom.js";
+import { actionButton, h, keyed, labelled, setChildren, setProp, setProps, setText } from "../core/dom.js";
 import { capital, clock, day, dayOfMonth, time, weekday } from "../core/format.js";
 import { t } from "../core/i18n.js";
 import { now } from "../core/server_time.js";
-import { midnight } from "../core/zones.js";
+import { localText, midnight, timesOf } from "../core/zones.js";
 
 const SLOT_MS = 30 * 60_000;
 const MINUTE_MS = 60_000;
-const DAYS = 14;
+const DAYS = 14; // that have a button; the date input reaches the later days
 let calendars = 0; // a dialog may show a second one
 
 /**
  * Return `{element, show, pick, dayMs, freeFrom}`. `onPick(startMs, endMs)` is called for a chosen window,
  * `onDay(startMs)` for another day. Days and hours are those of the time zone `zone`. `show({busy, own, terms, knownUntilMs})` sets the reserved windows `[startMs, endMs]`, the driver's
  * own ones among them, and the point's terms; `isOut`: the point is out of service, so that nothing can be chosen.
+ * `full`: the windows in which a site has no free point. They look taken, but can be chosen, because the driver can wait.
  */
 export function dayCalendar({ onPick, onDay, zone }) {
   const state = {
     dayMs: midnight(now(), 0, zone),
     busy: [],
     own: [],
+    full: [],
     terms: null,
     knownUntilMs: null,
     isOut: false,
@@ -42,7 +44,9 @@ export function dayCalendar({ onPick, onDay, zone }) {
     " ",
     h("span", { class: "for-keys" }, t("calendar.keys")),
   );
-  const element = h("div", { class: "calendar" }, days, grid, legend(), keys);
+  const dateText = (ms) => localText(ms, zone).slice(0, 10);
+  const date = h("input", { type: "date", min: dateText(now()), onchange: goToDate, onblur: draw });
+  const element = h("div", { class: "calendar" }, days, labelled(t("calendar.date"), date), grid, legend(), keys);
 
   setChildren(
     days,
@@ -61,7 +65,15 @@ export function dayCalendar({ onPick, onDay, zone }) {
     onDay(ms);
   }
 
+  function goToDate() {
+    if (date.value === "" || !date.validity.valid) return;
+    const [noonMs] = timesOf(`${date.value}T12:00`, zone);
+    goTo(midnight(noonMs, 0, zone));
+  }
+
   function draw() {
+    if (state.terms !== null) date.max = dateText(now() + state.terms.horizon_s * 1000);
+    if (document.activeElement !== date) date.value = dateText(state.dayMs); // what the user is typing stays
     for (const button of days.children)
       setProp(button, "aria-pressed", String(Number(button.dataset.ms) === state.dayMs));
     const slots = [];
@@ -81,7 +93,7 @@ export function dayCalendar({ onPick, onDay, zone }) {
 
   function slotAt(ms) {
     const end = ms + SLOT_MS;
-    const taken = state.busy.filter(([from, until]) => from < end && until > ms);
+    const taken = [...state.busy, ...state.full].filter(([from, until]) => from < end && until > ms);
     const own = state.own.filter(([from, until]) => from < end && until > ms);
     const isPast = end <= now();
     const isUnknown = state.knownUntilMs !== null && ms >= state.knownUntilMs;
@@ -94,6 +106,7 @@ export function dayCalendar({ onPick, onDay, zone }) {
       isUnknown,
       isOwn: own.length > 0,
       isTaken: taken.length > 0,
+      isFull: state.full.some(([fullFrom, fullUntil]) => fullFrom <= from && fullUntil >= end),
       isFree: !state.isOut && from < end,
       freeFrom: from,
       picked,
@@ -112,21 +125,19 @@ export function dayCalendar({ onPick, onDay, zone }) {
     return actionButton(h("span", {}), (event) => select(event.currentTarget.half, event.shiftKey), { tabindex: -1 });
   }
 
+  function kindOf(slot) {
+    if (slot.isPast) return "past";
+    if (slot.isOwn) return "own";
+    if (state.isOut) return "out";
+    if (!slot.isFree) return "busy";
+    if (slot.isFull) return "full";
+    if (slot.isTaken) return "partly";
+    return slot.isUnknown ? "unknown" : "free";
+  }
+
   function fillSlot(button, slot) {
     button.half = slot;
-    const kind = slot.isPast
-      ? "past"
-      : slot.isOwn
-        ? "own"
-        : state.isOut
-          ? "out"
-          : !slot.isFree
-            ? "busy"
-            : slot.isTaken
-              ? "partly"
-              : slot.isUnknown
-                ? "unknown"
-                : "free";
+    const kind = kindOf(slot);
     setProps(button, {
       class: `slot ${kind}${slot.picked ? " picked" : ""}`,
       "aria-disabled": slot.isFree ? null : "true",

@@ -8,7 +8,19 @@ import { t } from "../core/i18n.js";
 import { driver } from "../core/identity.js";
 import { toastError } from "../core/problems.js";
 
-const KINDS = ["booked", "no-show", "full", "idle-fee"];
+const KINDS = [
+  "booked",
+  "no-show",
+  "full",
+  "idle-fee",
+  "cancelled",
+  "moved",
+  "lost",
+  "point-down",
+  "expired",
+  "overstay",
+  "blocked",
+];
 
 /** Fill a section with the driver's choices. It stays hidden unless the page's node sends mail. */
 export async function showMailChoices(section) {

@@ -10,7 +10,7 @@ import { nameOfPoint, onPoints, points, zoneAt } from "../core/point_store.js";
 import { now } from "../core/server_time.js";
 import { keep, recall } from "../core/settings.js";
 import { isOutOfService } from "../core/status.js";
-import { bookings, onBookings, refreshBookings } from "./bookings.js";
+import { bookings, onBookings, refreshBookings, waitingEntries } from "./bookings.js";
 
 const seen = new Set(); // ids of those that the page of bookings has shown since their points went out of service
 
@@ -72,11 +72,13 @@ function retiredNotice() {
       readFor = driver();
       refreshBookings(); // otherwise only those in force are read
     }
+    const replacedIds = [...bookings("reservations"), ...waitingEntries()].map(({ replaces }) => replaces);
     first = bookings("reservations").findLast(
       (item) =>
         item.status === "CANCELED" &&
         item.reason === "point-retired" &&
         item.end_ms > now() &&
+        !replacedIds.includes(item.id) &&
         !closed.includes(item.id),
     );
     element.hidden = first === undefined;

@@ -1,4 +1,4 @@
-// Dialogs about several days: one repeats a window every week, the other cancels a range of days.
+// Dialogs about several days: repeat a window every week, cancel a range of days, cancel a series.
 
 import { Problem } from "../core/api.js";
 import { askForFields, confirm, inform } from "../core/dialog.js";
@@ -112,22 +112,35 @@ export async function cancelDaysDialog() {
     const chosen = cancellableBetween(first, last);
     setText(error, chosen.length === 0 ? t("days_off.none") : "");
     if (chosen.length === 0) return null;
-    const list = dayList(chosen.map((item) => dayLine(wantedTime(item), placeName(item))));
-    if (!(await confirm(t("days_off.ask"), t("days_off.yes"), t("days_off.no"), list))) return null;
-    const lines = [];
-    for (const item of chosen) {
-      const collection = item.status === "WAITING" ? "waiting" : "reservations";
-      const request = await send(error, "cancel", "DELETE", `/v1/${collection}/${item.id}`);
-      if (request.state === "done") lines.push(dayLine(wantedTime(item), t("reservation.CANCELED")));
-      else lines.push(dayLine(wantedTime(item), explainFailure(request), "refused"));
-      if (request.state === "abandoned") break;
-    }
-    return lines;
+    return cancelAll(chosen, error);
   }
   const lines = await askForFields(t("days_off.title"), t("days_off.hint"), fields, t("days_off.next"), cancel);
   if (lines === null) return;
   refreshBookings();
   await inform(t("days_off.title"), dayList(lines));
+}
+
+/** Ask whether to cancel all days of a series, cancel them, and show the results. `progressArea` shows the requests. */
+export async function cancelSeries(days, progressArea) {
+  const lines = await cancelAll(days, progressArea);
+  if (lines === null) return;
+  refreshBookings();
+  await inform(t("series.cancel"), dayList(lines));
+}
+
+/** Cancel reservations and entries after a question. Resolves to a line for each result, or to null if the user declines. */
+async function cancelAll(chosen, progressArea) {
+  const list = dayList(chosen.map((item) => dayLine(wantedTime(item), placeName(item))));
+  if (!(await confirm(t("days_off.ask"), t("days_off.yes"), t("days_off.no"), list))) return null;
+  const lines = [];
+  for (const item of chosen) {
+    const collection = item.status === "WAITING" ? "waiting" : "reservations";
+    const request = await send(progressArea, "cancel", "DELETE", `/v1/${collection}/${item.id}`);
+    if (request.state === "done") lines.push(dayLine(wantedTime(item), t("reservation.CANCELED")));
+    else lines.push(dayLine(wantedTime(item), explainFailure(request), "refused"));
+    if (request.state === "abandoned") break;
+  }
+  return lines;
 }
 
 function cancellableBetween(first, last) {

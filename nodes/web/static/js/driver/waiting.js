@@ -43,7 +43,7 @@ export function placeChoice(point, onchange) {
 }
 
 /** Return the point of a reservation or entry; for a site's entry, one of its points. Drivers can't read sites. */
-const pointOf = (item) =>
+export const pointOf = (item) =>
   item.point_id ? points.get(item.point_id) : points.all().find((point) => point.site_id === item.site_id);
 
 /** Return when a reservation or entry begins; for an entry without a start, when it was made. */
@@ -67,7 +67,7 @@ export const positionText = (entry) =>
   t("waiting.position", { position: entry.position, when: moment(entry.wait_until_ms, zoneOfBooking(entry)) });
 
 /** Return the card of an entry, for `fillEntry`. */
-export function newEntry({ id }) {
+export function newEntry({ id, replaces }) {
   const leave = requestButton(
     t("waiting.leave"),
     () => ({ kind: "leave", method: "DELETE", path: `/v1/waiting/${id}` }),
@@ -81,7 +81,13 @@ export function newEntry({ id }) {
   return h(
     "li",
     { class: "card entry" },
-    cardBody(lines, smallText(t("waiting.hint")), buttonRow(leave.button), leave.outcome),
+    cardBody(
+      lines,
+      Boolean(replaces) && h("p", { class: "note bad" }, t("waiting.point_failed")),
+      smallText(t("waiting.hint")),
+      buttonRow(leave.button),
+      leave.outcome,
+    ),
   );
 }
 
