@@ -81,6 +81,16 @@ def test_an_operator_finds_a_charge_corrects_it_and_exports_the_month(server: Pr
     page.get_by_text("No charges fit these filters.").wait_for()
 
 
+def test_the_totals_per_driver_are_exported_with_staff_numbers(server: Process, user: BrowserUser) -> None:
+    done(f"{server.url}/v1/contacts/Ana", "PATCH", {"staff_number": "4711"})
+    page = user.open(server.url, "/ui/#/operator/charges?period=all&by=driver&driver=Ana&match=whole")
+    page.get_by_text("Staff number: 4711").wait_for()
+    with page.expect_download() as download:
+        page.get_by_role("button", name="Export CSV").click()
+    (row,) = csv.DictReader(Path(download.value.path()).read_text(encoding="utf-8-sig").splitlines())
+    assert (row["driver"], row["staff_number"], row["charges"]) == ("Ana", "4711", "52")
+
+
 def test_a_driver_reaches_all_their_charges(server: Process, user: BrowserUser) -> None:
     page = user.open(server.url, "/ui/#/mine", width=390)
     page.get_by_role("link", name="All charges").click()

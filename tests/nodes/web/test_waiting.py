@@ -178,7 +178,7 @@ def test_an_operator_sets_an_address_and_sees_its_error_and_the_driver_mutes_a_k
     url: str, user: BrowserUser
 ) -> None:
     page = user.open(url, "/ui/#/operator/drivers/Mia", width=390, driver="Mia")
-    press(page, "Change address")
+    press(page, "Change contact")
     page.get_by_label("Mail address").fill("mia@works.example")
     press(page, "Save")
     page.get_by_text("mia@works.example").wait_for()

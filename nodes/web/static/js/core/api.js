@@ -58,7 +58,8 @@ export function install(hooks) {
 
 /**
  * Send a request and return `{status, data, headers}` of the 2xx response. Throws `Problem` or `Unreachable`. After a
- * 401 it waits for the user to sign in and repeats the request, unless `signsIn` is false.
+ * 401 it waits for the user to sign in and repeats the request, unless `signsIn` is false. A `body` is sent as JSON,
+ * unless it is a file.
  * @param {string} method
  * @param {string} path
  * @param {{body?: object, key?: string, headers?: object, timeoutMs?: number, signsIn?: boolean}} [options]
@@ -97,13 +98,14 @@ export async function allItems(path, values) {
 async function send(method, path, { body, key, headers, timeoutMs }) {
   const all = { Accept: "application/json", ...headers };
   if (method !== "GET") all["Recarga-Client"] = "web"; // CSRF protection: a form of another site cannot send headers
-  if (body !== undefined) all["Content-Type"] = "application/json";
+  const isFile = body instanceof Blob;
+  if (body !== undefined) all["Content-Type"] = isFile ? "application/octet-stream" : "application/json";
   if (key !== undefined) all["Idempotency-Key"] = key;
   try {
     const response = await fetch(apiUrl(path), {
       method,
       headers: all,
-      body: body === undefined ? undefined : JSON.stringify(body),
+      body: body === undefined || isFile ? body : JSON.stringify(body),
       signal: AbortSignal.timeout(timeoutMs),
       cache: "no-store",
       credentials: "same-origin",

@@ -202,8 +202,15 @@ function listView(root, asked) {
   }
 
   function exported() {
+    const { by } = bar.values();
+    if (by !== "")
+      return {
+        path: "/v1/totals",
+        values: { ...filters(), by, format: "csv" },
+        name: fileName(t("charges.totals_file"), filters(), zone()),
+      };
     const values = { ...filters(), all_nodes: true, time: "ended", current: true, format: "csv", time_zone: zone() };
-    return { path: "/v1/bills", values, name: fileName(filters(), zone()) };
+    return { path: "/v1/bills", values, name: fileName(t("charges.file"), filters(), zone()) };
   }
 
   let offered = 0;
@@ -263,8 +270,12 @@ function span({ period, from, until }, zone) {
   return monthSpan(monthOf(now(), zone, period === "last_month" ? -1 : 0), zone);
 }
 
-/** @param {{from_ms?: number, until_ms?: number}} period */
-function fileName({ from_ms: fromMs, until_ms: untilMs }, zone) {
+/**
+ * Return the name of an export, with the first and last day of its period.
+ * @param {string} stem
+ * @param {{from_ms?: number, until_ms?: number}} period
+ */
+function fileName(stem, { from_ms: fromMs, until_ms: untilMs }, zone) {
   const days = [fromMs, untilMs - 1].filter(Number.isFinite).map((ms) => localText(ms, zone).slice(0, 10));
-  return `${[t("charges.file"), ...new Set(days)].join("_")}.csv`;
+  return `${[stem, ...new Set(days)].join("_")}.csv`;
 }

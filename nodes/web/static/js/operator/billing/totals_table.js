@@ -18,7 +18,11 @@ export async function totalsTable(by, filters, values) {
   const table = dataTable({
     label: t(`charges.by_${by}`),
     columns: [
-      tableColumn(`charges.${by}`, ({ id }) => (by === "point" ? twoLines(nameOfPoint(id), id) : id)),
+      tableColumn(`charges.${by}`, ({ id, staff_number: staffNumber }) =>
+        by === "point"
+          ? twoLines(nameOfPoint(id), id)
+          : twoLines(id, staffNumber && `${t("drivers.staff_number")}: ${staffNumber}`),
+      ),
       tableColumn("charges.count", (row) => count(row.charges), numeric),
       tableColumn("charges.energy", (row) => energy(row.energy_wh), numeric),
       tableColumn("charges.amount", (row) => money(row.incl_minor, row.currency), numeric),

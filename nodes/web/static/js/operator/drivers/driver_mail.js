@@ -1,15 +1,17 @@
-// A driver's mail address, for operators.
+// A driver's mail address and staff number, for operators.
 
 import { get } from "../../core/api.js";
 import { contactPath, saveContact } from "../../core/contacts.js";
 import { askForFields } from "../../core/dialog.js";
-import { actionButton, errorText, setChildren, setText, softText } from "../../core/dom.js";
+import { actionButton, errorText, setChildren, setText, showText, softText } from "../../core/dom.js";
 import { everywhere } from "../../core/everywhere.js";
 import { formField } from "../../core/form_field.js";
 import { joinWords } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
-import { section } from "../../core/page_parts.js";
+import { busyButton, section } from "../../core/page_parts.js";
 import { explain } from "../../core/problems.js";
+import { toast } from "../../core/toast.js";
+import { mailInvitation } from "./invite_dialog.js";
 
 const LANGUAGES = [
   ["en", "English"],
@@ -18,17 +20,27 @@ const LANGUAGES = [
 
 /** Fill `root` with the section. Returns a function that reads the address again. */
 export function mailSection(root, driverId) {
-  let contact = { email: "", language: "en" };
+  let contact = { email: "", staff_number: "", language: "en" };
   const address = softText();
   const failure = errorText();
-  setChildren(root, section(t("mail.title"), { actions: [actionButton(t("mail.change"), edit)] }, address, failure));
+  const staffNumber = softText();
+  const inviting = busyButton(t("mail.invite"), invite, { hidden: true });
+  const actions = [inviting, actionButton(t("mail.change"), edit)];
+  setChildren(root, section(t("mail.contact"), { actions }, address, staffNumber, failure));
+
+  async function invite() {
+    await mailInvitation(driverId);
+    toast(t("mail.invited", { email: contact.email }));
+  }
 
   async function read() {
     try {
       const { answers: copies } = await everywhere((node) => get(contactPath(driverId, node)));
       const lastError = copies.find((copy) => copy.last_error)?.last_error;
       const hasMail = copies.some((copy) => copy.has_mail);
-      contact = copies.find((copy) => copy.email) ?? copies[0];
+      contact = copies.find((copy) => copy.email) ?? copies.find((copy) => copy.staff_number) ?? copies[0];
+      inviting.hidden = !hasMail || !contact.email;
+      showText(staffNumber, contact.staff_number && `${t("drivers.staff_number")}: ${contact.staff_number}`);
       setText(address, joinWords([contact.email || t("mail.none"), !hasMail && t("mail.off")]));
       setText(failure, lastError ? t("mail.failed", { error: lastError }) : "");
     } catch (error) {
@@ -44,6 +56,12 @@ export function mailSection(root, driverId) {
         label: t("mail.language"),
         options: LANGUAGES,
         value: contact.language,
+      }),
+      staff_number: formField({
+        id: "staff-number",
+        label: t("drivers.staff_number"),
+        check: (text) => ({ value: text.trim() }),
+        value: contact.staff_number ?? "",
       }),
     };
     await askForFields(driverId, t("mail.hint"), fields, t("save"), (body) => saveContact(driverId, body));

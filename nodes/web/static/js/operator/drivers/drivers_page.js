@@ -26,6 +26,7 @@ import { driverCards } from "./card_list.js";
 import { dataSection, erasureText } from "./driver_erasure.js";
 import { mailSection } from "./driver_mail.js";
 import { explainForDrivers } from "./driver_name.js";
+import { importDrivers } from "./import_dialog.js";
 import { invite } from "./invite_dialog.js";
 
 const PAGE = 50;
@@ -77,9 +78,10 @@ function listView(root, query) {
 
   const first = () => read(null).catch(note.failed);
   const inviting = primaryButton([icon("link"), t("drivers.invite")], () => invite().then(first));
+  const importing = actionButton(t("import.title"), () => importDrivers().then(first));
   setChildren(
     root,
-    pageHeader({ title: t("page.drivers"), actions: [inviting] }),
+    pageHeader({ title: t("page.drivers"), actions: [importing, inviting] }),
     note.element,
     filters.element,
     table.element,

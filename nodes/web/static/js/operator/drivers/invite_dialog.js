@@ -13,6 +13,7 @@ import { explainForDrivers, settledName } from "./driver_name.js";
 
 await addStyles("drivers.css");
 
+const MAIL_TIMEOUT_MS = 60_000; // the node responds only when the mail server has taken the mail
 const MARGIN = 4; // modules, as the standard of QR codes demands
 const LOOPBACK = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/;
 
@@ -20,6 +21,16 @@ const LOOPBACK = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/;
 export async function invite(name = null) {
   const invitation = name === null ? await askForName() : await create(name, (text) => toast(text, "bad"));
   if (invitation !== null) await showLink(invitation);
+}
+
+/**
+ * Mail an invitation to a driver's address. The link leads to this page, or to the node's public address if only
+ * this machine can reach the page. Throws as `call` does.
+ */
+export function mailInvitation(name) {
+  const pageUrl = LOOPBACK.test(location.hostname) ? null : location.origin + location.pathname;
+  const body = { driver_id: name, is_new: true, mail: true, page_url: pageUrl };
+  return call("POST", "/v1/invitations", { body, timeoutMs: MAIL_TIMEOUT_MS });
 }
 
 function askForName() {

@@ -1,35 +1,25 @@
 // Operator's page of one day at a site: the reservations of each point, and the waiting list.
 
-import { call, get, missingNodes } from "../../core/api.js";
-import { confirm } from "../../core/dialog.js";
-import { actionButton, h, setChildren, showText, smallText } from "../../core/dom.js";
+import { get, missingNodes } from "../../core/api.js";
+import { actionButton, buttonRow, primaryButton, setChildren, showText, smallText } from "../../core/dom.js";
 import { endAll } from "../../core/emitter.js";
-import { capital, compareTexts, duration, joinFacts, moment, time, windowText } from "../../core/format.js";
+import { capital, compareTexts, duration, moment, windowText } from "../../core/format.js";
 import { t } from "../../core/i18n.js";
 import { iconButton } from "../../core/icons.js";
 import { mayManage } from "../../core/identity.js";
-import {
-  dataTable,
-  filterBar,
-  pageHeader,
-  poll,
-  section,
-  statusNote,
-  tableColumn,
-  tag,
-} from "../../core/page_parts.js";
+import { dataTable, filterBar, pageHeader, poll, section, statusNote, tableColumn } from "../../core/page_parts.js";
 import { nameOfPoint, onPoints, points } from "../../core/point_store.js";
-import { toastError } from "../../core/problems.js";
 import { now } from "../../core/server_time.js";
 import { localText, midnight, timesOf, zoneOf } from "../../core/zones.js";
+import { bookForVisitor, manageReservation, moveEntry, removeEntry } from "./booking_dialogs.js";
+import { dayChart } from "./day_chart.js";
 
 const POLL_MS = 5_000;
 const ENTRIES_MAX = 1_000; // the API's limit
-const TAG_KINDS = { RESERVED: "good", ACTIVE: "busy", NO_SHOW: "bad" };
 
 /** Show the page; returns a function that ends it. */
 export function view(root, { query }) {
-  let shown = null; // {zone, fromMs, untilMs} of the latest request
+  let shown = null; // {zone, fromMs, untilMs, sitePoints} of the latest request
   const note = statusNote();
   const hint = smallText();
   const filters = filterBar(
@@ -40,15 +30,8 @@ export function view(root, { query }) {
     query,
     read,
   );
-  const bays = dataTable({
-    label: t("operator.points"),
-    columns: [
-      tableColumn("operator.point", ({ point }) => point.name),
-      tableColumn("ahead.show", ({ reservations }) => timeline(reservations, shown), { wide: true }),
-    ],
-    key: ({ point }) => point.id,
-    empty: t("site.empty"),
-  });
+  const chart = dayChart((reservation) => manageReservation(reservation, shown).then(read));
+  const visitorButton = primaryButton(t("site_day.visitor"), () => bookForVisitor(shown).then(read));
   const line = dataTable({
     label: t("site_day.line"),
     columns: [
@@ -57,11 +40,18 @@ export function view(root, { query }) {
       tableColumn("operator.point", (entry) => (entry.point_id ? nameOfPoint(entry.point_id) : t("filter.any"))),
       tableColumn("site_day.time", wantedTime),
       tableColumn("site_day.until", (entry) => capital(moment(entry.wait_until_ms, shown.zone))),
-      { label: "", wide: true, cell: (entry) => actionButton(t("site_day.remove"), () => remove(entry)) },
+      { label: "", wide: true, cell: entryButtons },
     ],
     key: ({ id }) => id,
     empty: t("site_day.nobody"),
   });
+
+  function entryButtons(entry) {
+    return buttonRow(
+      actionButton(t("mine.move"), () => moveEntry(entry, shown).then(read)),
+      actionButton(t("site_day.remove"), () => removeEntry(entry).then(read)),
+    );
+  }
 
   function wantedTime(entry) {
     if (entry.start_ms === null) return duration(entry.duration_s * 1000);
@@ -83,8 +73,9 @@ export function view(root, { query }) {
 
   async function read() {
     const own = chosenPoints();
+    visitorButton.hidden = own.length === 0;
     if (own.length === 0) {
-      bays.show([]);
+      chart.clear();
       line.show([]);
       return;
     }
@@ -92,7 +83,7 @@ export function view(root, { query }) {
     const zone = zoneOf(own[0]);
     const chosenDay = filters.values().day;
     const noonMs = Date.parse(chosenDay) ? timesOf(`${chosenDay}T12:00`, zone)[0] : now();
-    const asked = { zone, fromMs: midnight(noonMs, 0, zone), untilMs: midnight(noonMs, 1, zone) };
+    const asked = { zone, fromMs: midnight(noonMs, 0, zone), untilMs: midnight(noonMs, 1, zone), sitePoints: own };
     const span = { from_ms: asked.fromMs, until_ms: asked.untilMs };
     shown = asked;
     if (!chosenDay && document.activeElement !== filters.field("day")) filters.field("day").value = dateAfter(0);
@@ -104,7 +95,7 @@ export function view(root, { query }) {
       if (shown !== asked) return; // another day or site was chosen meanwhile
       const kept = held.items.filter(({ status }) => !["CANCELED", "REJECTED"].includes(status));
       kept.sort((a, b) => a.start_ms - b.start_ms);
-      bays.show(own.map((point) => ({ point, reservations: kept.filter((item) => item.point_id === point.id) })));
+      chart.show(asked, kept);
       line.show(waiting.items);
       note.missing(missingNodes(waiting));
       showText(hint, (held.has_more || waiting.has_more) && t("site_day.more"));
@@ -117,39 +108,18 @@ export function view(root, { query }) {
   const dayButton = (symbol, label, days) =>
     iconButton(symbol, label, () => shown && filters.set({ day: dateAfter(days) }), { class: "" });
 
-  async function remove(entry) {
-    if (!(await confirm(t("site_day.remove_ask", { name: entry.driver_id }), t("site_day.remove")))) return;
-    await call("DELETE", `/v1/waiting/${entry.id}`).catch(toastError);
-    await read();
-  }
-
-  const actions = [dayButton("back", t("site_day.previous"), -1), dayButton("forward", t("site_day.next"), 1)];
-  bays.element.classList.add("site-day");
+  const actions = [
+    dayButton("back", t("site_day.previous"), -1),
+    dayButton("forward", t("site_day.next"), 1),
+    visitorButton,
+  ];
   setChildren(
     root,
     pageHeader({ title: t("page.reservations"), actions }),
     note.element,
     filters.element,
-    bays.element,
+    chart.element,
     section(t("site_day.line"), {}, line.element, hint),
   );
   return endAll([poll(read, POLL_MS), onPoints(() => shown === null && read())]);
-}
-
-/** Return a point's reservations as bars on the day, and as text. */
-function timeline(reservations, { zone, fromMs, untilMs }) {
-  const percentAt = (ms) => Math.min(100, Math.max(0, (100 * (ms - fromMs)) / (untilMs - fromMs)));
-  const track = h("div", { class: "track" });
-  const labels = h("div", { class: "chips" });
-  for (const reservation of reservations) {
-    const { status, start_ms: startMs } = reservation;
-    const endMs = Math.max(startMs, reservation.released_ms ?? reservation.end_ms);
-    const bar = track.appendChild(h("i", { class: TAG_KINDS[status] }));
-    bar.style.left = `${percentAt(startMs)}%`;
-    bar.style.right = `${100 - percentAt(endMs)}%`;
-    const times = `${time(startMs, zone)} – ${time(endMs, zone)}`;
-    const state = status !== "RESERVED" && t(`reservation.${status}`);
-    labels.append(tag(joinFacts([times, reservation.driver_id, state]), TAG_KINDS[status]));
-  }
-  return [track, labels];
 }

@@ -15,7 +15,7 @@ import {
   smallText,
   stack,
 } from "../../core/dom.js";
-import { formField, needed, readFields } from "../../core/form_field.js";
+import { formField, needed, optional, readFields } from "../../core/form_field.js";
 import { compareTexts, power } from "../../core/format.js";
 import { t, tOrNull } from "../../core/i18n.js";
 import { nameOfPoint, points } from "../../core/point_store.js";
@@ -40,9 +40,20 @@ const PHASES = [
   "L2 L3",
   "L3 L1",
 ];
-const NEW = { name: "", limit_a: null, limit_w: null, voltage_v: 230, scheduler: "fair", circuits: [], points: [] };
+const NEW = {
+  name: "",
+  limit_a: null,
+  limit_w: null,
+  voltage_v: 230,
+  scheduler: "fair",
+  max_parallel_reservations: 1,
+  circuits: [],
+  points: [],
+};
 const SHOWN = ["name", "parent", "limit_a", "limit_w", "point_id", "circuit", "phases"]; // of circuits and points
 const SEARCH_FROM = 12; // points
+const PARALLEL_MAX = 1_000; // the API's limit
+const WEEK_DAYS = 7;
 let fieldCount = 0;
 
 /** Change a site; null: set one up at one of `nodes`. Resolves to the saved site, or to null. */
@@ -79,6 +90,8 @@ export async function editSite(chosen, nodes) {
         /^\d{3,4}$/.test(text.trim()) ? { value: Number(text) } : { flaw: t("amount.empty", { example: 230 }) },
       inputmode: "numeric",
     }),
+    max_parallel_reservations: countField("site.max_parallel", site.max_parallel_reservations, PARALLEL_MAX),
+    max_days_per_week: countField("site.max_days", site.max_days_per_week, WEEK_DAYS),
     scheduler: field("site.scheduler", site.scheduler, {
       options: [...new Set([...SCHEDULERS, site.scheduler])].map((name) => [
         name,
@@ -253,6 +266,8 @@ export async function editSite(chosen, nodes) {
     h("div", { class: "wire" }, fields.limit_a.element, fields.limit_w.element, fields.voltage_v.element),
     smallText(t("site.limit_hint")),
     fields.scheduler.element,
+    h("div", { class: "wire" }, fields.max_parallel_reservations.element, fields.max_days_per_week.element),
+    smallText(t("site.per_driver_hint")),
     h("fieldset", { class: "stack" }, h("legend", {}, t("operator.points")), search, choices),
     disclosure(t("site.wiring"), stack(smallText(t("site.wiring_hint")), circuitRows, h("div", {}, more), pointRows)),
     error,
@@ -264,6 +279,16 @@ const field = (key, value, props) => formField({ id: `site-field-${++fieldCount}
 
 const nameField = (name, props) =>
   field("new.name", name, { check: (text) => needed(text, "new.needed"), maxlength: 200, ...props });
+
+/** Return a field for a whole number from 1 to `most`. The field may be empty. */
+function countField(key, value, most) {
+  function check(text) {
+    const count = Number(text);
+    const isValid = Number.isInteger(count) && count >= 1 && count <= most;
+    return isValid ? { value: count } : { flaw: t("site.count_range", { most }) };
+  }
+  return field(key, value ?? "", { check: optional(check), inputmode: "numeric" });
+}
 
 /** Return the fields `limit_a` and `limit_w`. `needsOne`: not both may be empty. A value that isn't edited keeps all its digits. */
 function limitFields(limits, needsOne) {

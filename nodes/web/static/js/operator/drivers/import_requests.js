@@ -1,0 +1,63 @@
+// Requests that carry out an import of drivers. They only add what is missing, so an import can be repeated.
+
+import { allItems, call, query } from "../../core/api.js";
+import { contactPath } from "../../core/contacts.js";
+import { changeEverywhere } from "../../core/everywhere.js";
+import { mailInvitation } from "./invite_dialog.js";
+
+/** Write the drivers of a preview to all nodes. Resolves to the nodes that didn't get everything; throws if a node refuses. */
+export async function writeDrivers(drivers) {
+  const { missing } = await changeEverywhere(async (node) => {
+    await addContacts(node, drivers); // first, so that a repeated import finds each driver by staff number
+    await addCards(node, drivers);
+    await addMemberships(node, drivers);
+  });
+  return missing;
+}
+
+async function addContacts(node, drivers) {
+  const contacts = await allItems("/v1/contacts", { node });
+  for (const driver of drivers) {
+    const contact = contacts.find((known) => known.driver_id === driver.driver_id);
+    const lacking = ["email", "staff_number"].filter((member) => driver[member] && !contact?.[member]);
+    const body = Object.fromEntries(lacking.map((member) => [member, driver[member]]));
+    if (lacking.length > 0) await call("PATCH", contactPath(driver.driver_id, node), { body });
+  }
+}
+
+async function addCards(node, drivers) {
+  const knownCards = await allItems("/v1/cards", { node });
+  const holders = new Map(knownCards.map((card) => [card.id_tag, card.driver_id]));
+  for (const { driver_id: driverId, cards } of drivers) {
+    // The node refuses another driver's card, because of `if_new`. A blocked card of this driver stays blocked.
+    for (const tag of cards.filter((card) => holders.get(card) !== driverId)) {
+      const path = `/v1/cards/${encodeURIComponent(tag)}${query({ node, if_new: true })}`;
+      await call("PUT", path, { body: { driver_id: driverId } });
+    }
+  }
+}
+
+async function addMemberships(node, drivers) {
+  const groups = await allItems("/v1/groups", { node });
+  for (const name of new Set(drivers.flatMap((driver) => driver.groups))) {
+    const group = groups.find((known) => known.name === name) ?? { version: 0, drivers: [] };
+    const listed = drivers.filter((driver) => driver.groups.includes(name)).map((driver) => driver.driver_id);
+    const members = [...new Set([...group.drivers, ...listed])];
+    if (members.length > group.drivers.length)
+      await call("PUT", `/v1/groups/${node}.${name}?if_version=${group.version}`, { body: { drivers: members } });
+  }
+}
+
+/**
+ * Mail an invitation to each driver who has an address, isn't blocked and hasn't signed in. Resolves to
+ * `{sent, failed}`: the number of mails, and the names whose mail has failed. One bad address doesn't stop the others.
+ */
+export async function mailInvitations(drivers) {
+  const accounts = await allItems("/v1/drivers", {});
+  const needsNoLink = (account) => account.blocked || account.devices.some((device) => device.signed_in_ms !== null);
+  const skipped = new Set(accounts.filter(needsNoLink).map(({ id }) => id));
+  const invited = drivers.filter((driver) => driver.email && !skipped.has(driver.driver_id));
+  const failed = [];
+  for (const { driver_id: name } of invited) await mailInvitation(name).catch(() => failed.push(name));
+  return { sent: invited.length - failed.length, failed };
+}

@@ -1,0 +1,166 @@
+// Dialogs in which an operator cancels, moves or makes drivers' bookings at a site. Their argument `day` is the day that
+// the page shows: `{zone, fromMs, untilMs, sitePoints}`.
+
+import { call } from "../../core/api.js";
+import { askForFields, closingButton, confirm, showDialog } from "../../core/dialog.js";
+import { buttonRow, h, setText, softText } from "../../core/dom.js";
+import { formField, needed } from "../../core/form_field.js";
+import { capital, joinFacts, windowText } from "../../core/format.js";
+import { t } from "../../core/i18n.js";
+import { submit } from "../../core/outbox.js";
+import { nameOfPoint } from "../../core/point_store.js";
+import { explainFailure, toastError } from "../../core/problems.js";
+import { showProgress } from "../../core/progress.js";
+import { now } from "../../core/server_time.js";
+import { toast } from "../../core/toast.js";
+import { localText, timesOf } from "../../core/zones.js";
+import { settledName } from "../drivers/driver_name.js";
+import { pointTrouble } from "./day_chart.js";
+
+const HOUR_MS = 3_600_000;
+const VISIT_START_MS = 9 * HOUR_MS; // after midnight; proposed for days other than today
+const VISIT_MS = 2 * HOUR_MS;
+
+/** Show a reservation with the actions that its status allows, and carry out the chosen action. */
+export async function manageReservation(reservation, day) {
+  const isReserved = reservation.status === "RESERVED";
+  const buttons = buttonRow(
+    (isReserved || reservation.status === "ACTIVE") && closingButton(t("mine.move"), "move"),
+    isReserved && day.sitePoints.length > 1 && closingButton(t("site_day.relocate"), "relocate"),
+    isReserved && closingButton(t("mine.cancel_yes"), "cancel"),
+    closingButton(t("close"), "", { autofocus: true }),
+  );
+  const action = await showDialog(h("h2", {}, reservation.driver_id), [softText(describe(reservation, day)), buttons]);
+  if (action === "move") await moveReservation(reservation, day);
+  if (action === "relocate") await relocateReservation(reservation, day);
+  if (action === "cancel") await cancelReservation(reservation, day);
+}
+
+async function cancelReservation(reservation, day) {
+  const question = t("site_day.cancel_ask", { name: reservation.driver_id });
+  if (await confirm(question, t("mine.cancel_yes"), t("mine.cancel_no"), softText(describe(reservation, day))))
+    await call("DELETE", `/v1/reservations/${reservation.id}?by=operator`).catch(toastError);
+}
+
+function moveReservation(reservation, day) {
+  const fields = windowFields(reservation.start_ms, reservation.end_ms, day.zone);
+  return askForFields(t("move.title"), describe(reservation, day), fields, t("save"), async (window, error) => {
+    if (window.start_ms === reservation.start_ms) window.start_ms = undefined; // a start that has passed can't be asked for
+    return announce(await send("PATCH", `/v1/reservations/${reservation.id}`, window, error), day);
+  });
+}
+
+function relocateReservation(reservation, day) {
+  const others = day.sitePoints.filter((point) => point.id !== reservation.point_id);
+  const fields = { point_id: pointField(others, []) };
+  const path = `/v1/reservations/${reservation.id}/relocate`;
+  const relocate = (body, error) => send("POST", path, body, error);
+  return askForFields(t("site_day.relocate"), describe(reservation, day), fields, t("site_day.relocate_yes"), relocate);
+}
+
+/** Take a waiting entry out of the line, after a question. */
+export async function removeEntry(entry) {
+  if (await confirm(t("site_day.remove_ask", { name: entry.driver_id }), t("site_day.remove")))
+    await call("DELETE", `/v1/waiting/${entry.id}?by=operator`).catch(toastError);
+}
+
+/** Ask for another time, and replace a waiting entry by a request for that time. */
+export function moveEntry(entry, day) {
+  const name = entry.driver_id;
+  const startMs = entry.start_ms ?? now();
+  const endMs = entry.end_ms ?? startMs + entry.duration_s * 1000;
+  const place = entry.point_id ? { point_id: entry.point_id } : { site_id: entry.site_id, connector: entry.connector };
+  let isInLine = true;
+
+  async function replace(window, error) {
+    const isUnchanged = window.start_ms === entry.start_ms && window.end_ms === entry.end_ms;
+    if (isUnchanged && isInLine) return entry;
+    // The entry has to end first, because a driver can't wait twice for the same time.
+    if (isInLine) await call("DELETE", `/v1/waiting/${entry.id}?by=operator`);
+    isInLine = false;
+    const body = { ...place, ...restOf(window), driver_id: name, wanted_wh: entry.wanted_wh, wait: true };
+    const booking = await send("POST", "/v1/reservations", body, error);
+    if (booking === null) error.append(" ", t("site_day.requeue_failed", { name }));
+    return announce(booking, day);
+  }
+
+  const fields = windowFields(startMs, endMs, day.zone);
+  return askForFields(t("move.title"), t("site_day.requeue", { name }), fields, t("save"), replace);
+}
+
+/** Ask for a name, a time and a point, and reserve. */
+export function bookForVisitor(day) {
+  const isFuture = day.fromMs > now();
+  const startMs = isFuture ? day.fromMs + VISIT_START_MS : Math.ceil(now() / HOUR_MS) * HOUR_MS;
+  const fields = {
+    driver_id: formField({ id: "visitor", label: t("drivers.name"), check: needed, maxlength: 100 }),
+    ...windowFields(startMs, startMs + VISIT_MS, day.zone),
+    point_id: pointField(day.sitePoints, [["", t("site_day.any_point")]]),
+  };
+
+  async function reserve({ driver_id: typedName, point_id: pointId, ...window }, error) {
+    const name = await settledName(typedName);
+    if (name === null) return null;
+    const place = pointId ? { point_id: pointId } : { site_id: day.sitePoints[0].site_id };
+    const body = { ...place, ...restOf(window), driver_id: name };
+    return announce(await send("POST", "/v1/reservations", body, error), day);
+  }
+
+  return askForFields(t("site_day.visitor"), t("site_day.visitor_hint"), fields, t("booking.reserve"), reserve);
+}
+
+/** Return the part of a window that is still ahead, because nodes refuse a start in the past. */
+const restOf = (window) => ({ ...window, start_ms: Math.max(window.start_ms, Math.round(now())) });
+
+/** Return the form fields `start_ms` and `end_ms`, which take local times of a zone. */
+function windowFields(startMs, endMs, zone) {
+  function readTime(text, initialMs) {
+    if (text === localText(initialMs, zone)) return { value: initialMs }; // an unchanged time keeps its seconds
+    const [value] = Number.isNaN(Date.parse(`${text}Z`)) ? [] : timesOf(text, zone);
+    return value === undefined ? { flaw: t("site_day.no_time") } : { value };
+  }
+  function checkEnd(text) {
+    const result = readTime(text, endMs);
+    return result.value <= Math.max(start.read().value ?? 0, now()) ? { flaw: t("site_day.backwards") } : result;
+  }
+  const timeField = (id, label, ms, check) =>
+    formField({ id, label, check, type: "datetime-local", value: localText(ms, zone) });
+  const start = timeField("window-start", t("booking.start"), startMs, (text) => readTime(text, startMs));
+  return { start_ms: start, end_ms: timeField("window-end", t("site_day.end"), endMs, checkEnd) };
+}
+
+/** Return the form field that chooses a point. Points that work are offered first, after `firstOptions`. */
+function pointField(points, firstOptions) {
+  const working = points.filter((point) => !pointTrouble(point));
+  const options = [...working, ...points.filter(pointTrouble)].map((point) => [
+    point.id,
+    joinFacts([point.name, pointTrouble(point)]),
+  ]);
+  return formField({ id: "point", label: t("operator.point"), options: [...firstOptions, ...options] });
+}
+
+function describe(reservation, { zone }) {
+  const when = capital(windowText(reservation.start_ms, reservation.end_ms, zone));
+  return joinFacts([nameOfPoint(reservation.point_id), when]);
+}
+
+/** Send a request through the outbox. Resolves to the response, or to null after showing the failure in `error`. */
+async function send(method, path, body, error) {
+  const request = submit({ kind: "manage", method, path, body });
+  await showProgress(error, request);
+  if (request.state === "done") return request.answer;
+  setText(error, explainFailure(request));
+  return null;
+}
+
+/** Say what a driver has got, which may be on another day than the page shows. Returns `booking`, which may be null. */
+function announce(booking, { zone }) {
+  if (booking === null) return null;
+  const name = booking.driver_id;
+  if (booking.status === "WAITING") toast(t("site_day.queued", { name, position: booking.position }));
+  else {
+    const when = windowText(booking.start_ms, booking.end_ms, zone);
+    toast(t("site_day.booked", { name, point: nameOfPoint(booking.point_id), when }));
+  }
+  return booking;
+}

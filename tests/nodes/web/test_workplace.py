@@ -1,0 +1,229 @@
+"""A staff car park in the browser: drivers see the whole site, and its manager changes bookings and imports drivers."""
+
+from collections.abc import Iterator
+from datetime import UTC, datetime, timedelta
+from typing import Any
+from uuid import uuid4
+
+import pytest
+
+from tests.nodes.web.browser_user import BrowserUser, assert_accessible, is_conflict
+from tests.nodes.web.driver_page import slot
+from tests.nodes.web.network import HOUR_MS, ask, done, node, point
+from tests.support.waiting import wait_until
+
+pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
+
+TODAY = datetime.now(UTC).replace(hour=0, minute=0, second=0, microsecond=0)
+
+
+@pytest.fixture(scope="module")
+def url(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
+    server = node(tmp_path_factory.mktemp("workplace"), "server1", {"gate": "Gate"})
+    yield server.url
+    server.stop()
+
+
+class CarPark:
+    """A site with two bays, which belongs to one test."""
+
+    def __init__(self, url: str) -> None:
+        slug = f"park-{uuid4().hex[:8]}"
+        self.url = url
+        self.id = f"server1.{slug}"
+        self.bays = [
+            done(f"{url}/v1/points", "POST", point(f"{slug}-{number}", f"Bay {number}"))["id"] for number in (1, 2)
+        ]
+        done(f"{url}/v1/sites/{self.id}", "PUT", {"name": "Staff", "time_zone": "UTC", "points": self.bays})
+
+    def book(self, driver: str, days: int, hours: tuple[int, int] = (8, 17)) -> Any:
+        """Ask for any point, and return the reservation or the waiting entry."""
+        window = {"start_ms": time_ms(days, hours[0]), "end_ms": time_ms(days, hours[1])}
+        body = {"site_id": self.id, "driver_id": driver, "wait": True, **window}
+        reply = ask(f"{self.url}/v1/reservations", "POST", body, Idempotency_Key=uuid4().hex)
+        assert reply.status < 300, reply.body
+        return reply.json
+
+    def break_bay(self, index: int) -> None:
+        done(f"{self.url}/v1/points/{self.bays[index]}", "PATCH", {"fault": "cable cut"})
+
+    def reservations(self, driver: str) -> Any:
+        return done(f"{self.url}/v1/reservations?driver_id={driver}&active=true")["items"]
+
+    def open_first_bay(self, user: BrowserUser, driver: str) -> Any:
+        return user.open(self.url, f"/ui/#/point/{self.bays[0]}", width=390, zone="UTC", driver=driver)
+
+    def open_day(self, user: BrowserUser, days: int) -> Any:
+        path = f"/ui/#/operator/reservations?site={self.id}&day={date_in(days)}"
+        return user.open(self.url, path, width=390, zone="UTC", expects=is_conflict)
+
+
+@pytest.fixture
+def park(url: str) -> CarPark:
+    return CarPark(url)
+
+
+def date_in(days: int) -> str:
+    return f"{TODAY + timedelta(days):%Y-%m-%d}"
+
+
+def time_ms(days: int, hour: int) -> int:
+    return int((TODAY + timedelta(days)).timestamp() * 1000) + hour * HOUR_MS
+
+
+def press(page: Any, name: str) -> None:
+    page.get_by_role("button", name=name, exact=True).last.click()
+
+
+def wait_for_slot(page: Any, start: str, kind: str) -> None:
+    slot(page, start).and_(page.locator(f".{kind}")).wait_for()
+
+
+def test_a_distant_day_is_available_only_while_a_working_bay_is_free(park: CarPark, user: BrowserUser) -> None:
+    park.book("Rui", 60)
+    park.book("Rita", 60, (8, 12))
+    page = park.open_first_bay(user, "Ana")
+    page.get_by_label("Date", exact=True).fill(date_in(60))
+    wait_for_slot(page, "10:00", "full")
+    wait_for_slot(page, "14:00", "free")
+    assert_accessible(page)
+    park.break_bay(1)
+    wait_for_slot(page, "14:00", "full")
+    wait_for_slot(page, "18:00", "free")
+
+
+def test_a_driver_takes_the_next_free_point_although_the_opened_bay_is_broken(park: CarPark, user: BrowserUser) -> None:
+    park.break_bay(0)
+    page = park.open_first_bay(user, "Bia")
+    page.locator("#length").select_option(label="2 h")
+    press(page, "Next free point for 2 h")
+    page.get_by_text("Reserved: Bay 2, ").wait_for()
+    (reservation,) = park.reservations("Bia")
+    assert reservation["end_ms"] - reservation["start_ms"] == 2 * HOUR_MS
+
+
+def test_a_series_is_one_item_that_is_cancelled_as_a_whole(park: CarPark, user: BrowserUser) -> None:
+    park.book("Rui", 5)
+    park.book("Rita", 5)
+    for days in range(4, 9):
+        park.book("Caio", days)
+    single = park.book("Caio", 6, (18, 20))
+    page = user.open(park.url, "/ui/#/mine", width=390, zone="UTC", driver="Caio")
+    page.get_by_text("Days reserved: 4. Days in line: 1.").wait_for()
+    assert page.locator(".series .card").count() == 1
+    page.get_by_text("Further days (4)").click()
+    page.locator(".series .entry").wait_for()
+    assert_accessible(page)
+    press(page, "Cancel the series")
+    press(page, "Cancel all")
+    page.locator(".series").wait_for(state="detached")
+    assert wait_until(lambda: [held["id"] for held in park.reservations("Caio")] == [single["id"]])
+    assert done(f"{park.url}/v1/waiting?driver_id=Caio")["items"] == []
+
+
+def test_a_driver_sees_that_her_reservation_moves_and_then_that_she_waits(park: CarPark, user: BrowserUser) -> None:
+    park.book("Dora", 2)
+    page = user.open(park.url, "/ui/#/mine", width=390, zone="UTC", driver="Dora")
+    page.locator(".booking", has_text="Bay 1").wait_for()
+    park.break_bay(0)
+    page.locator(".booking", has_text="Bay 2").get_by_text("was moved to this point").wait_for()
+    park.break_bay(1)
+    page.locator(".entry").get_by_text("Your point has failed.").wait_for()
+
+
+def test_a_manager_books_for_a_visitor_moves_the_reservation_and_cancels_it(park: CarPark, user: BrowserUser) -> None:
+    park.book("Rui", 3, (14, 16))
+    page = park.open_day(user, 3)
+    page.get_by_role("button", name="Rui").wait_for()
+    press(page, "Book for a visitor")
+    page.get_by_label("Name", exact=True).fill("<i>Vera</i>")
+    assert_accessible(page)
+    press(page, "Reserve")
+
+    page.get_by_role("button", name="09:00 \N{EN DASH} 11:00 · <i>Vera</i>").click()
+    press(page, "Change time")
+    page.get_by_label("End", exact=True).fill(f"{date_in(3)}T15:00")
+    press(page, "Save")
+    page.locator("dialog .error:not(:empty)").wait_for()  # Rui has the bay from 14:00
+    page.get_by_label("End", exact=True).fill(f"{date_in(3)}T12:00")
+    press(page, "Save")
+
+    page.get_by_role("button", name="09:00 \N{EN DASH} 12:00 · <i>Vera</i>").click()
+    press(page, "Move to another point")
+    press(page, "Move")
+
+    page.get_by_role("row").filter(has_text="Bay 2").get_by_role("button", name="Vera").click()
+    press(page, "Cancel reservation")
+    page.get_by_text("The driver pays no fee.").wait_for()
+    press(page, "Cancel reservation")
+    page.get_by_role("button", name="Vera").wait_for(state="detached")
+    ended = done(f"{park.url}/v1/reservations?driver_id=%3Ci%3EVera%3C/i%3E")["items"]
+    assert sorted(reservation["reason"] for reservation in ended) == ["operator", "relocated"]
+
+
+def test_a_manager_moves_an_entry_and_keeps_the_form_after_a_refusal(park: CarPark, user: BrowserUser) -> None:
+    park.break_bay(1)
+    park.book("Rui", 9)
+    park.book("Edu", 9)
+    park.book("Edu", 10)
+    page = park.open_day(user, 9)
+    page.get_by_role("row").filter(has_text="Bay 2").get_by_text("Out of order").wait_for()
+    assert_accessible(page)
+    press(page, "Change time")
+    page.get_by_label("Start", exact=True).fill(f"{date_in(10)}T08:00")
+    page.get_by_label("End", exact=True).fill(f"{date_in(10)}T20:00")
+    press(page, "Save")
+    page.get_by_text("Edu is no longer in line.").wait_for()
+    page.get_by_label("Start", exact=True).fill(f"{date_in(10)}T18:00")
+    press(page, "Save")
+    page.get_by_text("Reserved for Edu: Bay 1").wait_for()
+    assert time_ms(10, 20) in [reservation["end_ms"] for reservation in park.reservations("Edu")]
+
+
+def test_a_new_site_proposes_one_reservation_at_a_time_and_its_limits_can_be_changed(
+    url: str, user: BrowserUser
+) -> None:
+    page = user.open(url, "/ui/#/operator/points")
+    press(page, "New site")
+    page.get_by_role("dialog").get_by_label("Name", exact=True).fill("Entrance")
+    page.get_by_role("dialog").get_by_label("Gate").check()
+    page.get_by_label("Days per week").fill("8")
+    press(page, "Save")
+    page.get_by_text("Enter a whole number from 1 to 7").wait_for()
+    page.get_by_label("Days per week").fill("3")
+    press(page, "Save")
+    card = page.locator(".site", has_text="Entrance")
+    card.wait_for()
+    site = done(f"{url}/v1/sites/server1.entrance")
+    assert (site["max_parallel_reservations"], site["max_days_per_week"]) == (1, 3)
+
+    card.get_by_role("button", name="Change").click()
+    page.get_by_label("Reservations at the same time").fill("")
+    press(page, "Save")
+    page.get_by_role("dialog").wait_for(state="detached")
+    site = done(f"{url}/v1/sites/server1.entrance")
+    assert (site.get("max_parallel_reservations"), site["max_days_per_week"]) == (None, 3)
+
+
+def choose_table(page: Any, text: str) -> None:
+    page.get_by_label("File").set_input_files({"name": "staff.csv", "mimeType": "text/csv", "buffer": text.encode()})
+
+
+def test_a_manager_imports_namesakes_after_a_preview(url: str, user: BrowserUser) -> None:
+    page = user.open(url, "/ui/#/operator/drivers", width=390)
+    press(page, "Import drivers")
+    choose_table(page, "name;card\nIvo;04AA01\nIris;04AA01\n")
+    page.get_by_text("Line 3: ").wait_for()
+    press(page, "Import")
+    page.get_by_text("Nothing was imported.").wait_for()
+
+    choose_table(page, "Name;Employee ID;Badge;Group\nJo <b>Li</b>;7;04AA01;R&D\nJo <b>Li</b>;8;04AA02;R&D\n")
+    page.get_by_text("New drivers: 2. Already known: 0.").wait_for()
+    assert_accessible(page)
+    assert done(f"{url}/v1/cards")["items"] == []
+    press(page, "Import")
+    page.get_by_role("link", name="Jo <b>Li</b> (8)").click()
+    page.get_by_text("Staff number: 8").wait_for()
+    names = ["Jo <b>Li</b> (7)", "Jo <b>Li</b> (8)"]
+    assert [card["driver_id"] for card in done(f"{url}/v1/cards")["items"]] == names
+    assert [group["drivers"] for group in done(f"{url}/v1/groups")["items"]] == [names]
