@@ -103,7 +103,7 @@ class MailSender:
         """Send mails until this is cancelled, or the store fails."""
         for point in self._core.actor.points():
             self.review(point.id)
-        self._contacts.news_since_ms()
+        self._contacts.news_since_ms()  # records a first start before any booking can end
         self.review(_ALL_NEWS)
         try:
             with suppress(StoreError):  # the node says why, and stops
