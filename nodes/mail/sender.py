@@ -30,6 +30,8 @@ from nodes.util.backoff import backoff
 
 _RETRY_S = (5.0, 60.0)
 """The first and the longest pause. Most mails are useful only for some minutes."""
+_REFUSALS_MAX = 5
+"""The alert also opens when this many mails in a row were refused for good, because a filter may refuse them all."""
 _FAILING_MS = 900_000
 """The alert opens when attempts have failed for this long, which outlasts greylisting and a server's restart."""
 _LISTED_KINDS = (MailKind.BOOKED, MailKind.MOVED, MailKind.POINT_DOWN)
@@ -71,6 +73,7 @@ class MailSender:
         self._idle_causes: dict[str, tuple[int, bool]] = {}
         """By point: since when a car without a tariff is idle, and whether its site had paused it then."""
         self._server_failures = 0
+        self._refusals_in_a_row = 0
         self._failing_since_ms: int | None = None
         self._alert: Condition | None = None
 
@@ -259,17 +262,19 @@ class MailSender:
         """Keep the alert up to date, and pause all mail after a failure of the server."""
         if failure is None:
             self._server_failures = 0
+            self._refusals_in_a_row = 0
             self._failing_since_ms = None
             self._alert = None
             return
         # A reply about one mail may quote its address, which belongs in no log and no alert.
         fault = failure.text if failure.is_of_server else "the mail server refuses a mail; see its contact's last_error"
         _log.warning("mail %s is not sent: %s", mail.key, fault)
-        if failure.is_final:
+        self._refusals_in_a_row += failure.is_final
+        if failure.is_final and self._refusals_in_a_row < _REFUSALS_MAX:
             return
         now_ms = self._clock.now_ms()
         self._failing_since_ms = self._failing_since_ms or now_ms
-        if now_ms - self._failing_since_ms >= _FAILING_MS:
+        if failure.is_final or now_ms - self._failing_since_ms >= _FAILING_MS:
             details = AlertDetails(fault=fault)
             self._alert = Condition(AlertKind.MAIL_FAILING, self._core.id, self._failing_since_ms, details)
         if failure.is_of_server:

@@ -22,6 +22,8 @@ _PORTS = {"smtp": 587, "smtps": 465}
 _REPLY_CHARS_MAX = 200
 _OF_SESSION = (421, 530)
 """Replies that may come at any step, and concern all mails: the server is closing, or demands a login or TLS."""
+_OF_SETTINGS = re.compile(r"(?i)\b5\.(1\.[78]|[357]\.\d+)\b|sender|relay(?! recipient)|helo|client host|authenticat")
+"""Matches a reply to RCPT that blames the node, and not the recipient. Postfix reports all its restrictions at that step."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -37,7 +39,9 @@ class SmtpMailer:
     sender_name: str
     sender_address: str
     timeout_s: float = 30.0
-    """For one whole mail. Some servers delay their greeting by several seconds, against spam."""
+    """For all steps before the content. Some servers delay their greeting by several seconds, against spam."""
+    content_timeout_s: float = 600.0
+    """For the content and its reply, as RFC 5321 asks. A server that scans a mail for long would else get it twice."""
     tls_context: ssl.SSLContext = field(default_factory=ssl.create_default_context)
 
     async def send(self, letter: Letter) -> MailFailure | None:
@@ -53,10 +57,17 @@ class SmtpMailer:
             tls_context=self.tls_context,
             timeout=None,
         )
+        timeout_s = self.timeout_s
         try:
-            async with asyncio.timeout(self.timeout_s):
+            async with asyncio.timeout(timeout_s):
                 await client.connect()
-                await client.sendmail(self.sender_address, [letter.to], self._message(letter).as_bytes())
+                await client.mail(self.sender_address)
+                await client.rcpt(letter.to)
+            timeout_s = self.content_timeout_s
+            async with asyncio.timeout(timeout_s):
+                await client.data(self._message(letter).as_bytes())
+        except TimeoutError:
+            return MailFailure(f"the mail server has not responded within {timeout_s:g} s")
         except (aiosmtplib.SMTPException, OSError) as error:
             return self._failure(error)
         else:
@@ -85,14 +96,12 @@ class SmtpMailer:
         return message
 
     def _failure(self, error: Exception) -> MailFailure:
-        if isinstance(error, aiosmtplib.SMTPRecipientsRefused):
-            error = error.recipients[0]
         if isinstance(error, aiosmtplib.SMTPAuthenticationError):  # its reply might quote the password
+            if error.code < 500:
+                return MailFailure(f"the mail server can't check the login at present ({error.code})")
             return MailFailure(f"the mail server refuses the login ({error.code}); check the user and the password")
         if isinstance(error, aiosmtplib.SMTPResponseException):
             return _refusal(error)
-        if isinstance(error, TimeoutError):
-            return MailFailure(f"the mail server has not responded within {self.timeout_s:g} s")
         cause = error.__cause__ or error
         if isinstance(cause, ssl.SSLCertVerificationError):
             return MailFailure(f"the mail server's certificate is refused: {cause.verify_message}")
@@ -106,7 +115,12 @@ def _refusal(error: aiosmtplib.SMTPResponseException) -> MailFailure:
     is_of_mail = is_of_recipient or isinstance(error, aiosmtplib.SMTPDataError)
     if error.code in _OF_SESSION or not is_of_mail:
         return MailFailure(text)
-    return MailFailure(text, is_of_server=False, is_final=is_of_recipient and error.code >= 500)
+    is_of_settings = is_of_recipient and _OF_SETTINGS.search(_without_addresses(reply)) is not None
+    return MailFailure(text, is_of_server=False, is_final=error.code >= 500 and not is_of_settings)
+
+
+def _without_addresses(reply: str) -> str:
+    return re.sub(r"\S+@\S+", "", reply)
 
 
 def read_mailer(url: str | None, sender: str | None, password: str | None) -> SmtpMailer:

@@ -55,12 +55,34 @@ async def test_a_name_adds_no_header(name):
 
 @pytest.mark.parametrize(
     ("step", "code", "is_of_server", "is_final"),
-    [("RCPT", 550, False, True), ("RCPT", 451, False, False), ("RCPT", 530, True, False), ("DATA", 554, False, False)],
+    [
+        ("RCPT", 550, False, True),
+        ("RCPT", 451, False, False),
+        ("RCPT", 530, True, False),
+        ("DATA", 554, False, True),
+        ("DATA", 451, False, False),
+    ],
 )
-async def test_only_a_recipients_5xx_is_final(step, code, is_of_server, is_final):
+async def test_a_5xx_about_the_recipient_or_the_content_is_final(step, code, is_of_server, is_final):
     async with serving() as (inbox, port):
         inbox.replies[step] = f"{code} no"
         assert await plain_mailer(port).send(LETTER) == (f"the mail server replies {code} no", is_of_server, is_final)
+
+
+@pytest.mark.parametrize(
+    ("reply", "is_final"),
+    [
+        ("553 5.7.1 <bays@works.example>: Sender address rejected: not owned by user", False),
+        ("550 5.1.0 <bays@works.example>: Sender address rejected: User unknown", False),
+        ("554 Relay access denied", False),
+        ("550 5.1.1 <sender@works.example>: Recipient address rejected: User unknown in virtual table", True),
+        ("550 5.1.1 <ana@works.example>: Recipient address rejected: User unknown in relay recipient table", True),
+    ],
+)
+async def test_a_refusal_of_the_nodes_own_settings_is_not_final(reply, is_final):
+    async with serving() as (inbox, port):
+        inbox.replies["RCPT"] = reply
+        assert (await plain_mailer(port).send(LETTER)).is_final is is_final
 
 
 @pytest.mark.parametrize("scheme", ["smtp", "smtps"])
