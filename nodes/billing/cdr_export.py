@@ -87,6 +87,8 @@ class CdrFormat:
             **cdr_members(priced, self.version, is_credit, tariff_id),
             "last_updated": instant_text(bill.issued_ms // 1000),
         }
+        for period in cdr["charging_periods"]:
+            period["dimensions"] = _without_misleading_zeros(period["dimensions"], tariff)
         if tariff.needs_time_zone:  # OCPI has it only in the Location, which the reader may not have
             cdr["cdr_location"]["time_zone"] = bill.time_zone or "UTC"
         if signed_data is not None:
@@ -148,6 +150,20 @@ def evse_id_of(party: str, point_id: str) -> str:
 def flat_tariff_id(price_per_kwh_minor: int, currency: str) -> str:
     """Return the id of the tariff that stands for a point's own price."""
     return f"{price_per_kwh_minor}-{currency}-per-kwh"
+
+
+def _without_misleading_zeros(dimensions: list[Json], tariff: Tariff) -> list[Json]:
+    """Leave out a volume of 0 if its dimension has steps and several prices.
+
+    Readers round up by the last period that names a dimension, and the bill by the last period that has some of it.
+    """
+
+    def misleads(dimension: Json) -> bool:
+        components = {component for component in tariff.components if component.dimension == dimension["type"]}
+        has_steps = len(components) > 1 and any(component.step > 1 for component in components)
+        return has_steps and dimension["volume"] == 0 and dimension["type"] != "PARKING_TIME"
+
+    return [dimension for dimension in dimensions if not misleads(dimension)] or [{"type": "MAX_POWER", "volume": 0}]
 
 
 def _whole_charge(bill: Bill) -> Period:

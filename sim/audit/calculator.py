@@ -207,6 +207,7 @@ class Calculator:
         used: dict[tuple[bool, str], list[tuple[Json, int | Fraction]]] = defaultdict(list)
         began_s: dict[bool, int] = {}
         energy_wh: int | Fraction = 0
+        stepped_time = "TIME"
         for part in slices:
             is_reserved = part.state in _RESERVATION_OF
             facts = self._facts(part, part.start_s - began_s.setdefault(is_reserved, part.start_s), energy_wh)
@@ -216,8 +217,10 @@ class Calculator:
             for dimension, volume in volumes.items():
                 if volume and (component := self._component(dimension, part.state, facts)) is not None:
                     used[is_reserved, dimension].append((component, volume))
+            if part.state in ("grace", "idle") and part.duration_s and self._component("PARKING_TIME", "idle", facts):
+                stepped_time = "PARKING_TIME"
             energy_wh += part.energy_wh
-        stepped = (False, "ENERGY"), (True, "TIME"), (False, "PARKING_TIME" if used[False, "PARKING_TIME"] else "TIME")
+        stepped = (False, "ENERGY"), (True, "TIME"), (False, stepped_time)
         for parts in filter(None, map(used.get, stepped)):
             if step := parts[-1][0].get("step_size"):
                 parts.append((parts[-1][0], -sum(volume for _, volume in parts) % step))

@@ -131,8 +131,12 @@ def _items(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> list[
     items: dict[tuple[str, Component, str], Item] = {}
     last: dict[tuple[str, bool], Item] = {}
     """By kind, and whether it is a fee."""
+    has_priced_grace = False
+    """A grace period is parking, although it is free. So it keeps the charging time from being rounded up, too."""
     for period, moment in moments_of(tariff, periods, zone):
         own = period.tariff or tariff
+        if period.state == "grace" and own.match("PARKING_TIME", moment) is not None:
+            has_priced_grace = True
         if period.state in RESERVED_STATES:
             kinds = ("reservation", "reservation", "reservation")
         else:
@@ -147,7 +151,7 @@ def _items(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> list[
                 item.until_s = period.start_s + (0 if is_fee else period.duration_s)
                 last[kind, is_fee] = item
 
-    for kind in ("energy", "reservation", "idle" if ("idle", False) in last else "time"):
+    for kind in ("energy", "reservation", "idle" if has_priced_grace or ("idle", False) in last else "time"):
         final = last.get((kind, False))
         if final is not None and final.component.step:
             priced = sum(

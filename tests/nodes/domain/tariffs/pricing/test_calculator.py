@@ -183,3 +183,9 @@ def test_the_price_that_holds_now_and_its_next_change():
     assert [price_now_minor(tariff, each, ZONE) for each in (evening - 1, evening)] == [44, 22]
     assert [next_price_change_ms(tariff, each, ZONE) for each in (NOON, evening)] == [evening, morning]
     assert next_price_change_ms(tariff_of(energy=1), NOON, None) is None
+
+
+@pytest.mark.parametrize(("idle", "cents"), [(0, 300), (10, 180), (35, 180 + 75)])
+def test_charging_time_is_not_rounded_up_if_parking_follows_even_within_its_grace(idle, cents):
+    tariff = tariff_of(elements=[element("TIME", 6, 900), element("PARKING_TIME", 3, 900)], idle={"after_min": 30})
+    assert gross(tariff, charge(minutes=18, idle=idle)) == cents
