@@ -373,7 +373,7 @@ class MailFailure(NamedTuple):
     is_of_server: bool = True
     """Whether other mails would fail, too."""
     is_final: bool = False
-    """Whether the recipient is refused for good."""
+    """Whether the recipient or the content is refused for good."""
 
 
 class Mailer(Protocol):
@@ -403,6 +403,10 @@ class WebResponse(NamedTuple):
     body: bytes = b""
     retry_after_s: int = 0
     error: str = ""
+    link: str = ""
+    """The header ``Link``."""
+    total_count: str = ""
+    """The header ``X-Total-Count``."""
 
 
 class Web(Protocol):

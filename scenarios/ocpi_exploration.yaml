@@ -5,7 +5,7 @@
 # Restores from a backup are drawn only with --set network.nodes=2 --set time.duration_s=3600.
 name: ocpi_exploration
 description: >-
-  Drivers of a mobility provider and of a hub charge with cards and by app, while parties fail and nodes crash. Every bill must
+  Drivers of the providers on a platform and behind a hub charge with cards and by app, while parties fail and nodes crash. Every bill must
   reach its party as one CDR, and every charge needs that party's consent.
 seed: 1
 time:
@@ -20,8 +20,8 @@ network:
   currency: EUR
   tariff: public
   parties:
-    - {name: provider, version: 2.2.1, share: 0.5}
-    - {name: hub, version: 2.3.0, is_hub: true, share: 0.35}
+    - {name: provider, version: 2.2.1, providers: 2, share: 0.5}
+    - {name: hub, version: 2.3.0, is_hub: true, providers: 2, share: 0.35}
   stations:
     per_node: 1
     connectors: 3

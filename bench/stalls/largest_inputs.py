@@ -219,6 +219,8 @@ def _line(client: Client) -> None:
     client.ask("leaveLine", "DELETE", f"/v1/waiting/{entry['id']}")
     for day, label in ((50, "time that no entry wants"), (0, "time for the first entry")):
         client.ask(f"cancelReservation of {label}", "DELETE", f"/v1/reservations/{held[0]['items'][day]['body']['id']}")
+    relocated = held[1]["items"][50]["body"]["id"]
+    client.ask("relocateReservation", "POST", f"/v1/reservations/{relocated}/relocate", {"point_id": points[0]})
     week = f"from_ms={start_ms}&until_ms={start_ms + 7 * 24 * _HOUR_MS}"
     client.ask("listSiteReservations", "GET", f"/v1/sites/{YARD}/reservations?{week}")
     client.ask("deleteSite with a line", "DELETE", f"/v1/sites/{YARD}")
@@ -426,6 +428,13 @@ def _node(client: Client) -> None:
     client.ask("putCompany", "PUT", "/v1/company", BODIES["putCompany"])
     client.ask("changeContact", "PATCH", "/v1/contacts/ana", BODIES["changeContact"])
     client.ask("getContact", "GET", "/v1/contacts/ana")
+    client.ask("listContacts", "GET", "/v1/contacts")
+    staff = "".join(
+        f"{number},Driver {number},driver{number}@works.example,04AA{number:04}\n" for number in range(1_000)
+    )
+    client.ask(
+        "previewDriverImport", "POST", "/v1/driver-imports/preview", f"staff no,name,email,card\n{staff}".encode()
+    )
     client.ask("testWebhooks", "POST", "/v1/webhooks/test")
     client.ask("ping", "POST", "/v1/ping", BODIES["ping"])
     client.ask("removeNode", "DELETE", "/v1/nodes/server9", status=404)

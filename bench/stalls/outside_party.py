@@ -80,4 +80,8 @@ def play(client: Client) -> None:
 
         client.measure("OCPI: a full push", wait_for_all)
         client.ask("repeatRefused", "POST", f"{party}/ocpi/repetitions")
+        client.ask(
+            "setHubClients", "PUT", f"{party}/ocpi/hub-clients", {"hub_clients": [f"DE-{n:03}" for n in range(999)]}
+        )
+        client.ask("renewCredentials", "POST", f"{party}/ocpi/renewals", status=422)
         client.send("DELETE", party)

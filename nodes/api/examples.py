@@ -65,6 +65,8 @@ BODIES: dict[str, dict[str, Any]] = {
     "putCompany": {"name": "Recarga Sul", "party": "BR-SUL"},
     "changeContact": {"language": "pt", "muted": ["full"]},
     "putPartner": {"accept_drivers": True, "send_drivers": True},
+    "relocateReservation": {"point_id": "server1.centro-02"},
+    "setHubClients": {"hub_clients": ["DE-NOR", "FR-MID"]},
     "connectParty": {"origins": ["https://ocpi.example"], "accept_drivers": True},
     "putLocation": {
         "address": "Rua da Aurora 10",

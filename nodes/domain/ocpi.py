@@ -6,12 +6,15 @@ from enum import StrEnum
 from hashlib import sha256
 from typing import Annotated
 
-from nodes.domain.fields import IN_MEMORY, Millis
+from nodes.domain.fields import IN_MEMORY, Layout, Millis
 
 VERSIONS = ("2.3.0", "2.2.1")
 """The preferred one first."""
 HUB = "HUB"
 EMSP = "EMSP"
+ANY_CLIENT = "*"
+"""Among a hub's clients: every provider that has no agreement of its own, present or ended."""
+_LATER = Layout(is_nullable=True, since=20)
 _URL = re.compile(r"(?ai)(https?)://([a-z0-9.-]+|\[[0-9a-f:]+\])(?::([0-9]{1,5}))?(?:/[!-\"$-\[\]-~]*)?")
 """Without a user, a fragment and a backslash, which parsers disagree about."""
 _PORTS = {"http": 80, "https": 443}
@@ -62,9 +65,17 @@ class Party:
     tokens: int = 0
     """How many it has pushed during this one."""
     confirmed: int = 0
-    """The ``sequence`` of the last bill whose CDR it has confirmed or refused."""
+    """The ``sequence`` of the last bill whose CDR is confirmed, refused or set aside."""
     updated_ms: Millis = 0
     """The latest ``last_updated`` of its sessions and CDRs."""
+    hub_clients: Annotated[tuple[str, ...], _LATER] = ()
+    """The providers that the operator lets this party bring as a hub."""
+    set_aside: Annotated[tuple[str, ...], _LATER] = ()
+    """The bills whose CDRs have failed, and are retried while later CDRs go ahead."""
+    tariff_ids: Annotated[tuple[str, ...], _LATER] = ()
+    """The tariffs that were sent to the party, and not deleted there since."""
+    ended_ms: Annotated[Millis | None, Layout(since=20)] = None
+    """When the agreement or the registration ended; None while both last."""
 
     @property
     def hub(self) -> str | None:
@@ -75,6 +86,13 @@ class Party:
     def providers(self) -> list[str]:
         """The ids of its eMSPs."""
         return [party_id for role, party_id in self.roles if role == EMSP]
+
+    @property
+    def receivers(self) -> list[str | None]:
+        """The ids to which a message for all drivers is routed: the hub, or else each provider."""
+        if self.hub is not None:
+            return [self.hub]
+        return [*self.providers] or [next((party_id for _, party_id in self.roles), None)]
 
     def url(self, module: str) -> str | None:
         """Return where a module is called; None: the party hasn't that one, or isn't called."""
@@ -95,6 +113,10 @@ class PushedToken:
     """This and ``uid`` are in upper case."""
     document: str
     """The token as JSON."""
+    valid_from_ms: Annotated[Millis | None, Layout(since=20)] = None
+    """When the token last began to allow charges without a question, by the node's clock; None: that is unknown."""
+    valid_until_ms: Annotated[Millis | None, Layout(since=20)] = None
+    """When that time ended; None: it lasts, or there was none."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 
@@ -120,6 +142,13 @@ class Pass:
     is_open: bool = False
     """Whether the card's next start at that station may use it."""
     created_ms: Millis
+    """When the party consented. For a charge that was reported late, this is when the charge began."""
+    group_id: Annotated[str | None, Layout(since=20)] = None
+    """The token's group, whose cards may begin and stop each other's charges."""
+    evse_uids: Annotated[tuple[str, ...], _LATER] = ()
+    """The EVSEs to which the party has limited its consent, in upper case; empty: no limit."""
+    connector: Annotated[str | None, Layout(since=20)] = None
+    """The members of CdrLocation about the connector that a start by app has named, as JSON."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

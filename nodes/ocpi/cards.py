@@ -9,14 +9,14 @@ from typing import NamedTuple
 from nodes.core import Core
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ocpi import Party, Pass
-from nodes.domain.partners.contract import home_of
+from nodes.domain.partners.contract import home_of, parent_of
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpi import queries
-from nodes.ocpi.client import Client, url_of
+from nodes.ocpi.client import Client, Reply, url_of
 from nodes.ocpi.messages import AuthorizationInfo, Refused, Status, Token, read
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
-from nodes.ocpi.tokens import Tokens
+from nodes.ocpi.tokens import CARD_TYPES, Tokens
 from nodes.partners.cards import CARD_GRACE_MS
 from nodes.partners.service import Partners
 from nodes.responses.record_json import Json
@@ -87,13 +87,16 @@ class PartyCards:
         if driver_id is None:
             return None
         cached_ms = self._core.clock.now_ms() + CARD_GRACE_MS
-        return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, created_ms=0)
+        return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, parent=parent_of(driver_id), created_ms=0)
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
         """See ``OtherCards.check``."""
         if self._parties.by_name:
             showing = Showing(id_tag, has_begun, point_id, station_id)
-            await self._keep(showing, await self._decide_known(showing))
+            if (started := await self._start_by_app(showing)) is not None:
+                self._remember(showing, started)
+            else:
+                await self._keep(showing, await self._decide_known(showing))
 
     async def ask_all(self, showing: Showing) -> None:
         """Ask all parties that send drivers about a card that nobody else claims."""
@@ -109,12 +112,45 @@ class PartyCards:
             refusals = (answer for answer in answers if answer not in (None, CardStatus.INVALID))
             await self._keep(showing, passes[0] if passes else next(refusals, None))
 
+    async def _start_by_app(self, showing: Showing) -> Pass | None:
+        """Return the pass of a session here that the card's provider has started by app with this very card."""
+        for consent in await self._passes_of_sessions(showing):
+            is_same_card = consent.uid.upper() == showing.id_tag and consent.token_type.upper() in CARD_TYPES
+            if consent.auth_method == "COMMAND" and is_same_card:
+                claims = await self._tokens.claims(showing.id_tag)
+                is_blocked = any(token.owner == consent.owner and not token.valid for _, token in claims)
+                return None if is_blocked else consent
+        return None
+
+    async def _of_same_group(self, showing: Showing, consent: Pass) -> Pass | None:
+        """Return the pass of a session here whose token is in the same group as an accepted card."""
+        for other in await self._passes_of_sessions(showing) if consent.group_id else ():
+            is_same_provider = (other.partner, other.owner) == (consent.partner, consent.owner)
+            if is_same_provider and (other.group_id or "").upper() == (consent.group_id or "").upper():
+                return other
+        return None
+
+    async def _passes_of_sessions(self, showing: Showing) -> list[Pass]:
+        """Return the passes of the sessions that a card could begin or stop where it is shown.
+
+        A transaction that has begun can only belong to a session which still waits for its station.
+        """
+        point_ids = self._points_of(showing.station_id) if showing.point_id is None else [showing.point_id]
+        sessions = (point.session for point in filter(None, map(self._core.actor.point, point_ids)))
+        pass_ids = [
+            session.driver_id
+            for session in filter(None, sessions)
+            if home_of(session.driver_id) in self._parties.by_name and not (showing.has_begun and session.station_id)
+        ]
+        found = [await self._partners.books.read(queries.find_pass, pass_id) for pass_id in pass_ids]
+        return list(filter(None, found))
+
     async def _decide_known(self, showing: Showing) -> Decision | None:
         """Decide by the pass of the card's ``Authorize``, or else by its pushed token."""
         if (place := self._place_of(showing)) is None:
             return None
         claims = await self._tokens.claims(showing.id_tag)
-        consent = await self._take_open_pass(showing)
+        consent = await self._take_open_pass(showing, place)
         is_withdrawn = consent is not None and consent.auth_method == "WHITELIST" and not _is_any_valid(claims)
         if consent is not None and showing.has_begun and not is_withdrawn:
             return consent
@@ -124,14 +160,14 @@ class PartyCards:
             return self._refuse_doubled(showing.id_tag, [party.id for party, _ in claims])
         return await self._decide_pushed(*claims[0], place) if claims else None
 
-    async def _take_open_pass(self, showing: Showing) -> Pass | None:
+    async def _take_open_pass(self, showing: Showing, place: Json) -> Pass | None:
         """Close the card's passes at the station, and return one that still counts."""
         usable = None
         for consent in await self._partners.books.read(queries.list_open_passes, showing.id_tag):
             if consent.station_id == showing.station_id:
                 self._core.actor.journal.register(replace(consent, is_open=False))
                 is_recent = abs(self._core.clock.now_ms() - consent.created_ms) < CARD_GRACE_MS
-                if is_recent and self._parties.sends_drivers(consent.partner):
+                if is_recent and self._parties.sends_drivers(consent.partner) and _covers(consent, place):
                     usable = consent
         return usable
 
@@ -146,8 +182,8 @@ class PartyCards:
         """Ask parties at once, and return the answers that come in time."""
         questions = []
         for party in senders:
-            receiver = None if party.hub else party.providers[0]
-            questions.append(asyncio.create_task(self._ask(party, id_tag, "RFID", receiver, place)))
+            receivers: Sequence[str | None] = [None] if party.hub else party.providers
+            questions += [asyncio.create_task(self._ask(party, id_tag, "RFID", to, place)) for to in receivers]
         try:
             for question in asyncio.as_completed(questions):
                 if isinstance(await question, Pass):
@@ -164,17 +200,21 @@ class PartyCards:
             return None
         url = f"{url_of(endpoint, uid, 'authorize')}?type={token_type}"
         reply = await self._client.call(party, "POST", url, place, to, ASK_S)
-        if reply.status == Status.UNKNOWN_TOKEN or reply.http_status == 404:
-            return CardStatus.INVALID
+        if (refusal := _refusal_in(reply)) is not None:
+            return refusal
         try:
             info = read(AuthorizationInfo, reply.data)
         except Refused:
             return None
-        if info.allowed != "ALLOWED":
-            return _REFUSALS.get(info.allowed, CardStatus.BLOCKED)
-        if info.token.uid.upper() != uid.upper() or not self._parties.acts_for(party, info.token.owner):
+        is_about_card = info.token.uid.upper() == uid.upper() and self._parties.acts_for(party, info.token.owner)
+        if reply.problem is not None or not is_about_card:
             return None
-        return self._parties.new_pass(party.id, info.token, "AUTH_REQUEST", info.authorization_reference)
+        consent = self._parties.new_pass(party.id, info.token, "AUTH_REQUEST", info.authorization_reference)
+        if info.location is None:
+            return consent
+        consent = replace(consent, evse_uids=tuple(evse_uid.upper() for evse_uid in info.location.evse_uids or ()))
+        is_here = info.location.location_id.upper() == place["location_id"].upper() and _covers(consent, place)
+        return consent if is_here else CardStatus.BLOCKED
 
     async def _keep(self, showing: Showing, decision: Decision | None) -> None:
         """Remember a decision. A pass is on disk before its station hears of it."""
@@ -183,6 +223,10 @@ class PartyCards:
             decision = replace(decision, id_tag=showing.id_tag, station_id=showing.station_id, is_open=is_open)
             journal = self._core.actor.journal
             await journal.flushed(journal.register(decision))
+            decision = await self._of_same_group(showing, decision) or decision
+        self._remember(showing, decision)
+
+    def _remember(self, showing: Showing, decision: Decision | None) -> None:
         key = showing.station_id, showing.id_tag
         self._decided[key] = decision
         self._decided.move_to_end(key)
@@ -232,3 +276,18 @@ class AskedCards:
 
 def _is_any_valid(claims: Sequence[tuple[Party, Token]]) -> bool:
     return any(token.valid for _, token in claims)
+
+
+def _refusal_in(reply: Reply) -> CardStatus | None:
+    """Return the refusal in a party's answer about a card. A refusal counts however incomplete the rest of the answer is."""
+    answer = reply.data[0] if isinstance(reply.data, list) and reply.data else reply.data
+    allowed = answer.get("allowed") if isinstance(answer, dict) else None
+    if isinstance(allowed, str) and allowed != "ALLOWED":
+        return _REFUSALS.get(allowed, CardStatus.BLOCKED)
+    is_unknown = reply.status == Status.UNKNOWN_TOKEN or reply.http_status == 404
+    return CardStatus.INVALID if is_unknown else None
+
+
+def _covers(consent: Pass, place: Json) -> bool:
+    """Whether a pass holds for at least one of the EVSEs at which its card is shown."""
+    return not consent.evse_uids or any(evse_uid.upper() in consent.evse_uids for evse_uid in place["evse_uids"])

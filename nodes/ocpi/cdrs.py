@@ -12,7 +12,7 @@ from nodes.ocpi.parties import Parties
 from nodes.ocpi.prices import for_other_readers
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.queries import StoredCdr
-from nodes.ocpi.sessions import consent_json
+from nodes.ocpi.sessions import connector_of, consent_json
 from nodes.responses.record_json import Json
 from nodes.tariffs.catalog import TariffCatalog
 
@@ -50,6 +50,7 @@ class Cdrs:
         if credited is not None:
             cdr["credit_reference_id"] = cdr_id(credited)
         if place := orjson.loads((credited or entry).cdr_location or "null"):
+            place |= connector_of(consent)
             cdr["cdr_location"] = place | {"connector_standard": standard_in(version, place["connector_standard"])}
         for written in cdr["tariffs"]:
             for_other_readers(written, tariff, version)

@@ -1,9 +1,10 @@
 """Calls outside parties, and reads OCPI's envelope."""
 
+import re
 from base64 import b64encode
 from contextlib import suppress
 from typing import Any, NamedTuple
-from urllib.parse import quote
+from urllib.parse import quote, urljoin
 from uuid import UUID
 
 import orjson
@@ -15,6 +16,9 @@ from nodes.ports import Web, WebRequest, WebResponse
 from nodes.tariffs.catalog import TariffCatalog
 
 _RESPONSE_BYTES_MAX = 262_144
+_PAGE_BYTES_MAX = 4_194_304
+"""Of a page of a list. Some parties send thousands of tokens, whatever limit was asked for."""
+_NEXT_LINK = re.compile(r'<([^>]*)>[^,<]*\brel="?next\b', re.IGNORECASE)
 _TIMEOUT_S = 15.0
 _MESSAGE_CHARS_MAX = 200
 _OF_RECEIVER = (4001, 4002, 4003)
@@ -30,6 +34,11 @@ class Reply(NamedTuple):
     http_status: int = 0
     status: int = 0
     data: Any = None
+    """Also that of a response which reports an error."""
+    next_url: str | None = None
+    """The next page of a list."""
+    total_count: int | None = None
+    """The number of objects in all pages of a list."""
 
     @property
     def is_of_receiver(self) -> bool:
@@ -96,8 +105,22 @@ class Client:
         content = None if body is None else orjson.dumps(body)
         if content is not None:
             headers["Content-Type"] = "application/json"
-        request = WebRequest(method, url, headers, content, timeout_s, _RESPONSE_BYTES_MAX)
-        return _reply_of(await self._web.request(request), party.secret)
+        is_list = method == "GET" and bool(routing)
+        bytes_max = _PAGE_BYTES_MAX if is_list else _RESPONSE_BYTES_MAX
+        response = await self._web.request(WebRequest(method, url, headers, content, timeout_s, bytes_max))
+        reply = _reply_of(response, party.secret)
+        return _with_paging(reply, response, url) if is_list else reply
+
+
+def _with_paging(reply: Reply, response: WebResponse, url: str) -> Reply:
+    if re.fullmatch(r"[0-9]{1,9}", response.total_count):
+        reply = reply._replace(total_count=int(response.total_count))
+    if (link := _NEXT_LINK.search(response.link)) is None:
+        return reply
+    try:
+        return reply._replace(next_url=urljoin(url, link[1]))
+    except ValueError:
+        return reply._replace(problem="its link to the next page is no URL")
 
 
 def _encoded(secret: str) -> str:
@@ -119,4 +142,4 @@ def _reply_of(response: WebResponse, secret: str) -> Reply:
     if isinstance(message := envelope.get("status_message"), str) and message:
         message = message.replace(secret, "…").replace(_encoded(secret), "…")[:_MESSAGE_CHARS_MAX]
         problem += ": " + "".join(char if char.isprintable() else " " for char in message)
-    return Reply(problem, response.status, status)
+    return Reply(problem, response.status, status, envelope.get("data"))

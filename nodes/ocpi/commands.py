@@ -5,6 +5,8 @@ from collections.abc import Callable, Coroutine
 from dataclasses import replace
 from typing import Any
 
+import orjson
+
 from nodes.auth.rate_limits import RateLimit, RateLimiter
 from nodes.core import Core
 from nodes.domain.commands import PlugIn, Stop
@@ -78,8 +80,12 @@ class Commands:
             return response("REJECTED", "expected a published location, and evse_uid if it has several EVSEs")
         if point_id not in self._registry.connectors:
             return response("NOT_SUPPORTED", "the EVSE can't be started from afar")
-        self._rates.take(party.id, _STARTS)
         consent = self._parties.new_pass(party.id, asked.token, "COMMAND", asked.authorization_reference)
+        if asked.connector_id:
+            if (connector := self._publication.cdr_connector(point_id, asked.connector_id)) is None:
+                return response("REJECTED", "the EVSE has no such connector")
+            consent = replace(consent, connector=orjson.dumps(connector).decode())
+        self._rates.take(party.id, _STARTS)
         journal = self._core.actor.journal
         journal.register(consent)
         # Not through the dispatcher, which lets only a node book under a contract.

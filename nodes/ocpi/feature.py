@@ -41,6 +41,7 @@ class OcpiFeature(Ocpi, Feature):
         tariffs.on_group.add(self.on_group)
         stations.registry.other_cards.insert(0, self.cards)
         stations.registry.other_cards.append(AskedCards(self.cards))
+        stations.registry.late_payers.append(self.late_consent)
         partners.agreements.on_ended.add(self.parties.on_ended)
         partners.books.completed.register(self.cdrs.completed)
         partners.books.on_change.add(self.on_bill)

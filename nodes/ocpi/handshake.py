@@ -71,6 +71,19 @@ class Handshake:
         self._check_roles(party)
         return party, theirs.company
 
+    async def renew(self, party: Party) -> None:
+        """Exchange both credentials tokens with a connected party, which keeps its pushed tokens."""
+        if (url := party.url("credentials")) is None:
+            raise Refused("the party has no endpoint for credentials", Status.NO_ENDPOINTS)
+        secret = self._parties.new_secret()
+        digest = digest_of(secret)
+        self.offered[digest] = replace(party, state=PartyState.JOINING)
+        try:
+            theirs = read(Credentials, await self._data(party, "PUT", url, self.credentials(secret)))
+        finally:
+            del self.offered[digest]
+        self._parties.change(party.id, secret=theirs.token, digests=(*party.digests[-1:], digest))
+
     async def take(self, party: Party, used_secret: str, version: str, theirs: Credentials) -> Json:
         """Take a party's registration or renewal, and return the node's new credentials."""
         is_new = party.state is PartyState.INVITED
@@ -115,6 +128,11 @@ class Handshake:
             if self._parties.holder_of(owner) not in (None, party.id):
                 raise Refused(f"{owner} is connected already, as another partner")
         former = self._parties.by_name.get(party.id)
+        is_renewal = former is not None and former.state is PartyState.CONNECTED and former.digests == party.digests
+        added = set(party.providers) - set(former.providers) if former and is_renewal else ()
+        for owner in sorted(added):
+            if self._parties.is_shut_out(owner, party):
+                raise Refused(f"the operator doesn't accept the drivers of {owner}")
         if former is not None and former.updated_ms and not set(former.roles) & set(party.roles):
             raise Refused(f"{party.id} has the charges of another company; the operator must choose a new name")
 

@@ -4,6 +4,7 @@ import asyncio
 import logging
 from collections import OrderedDict
 from collections.abc import Awaitable, Callable, Iterable
+from typing import NamedTuple
 
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.ocpi.client import Reply
@@ -19,13 +20,20 @@ DONE = Reply(None)
 _log = logging.getLogger(__name__)
 
 
+class Failure(NamedTuple):
+    """Why an object hasn't arrived, and since when."""
+
+    problem: str
+    since_ms: int
+    attempts: int
+
+
 class Lane:
     """It holds keys, not messages: each attempt sends an object's present state, so it never grows with an outage."""
 
     def __init__(self, name: str, clock: Clock, send: Callable[[str], Awaitable[Reply]]) -> None:
-        self.problem: str | None = None
-        """Why the last attempt has failed."""
-        self.failing_since_ms: int | None = None
+        self.failing: dict[str, Failure] = {}
+        """By key: the objects whose last attempt has failed, the one that began to fail first at the front."""
         self.refused: dict[str, str] = {}
         """By key: the party's reason."""
         self._name = name
@@ -37,6 +45,21 @@ class Lane:
         self._wake = asyncio.Event()
         self._failures = 0
         self._timer: Timer | None = None
+
+    @property
+    def problem(self) -> str | None:
+        """Why the object that has failed longest hasn't arrived."""
+        return next((failure.problem for failure in self.failing.values()), None)
+
+    @property
+    def failing_since_ms(self) -> int | None:
+        """Since when that object has failed."""
+        return next((failure.since_ms for failure in self.failing.values()), None)
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether no further object waits to be sent."""
+        return not (self._fresh or self._backlog)
 
     def add(self, key: str) -> None:
         """Send an object that has just changed."""
@@ -58,7 +81,26 @@ class Lane:
                 continue
             key, _ = (self._fresh or self._backlog).popitem(last=False)
             self._backlog.pop(key, None)
-            await self._clock.sleep_s(self._note(key, await self._attempt(key)))
+            is_repetition = key in self.failing
+            pause_s = self._note(key, await self._attempt(key))
+            if pause_s and is_repetition:
+                await self._pause_until_news(pause_s)
+            else:
+                await self._clock.sleep_s(pause_s)
+
+    async def _pause_until_news(self, pause_s: float) -> None:
+        """Pause after an object has failed again. The fault may be in that object, so one that hasn't failed ends the pause."""
+        is_over = asyncio.Event()
+
+        def end() -> None:
+            is_over.set()
+            self._wake.set()
+
+        timer = self._clock.call_later_s(pause_s, end)
+        while not is_over.is_set() and self._fresh.keys() <= self.failing.keys():
+            self._wake.clear()
+            await self._wake.wait()
+        timer.cancel()
 
     async def _attempt(self, key: str) -> Reply:
         try:
@@ -76,8 +118,7 @@ class Lane:
         if reply.problem is not None and not reply.is_refusal:
             return self._note_failure(key, reply.problem)
         self._failures = 0
-        self.problem = None
-        self.failing_since_ms = None
+        self.failing.pop(key, None)
         if reply.problem is None:
             self.refused.pop(key, None)
         else:
@@ -86,13 +127,17 @@ class Lane:
         return 0
 
     def _note_failure(self, key: str, problem: str) -> float:
-        if self.problem is None:
-            _log.warning("%s: %s; this is tried again", self._name, problem)
-        self.problem = problem
-        self.failing_since_ms = self.failing_since_ms or self._clock.now_ms()
-        self._backlog[key] = None  # the others go first: the fault may be in this one
+        self.retry_later(key, problem)
         self._failures += 1
         return backoff(*_RETRY_S, self._failures - 1)
+
+    def retry_later(self, key: str, problem: str) -> None:
+        """Note that an object has failed, and send it again behind the others."""
+        if self.problem is None:
+            _log.warning("%s: %s; this is tried again", self._name, problem)
+        former = self.failing.get(key) or Failure(problem, self._clock.now_ms(), 0)
+        self.failing[key] = Failure(problem, former.since_ms, former.attempts + 1)
+        self._backlog[key] = None  # the others go first: the fault may be in this one
 
     def _retry_refused(self) -> None:
         self._timer = None

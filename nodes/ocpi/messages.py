@@ -168,12 +168,25 @@ class Token(Owned):
     energy_contract: dict[_Code, _Text | None] | None = Field(default=None, max_length=4)
     last_updated: DateTime
 
+    @property
+    def is_valid_offline(self) -> bool:
+        """Whether the token allows a charge about which its provider can't be asked."""
+        return self.valid and self.whitelist != "NEVER"
+
+
+class LocationReferences(_Message):
+    """The place at which a card may charge."""
+
+    location_id: _Id
+    evse_uids: list[_Id] | None = None
+
 
 class AuthorizationInfo(_Message):
     """A party's answer about a card."""
 
     allowed: _Code
     token: Token
+    location: LocationReferences | None = None
     authorization_reference: _Reference | None = None
 
 
@@ -184,6 +197,7 @@ class StartSession(_Message):
     token: Token
     location_id: _Id
     evse_uid: _Reference | None = None
+    connector_id: _Reference | None = None
     authorization_reference: _Reference | None = None
 
 

@@ -6,7 +6,7 @@ from hashlib import sha256
 from typing import Any
 
 from nodes.core import Core
-from nodes.domain.ocpi import Party, PartyState, Pass
+from nodes.domain.ocpi import ANY_CLIENT, Party, PartyState, Pass
 from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.contract import contract_id
 from nodes.ocpi.messages import Token
@@ -46,7 +46,7 @@ class Parties:
         changes = {name: getattr(party, name) for name in names}
         if is_new:
             registration = self.by_name[party.id].registration + 1 if party.id in self.by_name else 1
-            changes |= {"state": PartyState.CONNECTED, "registration": registration, "tokens": 0}
+            changes |= {"state": PartyState.CONNECTED, "registration": registration, "tokens": 0, "ended_ms": None}
         self.change(party.id, **changes)
         self._agreements.change(party.id, theirs=Terms(company=company))
         self.show_terms(party.id)
@@ -54,7 +54,8 @@ class Parties:
 
     def disconnect(self, name: str, state: PartyState, digests: tuple[str, ...] = ()) -> None:
         """Forget a party's credentials. It may still call with ``digests``."""
-        self.change(name, state=state, digests=digests, secret="", endpoints=(), tokens=0)
+        ended_ms = self.by_name[name].ended_ms or self._core.clock.now_ms()
+        self.change(name, state=state, digests=digests, secret="", endpoints=(), tokens=0, ended_ms=ended_ms)
         self.show_terms(name)
 
     def show_terms(self, name: str) -> None:
@@ -71,7 +72,7 @@ class Parties:
         if party is not None and party.state is PartyState.INVITED:
             self.disconnect(name, PartyState.UNREGISTERED)
         elif party is not None and party.state is PartyState.CONNECTED:
-            self.change(name, state=PartyState.ENDED, tokens=0)
+            self.change(name, state=PartyState.ENDED, tokens=0, ended_ms=self._core.clock.now_ms())
 
     def calling_with(self, secret: str) -> Party | None:
         """Return the party of a credentials token. The first use of a renewed one ends the one before."""
@@ -94,9 +95,23 @@ class Parties:
         connected = (party for party in self.by_name.values() if party.state is PartyState.CONNECTED)
         return next((party.id for party in connected if owner in (party.hub, *party.providers)), None)
 
+    def sent_drivers_at(self, name: str, at_ms: int) -> bool:
+        """Whether a party's drivers could begin to charge at an earlier time of its last registration."""
+        return self.sends_drivers(name) or at_ms < (self.by_name[name].ended_ms or 0)
+
     def acts_for(self, party: Party, owner: str) -> bool:
-        """Whether a platform speaks for an eMSP. A hub does for all that aren't connected themselves."""
-        return owner in party.providers or (party.hub is not None and self.holder_of(owner) in (None, party.id))
+        """Whether a platform speaks for a provider: for its own, or as a hub for those that the operator has allowed."""
+        if party.hub is None or not party.hub_clients:
+            return owner in party.providers
+        if self.holder_of(owner) not in (None, party.id):
+            return False
+        return owner in party.hub_clients or (ANY_CLIENT in party.hub_clients and not self.is_shut_out(owner, party))
+
+    def is_shut_out(self, owner: str, asking: Party) -> bool:
+        """Whether the operator has ended or refused a provider's own agreement, which another platform must not get round."""
+        others = (party for party in self.by_name.values() if party.id != asking.id and owner in party.providers)
+        own_terms = (self._agreements.get(party.id).own for party in others)
+        return any(terms is not None and not terms.accept_drivers for terms in own_terms)
 
     def next_time_ms(self, name: str) -> int:
         """Return a ``last_updated`` that is later than all that the party has got, whatever the clock has done."""
@@ -115,5 +130,6 @@ class Parties:
             contract_id=token.contract_id,
             auth_method=auth_method,
             reference=reference or None,
+            group_id=token.group_id or None,
             created_ms=self._core.clock.now_ms(),
         )

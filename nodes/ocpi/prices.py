@@ -38,7 +38,11 @@ class Price(NamedTuple):
         is_flat = self.tariff_id is None
         tariff = simple_tariff(self.per_kwh_minor, self.currency) if is_flat else catalog.tariff(self.tariff_id or "")
         identity = party_members(own_id) | {"id": self.id, "last_updated": time_text(updated_ms)}
-        return for_other_readers(write_tariff(tariff, version, **identity), tariff, version)
+        written = write_tariff(tariff, version, **identity)
+        # An outside party can't reserve, so its drivers never pay the prices of reservations.
+        usable = [element for element in written["elements"] if "reservation" not in element.get("restrictions", {})]
+        written["elements"] = usable or [{"price_components": [{"type": "FLAT", "price": 0, "step_size": 1}]}]
+        return for_other_readers(written, tariff, version)
 
 
 def price_of(spec: PointSpec) -> Price:

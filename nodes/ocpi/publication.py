@@ -157,7 +157,7 @@ class Publication:
         }
 
     def cdr_location(self, point_id: str) -> Json | None:
-        """Return OCPI's CdrLocation of a point, if it was ever published. A charge doesn't say which connector it has used."""
+        """Return OCPI's CdrLocation of a point, if it was ever published. The connector is the first one."""
         if point_id not in self.places:
             return None
         key, evse = self.places[point_id]
@@ -171,8 +171,14 @@ class Publication:
             **{name: members[name] for name in copied if name in members},
             "evse_uid": evse.uid,
             "evse_id": shown["evse_id"],
-            **{f"connector_{name}": connector[name] for name in ("id", "standard", "format", "power_type")},
+            **_in_cdr(connector),
         }
+
+    def cdr_connector(self, point_id: str, connector_id: str) -> Json | None:
+        """Return the members of CdrLocation about one connector of a published point; None if it has no such connector."""
+        _, evse = self.places[point_id]
+        connectors = self._evse_json(evse, "", "2.3.0")["connectors"]
+        return next((_in_cdr(found) for found in connectors if found["id"].upper() == connector_id.upper()), None)
 
     def _evse_json(self, evse: Evse, name: str, version: str) -> Json:
         state = self._states[evse.point_id]
@@ -200,9 +206,16 @@ class Publication:
             status = _REMOVED
         elif is_offline and status == PointStatus.INOPERATIVE:
             status = "UNKNOWN"
+        elif status == PointStatus.CHARGING and self._waits_for_car(point):
+            status = PointStatus.RESERVED
         spec = point.spec
         has_station = point.id in self._registry.connectors
         return _State(status, price_of(spec), spec.connector, spec.max_power_w, has_station)
+
+    def _waits_for_car(self, point: Point) -> bool:
+        """Whether a point's session was started by app, and its station hasn't begun to charge."""
+        session = point.session
+        return point.id in self._registry.connectors and session is not None and session.station_id is None
 
     def _index(self, location: PublishedLocation) -> None:
         key = location.id.upper()
@@ -231,6 +244,10 @@ def names_of(evse: Evse) -> list[str]:
     """Return the ids that no other EVSE may have, each after its kind. A removed one leaves its ``evse_id`` to its successor."""
     evse_id = None if evse.is_removed else orjson.loads(evse.members).get("evse_id")
     return [f"uid {evse.uid.upper()}", *([f"evse_id {evse_id.upper().replace('*', '')}"] if evse_id else [])]
+
+
+def _in_cdr(connector: Json) -> Json:
+    return {f"connector_{name}": connector[name] for name in ("id", "standard", "format", "power_type")}
 
 
 def _in_version(members: str, version: str) -> Json:

@@ -107,6 +107,13 @@ def list_open_passes(connection: Connection, id_tag: str) -> list[Pass]:
     return records(connection, Pass, select(PassRow).where(_PASS.id_tag == id_tag, _PASS.is_open.is_(True)))
 
 
+def list_passes_without_session(connection: Connection, id_tag: str, from_ms: int, until_ms: int) -> list[Pass]:
+    """Return a card's passes of a time that no session has used, newest first."""
+    is_used = exists().where(_SESSION.pass_id == _PASS.id)
+    unused = select(PassRow).where(_PASS.id_tag == id_tag, _PASS.created_ms.between(from_ms, until_ms), ~is_used)
+    return records(connection, Pass, unused.order_by(_PASS.created_ms.desc(), _PASS.id))
+
+
 def has_pass(connection: Connection, id_tag: str) -> bool:
     """Whether a card has been accepted at any station."""
     return connection.execute(select(_PASS.id).where(_PASS.id_tag == id_tag).limit(1)).first() is not None

@@ -1,5 +1,6 @@
 """Bodies and responses of the operators' routes. A location has the members and values of OCPI 2.2.1, unless noted."""
 
+import re
 from typing import Annotated, Any, Literal, Self
 from urllib.parse import urlsplit
 
@@ -8,7 +9,7 @@ from pydantic import AfterValidator, Field, StrictBool, model_validator
 from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
 from nodes.domain.ocpi import origin_of
-from nodes.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime
+from nodes.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime, time_ms, time_text
 from nodes.util.process import is_this_machine
 
 EVSES_MAX = 500
@@ -37,6 +38,20 @@ _Url = Annotated[str, Field(pattern=r"^https?://[!-~]+$", max_length=255)]
 _Secret = Annotated[str, Field(pattern=SECRET_PATTERN)]
 _Count = Annotated[int, Field(strict=True, ge=1, le=10_000_000)]
 _TimeOfDay = Annotated[str, Field(pattern=r"^([01][0-9]|2[0-3]):[0-5][0-9]$")]
+_HubClients = Annotated[
+    list[Annotated[str, Field(pattern=r"^(\*|[A-Za-z]{2}-[A-Za-z0-9]{3})$"), AfterValidator(str.upper)]],
+    Field(
+        max_length=2_000,
+        description="the providers that it may bring as a hub; `*`: any that has no agreement of its own, present or ended",
+        examples=[["DE-NOR", "FR-MID"]],
+    ),
+]
+
+
+class HubClientsBody(Body):
+    """The providers behind a hub. With an empty list, the party acts only for the providers of its own credentials."""
+
+    hub_clients: _HubClients
 
 
 class ConnectionBody(Body):
@@ -47,6 +62,7 @@ class ConnectionBody(Body):
     )
     accept_drivers: StrictBool = Field(description="false: it only gets locations and tariffs")
     group: str | None = Field(default=None, max_length=64, description="whose tariff it gets; empty: the public one")
+    hub_clients: _HubClients | None = None
     versions_url: _Url | None = None
     token_a: _Secret | None = None
     endpoints: dict[Literal["locations", "tariffs"], _Url] | None = Field(
@@ -116,25 +132,44 @@ class Business(Body):
 
 
 class RegularHours(Body):
-    """Local times of one weekday; 1 is Monday."""
+    """Local times of one weekday; 1 is Monday. Hours past midnight are published as two periods."""
 
     weekday: Annotated[int, Field(strict=True, ge=1, le=7)]
     period_begin: _TimeOfDay
     period_end: _TimeOfDay
 
 
-class ExceptionalPeriod(Body):
-    """A time in UTC."""
+def _within_days(hours: list[RegularHours]) -> list[RegularHours]:
+    """Split hours at midnight, because OCPI's periods end after they begin."""
+    split = []
+    for period in hours:
+        if period.period_begin < period.period_end:
+            split.append(period)
+            continue
+        next_day = period.weekday % 7 + 1
+        evening = RegularHours(weekday=period.weekday, period_begin=period.period_begin, period_end="23:59")
+        morning = RegularHours(weekday=next_day, period_begin="00:00", period_end=period.period_end)
+        split += [part for part in (evening, morning) if part.period_begin < part.period_end]
+    return split
 
-    period_begin: DateTime
-    period_end: DateTime
+
+def _in_utc(text: str) -> str:
+    """Return a time with an offset as OCPI writes it, in UTC."""
+    return time_text(time_ms(text)).replace(".000Z", "Z") if re.search(r"[T ].*[+-]", text) else text
+
+
+class ExceptionalPeriod(Body):
+    """A time span. One with an offset is published in UTC."""
+
+    period_begin: Annotated[DateTime, AfterValidator(_in_utc)]
+    period_end: Annotated[DateTime, AfterValidator(_in_utc)]
 
 
 class Hours(Body):
     """When a location is open."""
 
     twentyfourseven: StrictBool
-    regular_hours: list[RegularHours] | None = None
+    regular_hours: Annotated[list[RegularHours], AfterValidator(_within_days)] | None = None
     exceptional_openings: list[ExceptionalPeriod] | None = None
     exceptional_closings: list[ExceptionalPeriod] | None = None
 
@@ -202,7 +237,9 @@ class EvseBody(Body):
     uid: _Id | None = Field(default=None, description="it never changes")
     evse_id: Annotated[str, Field(pattern=_EVSE_ID, examples=["NL*REC*E1"])] | None = None
     capabilities: list[Annotated[str, _one_of(_CAPABILITIES)]] | None = None
-    connectors: list[ConnectorBody] | None = Field(default=None, max_length=10, description="CDRs name the first")
+    connectors: list[ConnectorBody] | None = Field(
+        default=None, max_length=10, description="CDRs name the first, unless a start by app has named another"
+    )
     floor_level: Annotated[Text, _text(4)] | None = None
     coordinates: GeoLocation | None = None
     physical_reference: Annotated[Text, _text(16)] | None = None

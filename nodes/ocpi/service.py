@@ -7,7 +7,7 @@ from typing import Any
 
 from nodes.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
-from nodes.domain.ocpi import PartySession, PartyState
+from nodes.domain.ocpi import Party, PartySession, PartyState
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.ocpi import queries
 from nodes.ocpi.cards import PartyCards
@@ -16,6 +16,7 @@ from nodes.ocpi.client import Client
 from nodes.ocpi.commands import Commands
 from nodes.ocpi.handshake import Handshake
 from nodes.ocpi.lane import Lane
+from nodes.ocpi.late_consent import LateConsent
 from nodes.ocpi.outbox import NEXT_CDR, Outbox
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
@@ -55,6 +56,7 @@ class Ocpi:
         self.publication = publication = Publication(core, tariffs, registry, loaded.locations)
         self.tokens = Tokens(core, parties, partners.books, stations)
         self.cards = PartyCards(core, registry, partners, parties, client, publication, self.tokens)
+        self.late_consent = LateConsent(core, partners.books, parties, publication, self.tokens)
         self.sessions = Sessions(core, tariffs, parties, publication, loaded.unsettled)
         self.cdrs = Cdrs(tariffs, parties, publication)
         self.commands = Commands(core, stations, partners.books, parties, client, publication, self._spawn)
@@ -63,6 +65,7 @@ class Ocpi:
         """In order, so that a simulated crash ends them alike in every run."""
         self._lanes: dict[str, dict[str, Lane]] = {}
         """By party and module: those of its outbox, and the one that pulls its tokens."""
+        self._pulls: dict[str, TokenPull] = {}
         self._is_running = False
         self._groups: list[tuple[str, str]] = []
         parties.on_connected.add(self._push_all)
@@ -89,6 +92,12 @@ class Ocpi:
         if name in self.outboxes:
             self.outboxes[name].lanes["cdrs"].add(NEXT_CDR)
 
+    def allow_hub_clients(self, name: str, clients: Sequence[str]) -> None:
+        """Set the providers that a party may bring as a hub, and read the tokens that the node has ignored so far."""
+        self.parties.change(name, hub_clients=tuple(clients))
+        if name in self._pulls:
+            self._pulls[name].begin_anew()
+
     def on_group(self) -> None:
         """If a party has come into another group, any point may have another tariff for it."""
         if (groups := self._groups_of_parties()) != self._groups:
@@ -101,7 +110,7 @@ class Ocpi:
         """Yield the parties at which a module has failed for long, and those that have left without all their CDRs."""
         for name, lanes in self._lanes.items():
             party = self.parties.by_name[name]
-            lacks_cdrs = self.partners.agreements.get(name).sent > party.confirmed
+            lacks_cdrs = self._unconfirmed_cdrs(party) > 0
             if party.state is PartyState.UNREGISTERED and lacks_cdrs and now_ms - party.updated_ms >= _FAILING_MS:
                 details = AlertDetails(fault="it has unregistered, and hasn't confirmed all its CDRs")
                 yield Condition(AlertKind.PARTY_FAILING, name, party.updated_ms, details)
@@ -123,9 +132,10 @@ class Ocpi:
             "version": party.version if is_registered else None,
             "origins": party.origins,
             "roles": [" ".join(role) for role in party.roles],
+            "hub_clients": party.hub_clients,
             "modules": sorted(module for module, _ in party.endpoints),
             "tokens": party.tokens,
-            "unconfirmed_cdrs": None if only_pulls else self.partners.agreements.get(name).sent - party.confirmed,
+            "unconfirmed_cdrs": None if only_pulls else self._unconfirmed_cdrs(party),
             "refused_cdrs": len(self.partners.books.disputes.of(name)),
             "problems": dict(self._problems(name)),
         }
@@ -141,10 +151,17 @@ class Ocpi:
             await self.core.clock.sleep_s(0)
         return cdrs
 
+    def _unconfirmed_cdrs(self, party: Party) -> int:
+        return self.partners.agreements.get(party.id).sent - party.confirmed + len(party.set_aside)
+
     def _problems(self, name: str) -> Iterator[tuple[str, str]]:
+        party = self.parties.by_name[name]
+        if party.hub is not None and not party.hub_clients and self.parties.sends_drivers(name):
+            yield "credentials", "it says that it is a hub, and brings no other provider until you set its hub_clients"
         for module, lane in self._lanes.get(name, {}).items():
             if lane.problem is not None:
-                yield module, lane.problem
+                others = len(lane.failing) - 1
+                yield module, f"{lane.problem}; {others} more are failing" if others else lane.problem
             elif lane.refused:
                 key, reason = next(iter(lane.refused.items()))
                 yield module, f"{len(lane.refused)} refused, such as {key}: {reason}"
@@ -161,12 +178,13 @@ class Ocpi:
         if name not in self.outboxes:
             parts = self.partners.books, self.parties, self.client, self.publication, self.sessions, self.cdrs
             self.outboxes[name] = Outbox(name, self.core, *parts)
-            pull = TokenPull(name, self.core.clock, self.parties, self.client, self.tokens)
+            self._pulls[name] = pull = TokenPull(name, self.core.clock, self.parties, self.client, self.tokens)
             self._lanes[name] = self.outboxes[name].lanes | {"tokens": pull.lane}
             self._spawn(pull.run())
             for lane in self._lanes[name].values():
                 self._spawn(lane.run())
         self.outboxes[name].catch_up()
+        self._pulls[name].begin_anew()
 
     def _on_location(self, key: str) -> None:
         for outbox in self.outboxes.values():

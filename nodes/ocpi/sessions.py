@@ -3,6 +3,8 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
+import orjson
+
 from nodes.core import Core
 from nodes.domain.billing.bill import Bill
 from nodes.domain.billing.usage import priced
@@ -33,6 +35,12 @@ def consent_json(consent: Pass) -> Json:
         "authorization_reference": consent.reference,
     }
     return given(members)
+
+
+def connector_of(consent: Pass | None) -> Json:
+    """Return the members of CdrLocation about the connector that a start by app has named, if it has."""
+    members: Json = {} if consent is None or consent.connector is None else orjson.loads(consent.connector)
+    return members
 
 
 class Sessions:
@@ -83,6 +91,7 @@ class Sessions:
         status = _status_of(stored)
         place = self._publication.cdr_location(session.point_id)
         assert place is not None
+        place |= connector_of(consent)
         energy_wh = 0
         ended_ms = None
         cost: Bill | Priced | None = None

@@ -1,9 +1,8 @@
-"""Compares the stored tokens with a party's list.
+"""Reads a party's list of tokens, and stores what has changed.
 
-A party doesn't repeat a push that the node has missed, and a restored node has lost some. Either may have blocked a card.
+Some providers push no tokens at all. A party doesn't repeat a push that the node has missed, and a restored node has lost some.
 """
 
-from contextlib import suppress
 from dataclasses import dataclass
 from http import HTTPStatus
 from urllib.parse import urlencode
@@ -11,7 +10,7 @@ from urllib.parse import urlencode
 from nodes.domain.ocpi import Party
 from nodes.ocpi.client import Client, Reply
 from nodes.ocpi.lane import DONE, Lane
-from nodes.ocpi.messages import Refused, Token, read, time_text
+from nodes.ocpi.messages import Refused, Status, Token, read, time_text
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.tokens import TOKENS_MAX, Tokens
 from nodes.ports import Clock
@@ -28,16 +27,20 @@ class _Progress:
     """How far one list has been read."""
 
     from_ms: int | None = None
-    """Its ``date_from``."""
+    """The list's ``date_from``."""
     begun_ms: int = 0
     offset: int = 0
+    next_url: str | None = None
+    """The last page's link. Without links, pages are asked for by their offset."""
     last_page: object = None
+    flaw: str | None = None
+    """What was wrong with the first token that couldn't be read."""
 
 
 class TokenPull:
-    """Reads all tokens after the node's start, and from then on those that have changed.
+    """Reads all tokens after the node's start or the party's registration, and from then on the tokens that have changed.
 
-    The keys of its lane are the ids that are asked on the party's platform: its hub's, or else those of its eMSPs.
+    The keys of its lane are the ids that are asked on the party's platform: its hub's, or else those of its providers.
     """
 
     def __init__(self, name: str, clock: Clock, parties: Parties, client: Client, tokens: Tokens) -> None:
@@ -52,40 +55,68 @@ class TokenPull:
     async def run(self) -> None:
         """Make pulls due until this is cancelled."""
         while True:
-            party = self._parties.by_name[self._name]
-            self.lane.catch_up([party.hub] if party.hub else party.providers)
             await self._clock.sleep_s(_AGAIN_S)
+            self._make_due()
+
+    def begin_anew(self) -> None:
+        """Read the whole list now."""
+        self._progress.clear()
+        self._make_due()
+
+    def _make_due(self) -> None:
+        party = self._parties.by_name[self._name]
+        self.lane.catch_up([party.hub] if party.hub else party.providers)
 
     async def _pull_page(self, receiver: str) -> Reply:
         party = self._parties.by_name[self._name]
-        if not party.tokens or (endpoint := party.url("tokens")) is None:
+        if not self._parties.sends_drivers(party.id) or (endpoint := party.url("tokens")) is None:
             return DONE
         progress = self._progress.setdefault(receiver, _Progress())
         if progress.offset == 0:
             progress.begun_ms = self._clock.now_ms()
-        reply = await self._client.call(party, "GET", _page_url(endpoint, progress), None, receiver)
+        reply = await self._client.call(
+            party, "GET", progress.next_url or _page_url(endpoint, progress), None, receiver
+        )
+        if self._progress.get(receiver) is not progress:  # the party has registered again meanwhile
+            return DONE
+        if reply.problem is not None and progress.next_url is not None:
+            self._progress[receiver] = _Progress(progress.from_ms)  # a link may expire
         if reply.http_status in _NO_LIST:
-            return _unreadable(reply.problem)
+            is_only_asked = not party.tokens and progress.offset == 0
+            return DONE if is_only_asked else _unreadable(reply.problem)
         if reply.problem is not None:
             return reply
-
         page = reply.data or []
         if not isinstance(page, list):
             return _unreadable("its data is no list")
+
         is_repeated = page == progress.last_page  # some platforms ignore the offset
-        if not page or is_repeated or progress.offset >= TOKENS_MAX:
-            self._progress[receiver] = _Progress(from_ms=progress.begun_ms - _CLOCK_ERROR_MS)
-            return DONE
-        await self._take(party, page)
-        progress.offset += len(page)
-        progress.last_page = page
+        if not is_repeated:
+            await self._take(party, page, progress)
+        has_ended = reply.next_url is None and (not page or progress.next_url is not None)
+        if has_ended or is_repeated or progress.offset >= TOKENS_MAX:
+            return self._finish(receiver, progress, reply.total_count)
+        progress.next_url = reply.next_url
         self.lane.catch_up([receiver])
         return DONE
 
-    async def _take(self, party: Party, page: list[object]) -> None:
+    async def _take(self, party: Party, page: list[object], progress: _Progress) -> None:
         for members in page:
-            with suppress(Refused):  # one that is invalid, or another party's, must not hide the others
+            try:
                 await self._tokens.refresh(party, read(Token, members))
+            except Refused as error:  # an invalid token, or another party's, must not hide the others
+                if error.status is Status.INVALID:
+                    progress.flaw = progress.flaw or str(error)
+        progress.offset += len(page)
+        progress.last_page = page
+
+    def _finish(self, receiver: str, progress: _Progress, total_count: int | None) -> Reply:
+        """End a pull. The next pull covers the same time again if tokens were missing."""
+        if total_count is not None and progress.offset < total_count:
+            self._progress[receiver] = _Progress(progress.from_ms)
+            return _unreadable(f"its pages have {progress.offset:,} of {total_count:,} tokens")
+        self._progress[receiver] = _Progress(from_ms=progress.begun_ms - _CLOCK_ERROR_MS)
+        return DONE if progress.flaw is None else _unreadable(f"a token is invalid ({progress.flaw})")
 
 
 def _unreadable(reason: str | None) -> Reply:

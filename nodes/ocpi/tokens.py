@@ -19,13 +19,17 @@ TOKENS_MAX = 2_000_000
 """Of one party; about 500 bytes each."""
 CARD_TYPES = ("RFID", "OTHER", "EMAID")
 """What a station can be shown. The id of an app's user is no secret, so a card that copies it must not charge."""
+LATE_REPORT_MS = 30 * 86_400_000
+"""How long after its beginning a charge can be reported and still find its party's consent."""
+_CLOCK_AHEAD_MS = 86_400_000
+"""A ``last_updated`` that is further in the future is wrong, and doesn't make later tokens count as older."""
 _CLAIMS_MAX = 100
 _UNUSED_PASS_MS = 90 * 86_400_000
 _SWEPT_AT_ONCE = 500
 
 
 class Tokens:
-    """Its methods raise ``Refused``. The last token that is pushed counts, because a party's clock may be wrong."""
+    """Stores and finds the tokens of all parties. Its methods raise ``Refused``."""
 
     def __init__(self, core: Core, parties: Parties, books: Books, stations: StationGateway) -> None:
         self._core = core
@@ -38,54 +42,71 @@ class Tokens:
 
     async def find(self, party: Party, owner: str, token_type: str, uid: str) -> Token:
         """Return a party's token."""
-        token = await self._stored(party, self._key(party, owner, token_type, uid))
+        token = _token_in(await self._row(party, self._key(party, owner, token_type, uid)))
         if token is None:
             raise Refused("there is no such token", Status.UNKNOWN_TOKEN, 404)
         return token
 
-    async def put(self, party: Party, owner: str, token_type: str, uid: str, members: Json, *, is_patch: bool) -> None:
-        """Store a token, or some of its members."""
+    async def put(self, party: Party, owner: str, token_type: str, uid: str, members: Json, *, is_patch: bool) -> bool:
+        """Store a pushed token, or some of its members. Returns whether the token is new.
+
+        A push that is older than the stored token was overtaken on its way. Such a push can block a card, and nothing else.
+        """
         if not self._parties.sends_drivers(party.id):
             raise Refused("the drivers of this platform aren't accepted", Status.CLIENT_ERROR, 403)
         key = self._key(party, owner, token_type, uid)
         async with self._locks[party.id]:
-            former = await self._stored(party, key)
+            row = await self._row(party, key)
+            former = _token_in(row)
             if is_patch and former is None:
                 raise Refused("there is no such token", Status.UNKNOWN_TOKEN, 404)
             kept = former.model_dump(exclude={"last_updated"}) if is_patch and former else {}
             token = read(Token, kept | members)
             if self._key(party, token.owner, token.type, token.uid) != key:
                 raise Refused("the token's country_code, party_id, uid and type must be those of its address")
-            if former is None:
-                self._count_one_more(party.id)
-            self._save(party, key, token)
+            if former is not None and self._is_older(token, former) and not _blocks(token, former):
+                return False
+            self._save(party, key, token, row)
         await self._tell_stations(token, former)
+        return former is None
 
     async def refresh(self, party: Party, token: Token) -> None:
-        """Replace a stored token by a pulled one that has a later ``last_updated``, or that blocks it.
+        """Store a pulled token that is new, has a later ``last_updated``, or blocks its card.
 
         Any other is ignored, because a push may have arrived while the page was on its way.
         """
         key = self._key(party, token.owner, token.type, token.uid)
         async with self._locks[party.id]:
-            former = await self._stored(party, key)
-            if former is None:
+            row = await self._row(party, key)
+            former = _token_in(row)
+            is_later = former is None or time_ms(token.last_updated) > time_ms(former.last_updated)
+            if not (is_later or (former is not None and _blocks(token, former))):
                 return
-            is_later = time_ms(token.last_updated) > time_ms(former.last_updated)
-            is_blocking = former.valid and not token.valid
-            if not (is_later or is_blocking):
-                return
-            self._save(party, key, token)
+            self._save(party, key, token, row)
         await self._tell_stations(token, former)
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
         """Return the tokens for a card of the parties that may send drivers."""
+        return [
+            (party, token) for party, token, _ in await self._of_card(id_tag) if self._parties.sends_drivers(party.id)
+        ]
+
+    async def valid_at(self, id_tag: str, at_ms: int) -> list[tuple[Party, Token]]:
+        """Return the tokens that allowed a card to charge without a question at an earlier time."""
+        found = []
+        for party, token, row in await self._of_card(id_tag):
+            had_not_ended = token.is_valid_offline or at_ms < (row.valid_until_ms or 0)
+            if (row.valid_from_ms or 0) <= at_ms and had_not_ended and self._parties.sent_drivers_at(party.id, at_ms):
+                found.append((party, token))
+        return found
+
+    async def _of_card(self, id_tag: str) -> list[tuple[Party, Token, PushedToken]]:
         found = []
         for row in await self._books.read(queries.list_tokens, id_tag, CARD_TYPES, _CLAIMS_MAX):
             party = self._parties.by_name[row.partner]
             token = Token.model_validate_json(row.document)
-            if self._parties.sends_drivers(party.id) and self._parties.acts_for(party, token.owner):
-                found.append((party, token))
+            if self._parties.acts_for(party, token.owner):
+                found.append((party, token, row))
         return found
 
     async def sweep(self) -> None:
@@ -101,7 +122,8 @@ class Tokens:
     async def _sweep_tokens(self, name: str) -> bool:
         async with self._locks[name]:
             party = self._parties.by_name[name]
-            before = party.registration + (party.state is not PartyState.CONNECTED)
+            is_long_over = (party.ended_ms or 0) + LATE_REPORT_MS < self._core.clock.now_ms()
+            before = party.registration + (party.state is not PartyState.CONNECTED and is_long_over)
             rows = await self._books.read(queries.list_old_tokens, name, before, _SWEPT_AT_ONCE)
             for row in rows:
                 self._journal.register(replace(row, is_deleted=True))
@@ -112,10 +134,13 @@ class Tokens:
             raise Refused(f"this platform doesn't act for {owner[:20]!a}", Status.CLIENT_ERROR, 404)
         return f"{party.id} {f'{owner} {token_type} {uid}'.upper()}"
 
-    async def _stored(self, party: Party, key: str) -> Token | None:
+    async def _row(self, party: Party, key: str) -> PushedToken | None:
         row = await self._books.read(queries.find_token, key)
-        is_current = row is not None and row.registration == party.registration
-        return Token.model_validate_json(row.document) if row and is_current else None
+        return row if row is not None and row.registration == party.registration else None
+
+    def _is_older(self, token: Token, former: Token) -> bool:
+        former_ms = time_ms(former.last_updated)
+        return time_ms(token.last_updated) < former_ms <= self._core.clock.now_ms() + _CLOCK_AHEAD_MS
 
     def _count_one_more(self, name: str) -> None:
         count = self._parties.by_name[name].tokens
@@ -123,7 +148,10 @@ class Tokens:
             raise Refused(f"the node keeps at most {TOKENS_MAX} tokens of one platform", Status.CLIENT_ERROR)
         self._parties.change(name, tokens=count + 1)
 
-    def _save(self, party: Party, key: str, token: Token) -> None:
+    def _save(self, party: Party, key: str, token: Token, former_row: PushedToken | None) -> None:
+        if former_row is None:
+            self._count_one_more(party.id)
+        valid_from_ms, valid_until_ms = _validity(token, former_row, self._core.clock.now_ms())
         row = PushedToken(
             id=key,
             partner=party.id,
@@ -131,6 +159,8 @@ class Tokens:
             uid=token.uid.upper(),
             type=token.type.upper(),
             document=token.model_dump_json(exclude_none=True),
+            valid_from_ms=valid_from_ms,
+            valid_until_ms=valid_until_ms,
         )
         self._journal.register(row)
 
@@ -144,3 +174,23 @@ class Tokens:
             status = CardStatus.ACCEPTED if token.valid else CardStatus.BLOCKED
             card = Card(id_tag=id_tag, driver_id=UNKNOWN_DRIVER + id_tag, status=status, created_ms=0)
             self._stations.withdrawals.on_card(card, True)
+
+
+def _token_in(row: PushedToken | None) -> Token | None:
+    return None if row is None else Token.model_validate_json(row.document)
+
+
+def _blocks(token: Token, former: Token) -> bool:
+    return former.valid and not token.valid
+
+
+def _validity(token: Token, former_row: PushedToken | None, now_ms: int) -> tuple[int | None, int | None]:
+    """Return from and until when a token that is stored now has last allowed charges without a question."""
+    former = _token_in(former_row)
+    was_valid = former is not None and former.is_valid_offline
+    if token.is_valid_offline and not was_valid:
+        return now_ms, None
+    if former_row is None:
+        return None, None
+    has_ended = was_valid and not token.is_valid_offline
+    return former_row.valid_from_ms, now_ms if has_ended else former_row.valid_until_ms

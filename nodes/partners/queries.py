@@ -22,6 +22,7 @@ from nodes.store.models import (
     GuestCardRow,
     PartnerBillRow,
     PartnerRow,
+    PassRow,
 )
 from nodes.store.queries import all_records, first_record, records
 from nodes.trips.queries import find_trip
@@ -160,6 +161,12 @@ def list_side(connection: Connection, side: Side, offset: int, limit: int) -> li
 def list_amounts(connection: Connection, side: Side) -> Sequence[Any]:
     """Return currency, amount, dispute and refusal of each of a statement's bills."""
     amounts = select(_BILL.currency, _BILL.incl_minor, _BILL.dispute, _BILL.is_refused)
+    return connection.execute(amounts.where(*_of(side))).all()
+
+
+def list_amounts_by_provider(connection: Connection, side: Side) -> Sequence[Any]:
+    """Return the provider, currency and amount of each bill in an outside party's statement."""
+    amounts = select(PassRow.owner, _BILL.currency, _BILL.incl_minor).where(col(PassRow.id) == _BILL.contract_id)
     return connection.execute(amounts.where(*_of(side))).all()
 
 

@@ -60,6 +60,7 @@ class PartyAnswer(AnswerModel):
     version: str | None = Field(description="of OCPI; null until it has registered")
     origins: list[str]
     roles: list[str] = Field(examples=[["EMSP DE-NOR"]])
+    hub_clients: list[str] = Field(default=[], description="the providers that it may bring as a hub; `*`: any")
     modules: list[str] = Field(description="those at which the node calls it")
     tokens: int = Field(description="how many it has pushed")
     unconfirmed_cdrs: int | None = Field(description="neither confirmed nor refused; null: it only pulls CDRs")
@@ -128,6 +129,9 @@ class StatementAnswer(AnswerModel):
     month: str
     receivable: list[OwedAnswer] = Field(description="what the partner owes")
     payable: list[OwedAnswer] = Field(description="what the caller owes; without bills that this node has refused")
+    receivable_by_provider: dict[str, list[OwedAnswer]] = Field(
+        default={}, description="of an outside party: the part of each provider on its platform"
+    )
     disputed_receivable: list[OwedAnswer] = []
     disputed_payable: list[OwedAnswer] = Field(default=[], description="with refused bills")
     is_receivable_closed: bool = False

@@ -48,7 +48,15 @@ class Statements:
             disputed = [row for row in rows if row.dispute is not None]
             statement[f"disputed_{name}"] = _totals((row.currency, row.incl_minor) for row in disputed)
             statement[f"is_{name}_closed"] = month < open_month
+        if partner.is_outside:
+            statement["receivable_by_provider"] = await self._by_provider(Side(node_id, False, month))
         return statement | notes_json(self._agreements.notes(node_id) + self._comparisons.notes(node_id, month))
+
+    async def _by_provider(self, side: Side) -> dict[str, list[Json]]:
+        amounts: dict[str, list[tuple[str, int]]] = defaultdict(list)
+        for row in await self._books.read_long(queries.list_amounts_by_provider, side):
+            amounts[row.owner].append((row.currency, row.incl_minor))
+        return {provider: _totals(amounts[provider]) for provider in sorted(amounts)}
 
     async def page(self, side: Side, offset: int, limit: int) -> list[tuple[Json, Json | None]]:
         """Return some of a statement's bills, each with its tariff."""

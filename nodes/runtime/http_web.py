@@ -74,7 +74,13 @@ class HttpWeb:
             body = bytearray()
             while len(body) < asked.bytes_max and (part := await response.content.read(asked.bytes_max - len(body))):
                 body += part
-            return WebResponse(response.status, bytes(body), retry_after_s(response.headers) or 0)
+            return WebResponse(
+                response.status,
+                bytes(body),
+                retry_after_s(response.headers) or 0,
+                link=", ".join(response.headers.getall("Link", ())),
+                total_count=response.headers.get("X-Total-Count", ""),
+            )
 
 
 def proxy_for(url: URL) -> URL | None:

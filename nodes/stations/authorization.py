@@ -168,6 +168,17 @@ class Authorization:
             return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
         return card.driver_id, since_ms is None
 
+    async def late_payer(self, point: Point, first: PendingTransaction) -> str | None:
+        """Return who pays for a charge from the station's backlog whose card stands for nobody now."""
+        if first.id_tag is None or self._station_id is None or not self.may_be_backlog(first.began_ms):
+            return None
+        for company in self._registry.late_payers:
+            if driver_id := await company.payer(
+                canonical_tag(first.id_tag), self._station_id, point.id, first.began_ms
+            ):
+                return driver_id
+        return None
+
     def is_before_reservation(self, point: Point, wanted: BeginTransaction, at_ms: int) -> bool:
         """Whether a charge is from the station's backlog, and too early for the driver's next reservation, which must stay."""
         held = point.first()

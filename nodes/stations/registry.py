@@ -41,6 +41,13 @@ class OtherCards(Protocol):
         """Ask the companies about a card. ``has_begun``: its station has let it charge already, at that point if it is known."""
 
 
+class LatePayer(Protocol):
+    """A company that may have consented to a charge at an earlier time."""
+
+    async def payer(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
+        """Return the driver who pays for a charge that began at that time, if any."""
+
+
 class StationRegistry:
     """Stations by id, the stations' connectors by point, and cards by identifier."""
 
@@ -75,6 +82,8 @@ class StationRegistry:
         self.on_changed: Observers[[Card | None, Card | None]] = Observers()
         """Called with a card before and after it is saved or deleted."""
         self.other_cards: list[OtherCards] = []
+        self.late_payers: list[LatePayer] = []
+        """Asked about a charge that is reported late, and whose card is unknown or refused by now."""
         """A feature that knows other companies' cards adds itself. The first that knows a card decides."""
         self._journal = journal
         self._clock = clock

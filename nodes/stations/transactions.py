@@ -10,7 +10,7 @@ from itertools import pairwise
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import BeginTransaction, ReportTransaction
 from nodes.domain.decide import point_time_ms
-from nodes.domain.history.erasure import ERASED_CARD
+from nodes.domain.history.erasure import ERASED_CARD, UNKNOWN_DRIVER
 from nodes.domain.point import Point
 from nodes.domain.session import Session
 from nodes.domain.stations.station import CardStatus, PendingTransaction, UnassignedCause, canonical_tag
@@ -210,7 +210,10 @@ class Transactions:
 
     async def _check_bill(self, ended: Session, before: Session) -> None:
         """Open an alert if a bill is doubtful. Returns when that is durable."""
-        if (doubt := doubt_about(ended, before, self._power_of(ended).energy_wh)) is not None:
+        doubt = doubt_about(ended, before, self._power_of(ended).energy_wh)
+        if ended.driver_id.startswith(UNKNOWN_DRIVER) and ended.id_tag != _NO_CARD and ended.energy_wh > STANDBY_WH:
+            doubt = "; ".join(filter(None, ("no driver pays for it, because its card was unknown or refused", doubt)))
+        if doubt is not None:
             self._warnings.doubt(f"session {ended.id} is billed {ended.energy_wh} Wh, but {doubt}", ended.id)
             await self._node_actor.flushed()
 
@@ -318,6 +321,8 @@ class Transactions:
     ) -> tuple[BeginTransaction, CardAnswer | None]:
         """Return the command that begins a transaction, and whether its card may charge."""
         driver_id, is_theirs = self._cards.payer(point, known, is_shown=report.card_use is CardUse.SHOWN)
+        if driver_id.startswith(UNKNOWN_DRIVER) and known.refused_driver is None:
+            driver_id = await self._cards.late_payer(point, known) or driver_id
         card = None
         record = None
         if known.id_tag is not None and is_theirs:

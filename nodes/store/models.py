@@ -536,6 +536,10 @@ class PartyRow(Row, table=True):
     tokens: int
     confirmed: int
     updated_ms: int
+    hub_clients: str | None = Field(default=None, sa_type=_JSON)
+    set_aside: str | None = Field(default=None, sa_type=_JSON)
+    tariff_ids: str | None = Field(default=None, sa_type=_JSON)
+    ended_ms: int | None = None
 
 
 class PushedTokenRow(Row, table=True):
@@ -551,6 +555,8 @@ class PushedTokenRow(Row, table=True):
     uid: str
     type: str
     document: str = Field(sa_type=_JSON)
+    valid_from_ms: int | None = None
+    valid_until_ms: int | None = None
 
 
 class PassRow(Row, table=True):
@@ -572,6 +578,9 @@ class PassRow(Row, table=True):
     station_id: str | None = None
     is_open: bool
     created_ms: int
+    group_id: str | None = None
+    evse_uids: str | None = Field(default=None, sa_type=_JSON)
+    connector: str | None = Field(default=None, sa_type=_JSON)
 
 
 IS_UNSETTLED = text("not is_settled")

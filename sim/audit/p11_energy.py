@@ -10,6 +10,7 @@ It is checked once stations and nodes could talk for up to an hour without fault
 - ``closed-bill-changed``: energy, cost or driver of a session change after it has got its ``stop_reason``.
 - ``not-alerted``: a register has hidden 5 kWh or more between the samples of a charge, and no alert says so. Not if the
   node has restarted during the charge, or the run is on deployed nodes, whose alerts it doesn't read.
+- ``unpaid-in-silence``: no driver pays for a charge with a card, and no alert says so. The same exceptions apply.
 - ``stopped-unasked``: the node has stopped a charge whose session was active.
 
 Three more need a virtual run. Their minutes count only while station and node can talk over one connection.
@@ -27,6 +28,7 @@ high.
 """
 
 from collections import defaultdict
+from math import inf
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.rows import Event, SessionRow
@@ -38,6 +40,9 @@ _BILL = ("energy_wh", "cost_minor", "driver_id")
 _WAITS_FOR_CAR_MS = 900_000
 """Longest time for which a station keeps a start by app that no car has followed."""
 _HIDDEN_WH = 5_000
+_STANDBY_WH = 20
+_REPORTED_AT_ONCE_S = 60
+"""How long a connected station may take to report the beginning of a charge."""
 
 
 def check_energy(audit_input: AuditInput, findings: Findings) -> None:
@@ -93,13 +98,24 @@ def _is_unvouched(audit_input: AuditInput, row: SessionRow) -> bool:
     return companies.homes[stations.cards[row.id_tag]] != companies.nodes[companies.cards[row.id_tag]]
 
 
-def _may_be_refused(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
-    """Whether no driver pays because an outside party may have refused its card, or wasn't reached about it."""
+def _lacks_consent(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
+    """Whether no driver pays because an outside party's card wasn't on the whitelist when the charge began.
+
+    What happened to the card before the station reported the charge is no excuse. The node knows the beginning only by the
+    station's clock, and takes a report that comes at once for the beginning itself.
+    """
     if row.driver_id != f"card:{row.id_tag}" or row.id_tag not in audit_input.parties.drivers:
         return False
-    listed_s = audit_input.parties.whitelisted_s(row.id_tag)
-    listed_ms = None if listed_s is None else audit_input.history.metadata.civil_ms(round(listed_s * 1e9))
-    return listed_ms is None or transaction.start_ms - transaction.clock_skew_ms <= listed_ms
+    span_s = audit_input.parties.whitelisted_span_s(row.id_tag)
+    if span_s is None:
+        return True
+    metadata = audit_input.history.metadata
+    from_s, until_s = span_s
+    began_s = (transaction.start_ms - transaction.clock_skew_ms - (metadata.civil_start_ms or 0)) / 1000
+    doubt_s = abs(transaction.clock_skew_ms) / 1000 + _REPORTED_AT_ONCE_S
+    if until_s == inf:
+        return began_s <= from_s
+    return bool(metadata.bent_clocks()) or not from_s + doubt_s < began_s < until_s - doubt_s
 
 
 def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
@@ -213,7 +229,7 @@ def _check(
         violated("billed-less" if rows else "not-billed", f"but {billed_wh or 'no'} Wh are billed")
     driver = stations.driver_of(transaction)
     for row in paying:
-        excuses = _may_be_refused, _may_be_next_car, _has_two_claimants, _follows_timeout
+        excuses = _lacks_consent, _may_be_next_car, _has_two_claimants, _follows_timeout
         is_unknown = _is_unvouched(audit_input, row) or any(holds(audit_input, transaction, row) for holds in excuses)
         if driver is not None and audit_input.parties.name_of(row.driver_id) != driver and not is_unknown:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
@@ -242,15 +258,20 @@ def _check_end(audit_input: AuditInput, transaction: Transaction, row: SessionRo
 
 
 def _check_alert(audit_input: AuditInput, transaction: Transaction, row: SessionRow, findings: Findings) -> None:
-    """Check that the operator learns of energy which only the station's power shows."""
-    is_evident = transaction.hidden_wh >= _HIDDEN_WH and not transaction.is_forgotten
+    """Check that the operator learns of energy which only the station's power shows, or which no driver pays for."""
+    is_hidden = transaction.hidden_wh >= _HIDDEN_WH
+    is_unpaid = row.driver_id == f"card:{row.id_tag}" and _billed_wh(row) > _STANDBY_WH and transaction.stop == "sent"
+    is_evident = (is_hidden or is_unpaid) and not transaction.is_forgotten
     events = _events(audit_input, row)
     if not is_evident or audit_input.has_other_clients or len({event.epoch for event in events}) != 1:
         return
     findings.checked += 1
     if all(database.alerted.isdisjoint((row.id, transaction.station)) for database in audit_input.databases.values()):
-        message = f"{_described(row)}, but the vehicle took at least {transaction.hidden_wh} Wh, and no alert says so"
-        findings.violated("not-alerted", row.point_id, message, rows=[row], events=events)
+        fault = f"the vehicle took at least {transaction.hidden_wh} Wh" if is_hidden else "no driver pays"
+        message = f"{_described(row)}, but {fault}, and no alert says so"
+        findings.violated(
+            "not-alerted" if is_hidden else "unpaid-in-silence", row.point_id, message, rows=[row], events=events
+        )
 
 
 def _check_closed_bill(audit_input: AuditInput, row: SessionRow, findings: Findings) -> None:

@@ -1,7 +1,8 @@
 """P16: each bill or credit for an outside party has one CDR, which arrives, can be pulled, and never changes.
 
 - ``cdr-changed``, ``cdr-invented``, ``cdr-amount``: an id has two contents, has no bill, or hasn't its bill's total.
-- ``cdr-not-sent``: the node has given up before it was told that the CDR is taken or refused.
+- ``cdr-not-sent``: the node has given up before it was told that the CDR is taken or refused. A CDR that the party
+  fails at for ever must be tried at least twice, and holds up only its own credit.
 - ``cdr-not-pulled``, ``page-skipped``: the last pull lacks a CDR; a pull lacks what the party had seen before it began.
 - ``statement-differs``: the pulled CDRs don't add up to the statements.
 - ``pass-lost``, ``no-consent``: a session's pass isn't stored, or its party hasn't allowed it.
@@ -21,6 +22,8 @@ from sim.audit.verdicts import Findings
 
 _DECISION_MS = 60_000
 """A node that has read a token just before it was blocked may make its pass this much later."""
+_AT_ONCE_MS = 20
+"""A pass that is made this soon after a refusal is made from that refusal."""
 _STATES = {"locations": ("evses",), "sessions": ("status", "kwh")}
 """The members that are compared. A running session's cost grows without a change."""
 
@@ -74,9 +77,12 @@ def _check_contents(connection: Connection, bills: dict[str, BillRow], findings:
 
 def _check_delivery(connection: Connection, bills: dict[str, BillRow], findings: Findings) -> None:
     pushes = connection.of("received", "cdrs")
-    decided = [line for line in pushes if line["is_answered"] and line["outcome"] != "failed"]
+    decided = [line for line in pushes if line["is_answered"] and line["outcome"] in ("taken", "refused")]
     told = {line["body"]["id"] for line in decided}
     pulled = connection.last_pull("cdrs")
+    attempts = Counter(line["body"]["id"] for line in pushes if line["outcome"] == "failed_for_ever")
+    told |= {cdr_id for cdr_id, count in attempts.items() if count > 1}
+    told |= {cdr_id for cdr_id, cdr in pulled.items() if cdr.get("credit_reference_id") in attempts}
     for cdr_id, bill in bills.items():
         findings.checked += 1
         what = f"CDR {cdr_id} of {connection}"
@@ -138,7 +144,9 @@ def _is_allowed(connection: Connection, row: PassRow, *, is_clock_steady: bool) 
     is_listed = any(line["uid"] == row.uid and line["whitelist"] != "NEVER" for line in connection.of("driver"))
     blocked_ms = [line["node_ms"] for line in connection.of("blocked") if line["uid"] == row.uid]
     was_blocked = is_clock_steady and any(at_ms + _DECISION_MS < row.created_ms for at_ms in blocked_ms)
-    return is_listed and not was_blocked
+    refused_ms = [line["node_ms"] for line in connection.of("refusal") if line["uid"] == row.uid]
+    was_just_refused = any(0 <= row.created_ms - at_ms <= _AT_ONCE_MS for at_ms in refused_ms)
+    return is_listed and not was_blocked and not was_just_refused
 
 
 def _check_last_states(audit_input: AuditInput, connection: Connection, findings: Findings) -> None:

@@ -3,17 +3,21 @@
 Each line has ``type``, ``party``, ``node`` and ``at_s``. The types, with their further members:
 
 - ``driver``: ``id``, the ``uid`` of the token, and its ``whitelist``, which is ``NEVER`` if it isn't pushed.
+- ``invited``: the party begins a registration.
 - ``consent``: the party has allowed a charge of ``uid`` under a ``reference``.
 - ``listed``: the node has confirmed the valid token ``uid``.
+- ``revoked``: the party has made ``uid`` invalid. The node may learn that later, or never.
+- ``refusal``: the node was told that ``uid`` is blocked, in answer to its question, at ``node_ms`` by its clock.
 - ``blocked``: the node has confirmed that ``uid`` is invalid, at ``node_ms`` by its clock.
-- ``received``: a call with ``module``, ``ids`` and ``body``. Its ``outcome`` is ``taken``, ``refused`` or ``failed``.
-  Unless it ``is_answered``, the node hasn't learnt that.
+- ``received``: a call with ``module``, ``ids`` and ``body``. Its ``outcome`` is ``taken``, ``refused``, ``failed``,
+  or for a single CDR ``failed_for_ever``. The ``body`` of a location is its state after the call. Unless it ``is_answered``, the node hasn't learnt that.
 - ``pull_begun``, ``pulled``: a list of a ``module``. The second has the ``items`` of all pages.
 - ``fault``: its ``kind``.
 - ``statement``: what is ``owed`` at the end, according to the node.
 """
 
 from dataclasses import dataclass, field
+from math import inf
 from pathlib import Path
 from typing import Any
 
@@ -66,13 +70,19 @@ class Parties:
         row = self.passes.get(driver_id)
         return driver_id if row is None else self.drivers.get(row.uid, driver_id)
 
-    def whitelisted_s(self, uid: str) -> float | None:
-        """Return when a card came on its node's whitelist; None: it never did, was blocked, or had to be pushed again."""
-        lines = [line for connection in self.connections for line in connection.lines if line.get("uid") == uid]
-        listed_s: list[float] = [line["at_s"] for line in lines if line["type"] == "listed"]
-        is_blocked = any(line["type"] == "blocked" for line in lines)
-        needs_no_question = any(line.get("whitelist") in ("ALWAYS", "ALLOWED") for line in lines)
-        return listed_s[0] if len(listed_s) == 1 and needs_no_question and not is_blocked else None
+    def whitelisted_span_s(self, uid: str) -> tuple[float, float] | None:
+        """Return from and until when a card could certainly charge without a question to its party.
+
+        None: it never could, or its party has registered again, which ends all tokens of the former registration.
+        """
+        for connection in self.connections:
+            lines = [line for line in connection.lines if line.get("uid") == uid]
+            listed_s = [line["at_s"] for line in lines if line["type"] == "listed"]
+            revoked_s = [line["at_s"] for line in lines if line["type"] in ("revoked", "blocked")]
+            needs_no_question = any(line.get("whitelist") in ("ALWAYS", "ALLOWED") for line in lines)
+            if listed_s and needs_no_question and len(connection.of("invited")) <= 1 and not listed_s[1:]:
+                return listed_s[0], min(revoked_s, default=inf)
+        return None
 
 
 def read_parties(folder: Path, databases: dict[str, Database]) -> Parties:

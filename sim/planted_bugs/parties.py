@@ -11,12 +11,14 @@ from sim.planted_bugs.planting import planted_bug
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
+    from nodes.domain.partners.bills import PartnerBill
     from nodes.ocpi.cards import Decision, PartyCards, Showing
     from nodes.ocpi.client import Client, Reply
     from nodes.ocpi.outbox import Outbox
     from nodes.ocpi.queries import PageQuery, StoredCdr, StoredSession
 
 _PARTY = ("party",)
+_MANY_CARDS = {"connectors": 8, "reserve_share": 0, "app_share": 0}
 _LATE_S = 300
 
 
@@ -78,3 +80,30 @@ async def pass_stored_late(
     cards._decided[showing.station_id, showing.id_tag] = decision
     cards._core.clock.call_later_s(_LATE_S, store)
     return None
+
+
+@planted_bug(
+    "nodes.ocpi.late_consent:LateConsent.payer",
+    "P11",
+    budget_seeds=60,
+    scenario=_PARTY,
+    stations=_MANY_CARDS | {"offline_per_hour": 8, "clock_skew_s": 0},
+)
+async def consent_judged_on_arrival(
+    _original: Callable[..., Awaitable[str | None]], _consent: object, *_arguments: object
+) -> None:
+    """A charge that is reported after its card was blocked is billed to nobody. Reported as ``wrong-driver``."""
+
+
+@planted_bug("nodes.ocpi.cards:_refusal_in", "P16", budget_seeds=40, scenario=_PARTY, stations=_MANY_CARDS)
+def incomplete_refusal_is_silence(original: Callable[..., object], reply: Reply) -> object:
+    """A refusal without the token counts as no answer, so the stored token decides. Reported as ``no-consent``."""
+    return None if isinstance(reply.data, dict) and "token" not in reply.data else original(reply)
+
+
+@planted_bug("nodes.ocpi.outbox:Outbox._note_failure", "P16", budget_seeds=15, scenario=_PARTY)
+def one_cdr_holds_up_all(
+    _original: Callable[..., Reply], _outbox: Outbox, key: str, entry: PartnerBill, reply: Reply
+) -> Reply:
+    """A CDR that keeps failing is never set aside, so later CDRs aren't sent. Reported as ``cdr-not-sent``."""
+    return reply._replace(problem=f"{key or entry.bill_id}: {reply.problem}")

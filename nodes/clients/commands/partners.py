@@ -35,6 +35,10 @@ _Side = Annotated[
 _IssuedMs = Annotated[
     int | None, typer.Option(metavar="MS", help="Which bill, if a restored partner has used its id again.")
 ]
+_HubClients = Annotated[
+    list[str] | None,
+    typer.Option(metavar="ID", help="A provider that it may bring as a hub, such as DE-NOR; '*' for any. Repeatable."),
+]
 _STATES = ("none", "sends"), ("accepts", "both")
 """By whether a partner's drivers are accepted, and whether ours are sent."""
 _CONNECT_S = 60.0
@@ -147,6 +151,7 @@ async def _connect(
         ),
     ] = False,
     server: _Server = None,
+    hub_client: _HubClients = None,
 ) -> None:
     """Connect an outside party over OCPI, and print what to pass on to it. By default it is invited, and registers later.
 
@@ -162,6 +167,8 @@ async def _connect(
     if states.get(name) == "connected" and not replace:
         raise BadInput("bad.party_connected", name=name)
     body: Json = {"origins": origin, "accept_drivers": not no_drivers, "group": group, "version": ocpi_version}
+    if hub_client:
+        body["hub_clients"] = hub_client
     if versions_url:
         body |= {"versions_url": versions_url, "token_a": _party_token(context, party_token_file)}
     elif endpoints or pull_only:
@@ -193,6 +200,24 @@ async def _resend(context: CommandContext, partner: _Partner, server: _Server = 
     """Send an outside party the CDRs and locations that it has refused again, in the background."""
     reply = await context.network.client.ask("POST", f"{_path(partner)}/ocpi/repetitions", query={"node": server})
     context.print_line(json_line(reply.data) if context.json else context.localizer("party_resent", name=partner))
+
+
+async def _hub(
+    context: CommandContext, partner: _Partner, hub_client: _HubClients = None, server: _Server = None
+) -> None:
+    """Replace the providers that a hub may bring. Without --hub-client, it may bring none."""
+    path = f"{_path(partner)}/ocpi/hub-clients"
+    await context.network.client.ask("PUT", path, body={"hub_clients": hub_client or []}, query={"node": server})
+    await _show_partner(context, partner, server)
+
+
+async def _renew(context: CommandContext, partner: _Partner, server: _Server = None) -> None:
+    """Exchange new credentials tokens with an outside party. Its drivers go on charging."""
+    from nodes.clients.http_client import query_text
+
+    path = f"{_path(partner)}/ocpi/renewals{query_text({'node': server})}"
+    await context.network.client.ask_once("POST", path, body={}, timeout_s=_CONNECT_S)
+    await _show_partner(context, partner, server)
 
 
 def _path(partner: str) -> str:
@@ -236,6 +261,7 @@ def _print_party(context: CommandContext, party: "Json") -> None:
         localizer.named("party", party["state"]),
         party["version"] and f"OCPI {party['version']}",
         *party["roles"],
+        " ".join(f"--hub-client {client}" for client in party.get("hub_clients", ())),
         party["state"] == "invited" and ", ".join(party["origins"]),
         unconfirmed is not None and localizer("cdrs.unconfirmed", n=unconfirmed),
         refused and localizer("cdrs.refused", n=refused),
@@ -296,6 +322,10 @@ def _print_statement(context: CommandContext, statement: "Statement", partner: s
         month_text = localizer(f"statement.{state}", month=statement.month) if partner else statement.month
         line = f"{month_text}: {localizer(f'statement.{side}')} {amounts[0] or '0'}"
         context.print_line(f"{line}; {localizer('statement.disputed')} {amounts[1]}" if amounts[1] else line)
+    by_provider = statement.raw.get("receivable_by_provider", {})
+    for provider, owed in by_provider.items() if len(by_provider) > 1 else ():
+        parts = (f"{localizer.money(part['incl_minor'], part['currency'])} ({part['bills']})" for part in owed)
+        context.print_line(f"  {plain(provider)}: {' + '.join(parts)}")
 
 
 async def _bills_of(
@@ -365,7 +395,7 @@ async def _set_dispute(context: CommandContext, method: str, bill: str, body: "J
 
 
 partner = _group("Partners: other companies whose points your drivers use, and the other way round. For operators.")
-for _function in (_list, _show_partner, _agree, _connect, _resend, _end):
+for _function in (_list, _show_partner, _agree, _connect, _hub, _renew, _resend, _end):
     add_command(partner, _function, _function.__name__.lstrip("_").removesuffix("_partner"))
 
 statement = _group("What you and a partner owe each other for a month: its bills, and disputes. Also a driver's month.")

@@ -1,5 +1,7 @@
 """``/v1/partners/{id}/ocpi``: how an operator connects an outside party."""
 
+from collections.abc import Awaitable, Callable
+from functools import partial
 from typing import Annotated
 
 from fastapi import APIRouter, Path, Response
@@ -11,7 +13,7 @@ from nodes.api.request_handler import RequestHandler, ok
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.ocpi import VERSIONS, Party
 from nodes.ocpi.messages import Refused
-from nodes.ocpi.schemas import ConnectionAnswer, ConnectionBody
+from nodes.ocpi.schemas import ConnectionAnswer, ConnectionBody, HubClientsBody
 from nodes.ocpi.service import Ocpi
 from nodes.partners.routes.partners import put_in_group, unknown_partner
 from nodes.partners.schemas import PartyAnswer
@@ -39,7 +41,21 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
                 raise invalid("body", field, str(error), None) from None
             return ok({"versions_url": ocpi.handshake.versions_url} | secrets)
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump(exclude_none=True))
+
+    async def at_party(
+        http: HttpRequest, name: str, asked: str | None, body: Json, act: Callable[[], Awaitable[None] | None]
+    ) -> Response:
+        """Act on a known party at its node, and answer with the party's state."""
+
+        async def answer(_: str) -> Answer:
+            if name not in ocpi.parties.by_name:
+                return unknown_partner(node, ocpi.partners, name)
+            if (work := act()) is not None:
+                await work
+            return ok(ocpi.describe(name))
+
+        return await at_owner(handler, http, f"{asked or node.id}.", answer, body)
 
     @api.post(
         "/repetitions",
@@ -51,17 +67,34 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
     )
     async def repeat_refused(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> Response:
         """The CDRs and locations are sent in the background. The dispute of a CDR ends when the party confirms it."""
+        return await at_party(http, name, asked, {}, partial(_repeat_refused, ocpi, name))
 
-        async def answer(_: str) -> Answer:
-            if name not in ocpi.parties.by_name:
-                return unknown_partner(node, ocpi.partners, name)
-            if name in ocpi.outboxes:
-                ocpi.outboxes[name].repeat_refused()
-            return ok(ocpi.describe(name))
+    @api.put("/hub-clients", "setHubClients", "Say whom a hub may bring", OPERATORS, PartyAnswer, "unknown-partner")
+    async def set_hub_clients(
+        http: HttpRequest, name: _PartyPath, body: HubClientsBody, asked: AskedNode = None
+    ) -> Response:
+        """The hub keeps its credentials. Charges that have begun are billed as before."""
+        allow = partial(ocpi.allow_hub_clients, name, body.hub_clients)
+        return await at_party(http, name, asked, body.model_dump(), allow)
 
-        return await at_owner(handler, http, f"{asked or node.id}.", answer, {})
+    @api.post("/renewals", "renewCredentials", "Renew a party's credentials", OPERATORS, PartyAnswer, "unknown-partner")
+    async def renew(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> Response:
+        """Both sides get new credentials tokens, and drivers go on charging. If the party's response is lost, connect it again."""
+        return await at_party(http, name, asked, {}, partial(_renew, ocpi, name))
 
     return api.router
+
+
+def _repeat_refused(ocpi: Ocpi, name: str) -> None:
+    if name in ocpi.outboxes:
+        ocpi.outboxes[name].repeat_refused()
+
+
+async def _renew(ocpi: Ocpi, name: str) -> None:
+    try:
+        await ocpi.handshake.renew(ocpi.parties.by_name[name])
+    except Refused as error:
+        raise invalid("path", "id", str(error), name) from None
 
 
 async def _connect(ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) -> Json:
@@ -84,6 +117,8 @@ async def _connect(ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) 
         ocpi.parties.connect(party, company, is_new=True)
     else:
         secrets["token_a"] = ocpi.handshake.invite(name, party.origins)
+    if body.hub_clients is not None:
+        ocpi.allow_hub_clients(name, body.hub_clients)
     if body.group is not None:
         put_in_group(ocpi.core, ocpi.tariffs, name, body.group, by)
     return secrets

@@ -151,6 +151,7 @@ class _Modules:
         token_type = call.http.query_params.get("type") or "RFID"
         if not all(re.fullmatch(ID_PATTERN, part) for part in (owner, uid, token_type)):
             raise Refused("expected a country_code, a party_id and a uid of up to 36 characters of ASCII")
+        _check_sender(call, owner)
         tokens = self._ocpi.tokens
         if call.http.method == "GET":
             return (await tokens.find(call.party, owner, token_type, uid)).model_dump(exclude_none=True)
@@ -158,13 +159,22 @@ class _Modules:
         is_patch = call.http.method == "PATCH"
         if not is_patch and "type" not in call.http.query_params:  # many leave it out, though it isn't RFID
             token_type = str(members.get("type"))
-        await tokens.put(call.party, owner, token_type, uid, members, is_patch=is_patch)
+        if await tokens.put(call.party, owner, token_type, uid, members, is_patch=is_patch):
+            call.http_status = 201
         return None
 
     async def command(self, call: Call) -> Json:
         match call.http.path_params["command"].upper():
             case "START_SESSION":
-                return await self._ocpi.commands.start(call.party, read(StartSession, await call.body()))
+                asked = read(StartSession, await call.body())
+                _check_sender(call, asked.token.owner)
+                return await self._ocpi.commands.start(call.party, asked)
             case "STOP_SESSION":
                 return await self._ocpi.commands.stop(call.party, read(StopSession, await call.body()), call.owner)
         return response("NOT_SUPPORTED")
+
+
+def _check_sender(call: Call, owner: str) -> None:
+    """Raise ``Refused`` if one provider of a platform acts on the token of another."""
+    if call.owner not in (None, owner.upper()):
+        raise Refused(f"{call.owner!a} doesn't act for {owner[:20]!a}", Status.CLIENT_ERROR, 404)

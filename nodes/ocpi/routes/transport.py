@@ -39,6 +39,8 @@ class Call:
     secret: str
     headers: dict[str, str] = field(default_factory=dict)
     """Of the response."""
+    http_status: int = 200
+    """Of a successful response."""
 
     @property
     def version(self) -> str:
@@ -54,9 +56,10 @@ class Call:
 
     @property
     def owner(self) -> str | None:
-        """The eMSP for which a hub asks. It must see nothing of the hub's other clients."""
+        """The provider for which a hub or a platform of several asks. It must see nothing of the other providers."""
         sender = "-".join(self.http.headers.get(f"OCPI-from-{name}", "") for name in _ROUTING).upper()
-        return None if self.party.hub is None or sender in ("-", self.party.hub) else sender
+        has_several = self.party.hub is not None or len(self.party.providers) > 1
+        return sender if has_several and sender not in ("-", self.party.hub) else None
 
     async def body(self) -> Json:
         """Return the request's object."""
@@ -76,9 +79,9 @@ class Call:
 
     def _number(self, name: str) -> int:
         text = self.http.query_params.get(name) or "0"
-        if not (text.isascii() and text.isdigit() and len(text) <= _NUMBER_DIGITS_MAX):
+        if not (text.isascii() and text.isdigit()):
             raise Refused(f"{name}: expected a whole number")
-        return int(text)
+        return int(text) if len(text) <= _NUMBER_DIGITS_MAX else int("9" * _NUMBER_DIGITS_MAX)
 
     def _time_ms(self, name: str, default_ms: int) -> int:
         text = self.http.query_params.get(name)
@@ -112,7 +115,7 @@ class Transport:
                     await self._core.actor.flushed()
             except RecargaError as error:
                 return self._of_error(http, error)
-            return self._respond(http, 200, {"data": data, "status_code": Status.SUCCESS}, call.headers)
+            return self._respond(http, call.http_status, {"data": data, "status_code": Status.SUCCESS}, call.headers)
 
         return serve
 

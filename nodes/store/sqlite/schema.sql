@@ -303,6 +303,10 @@ CREATE TABLE ocpi_party (
   tokens BIGINT NOT NULL,
   confirmed BIGINT NOT NULL,
   updated_ms BIGINT NOT NULL,
+  hub_clients TEXT,
+  set_aside TEXT,
+  tariff_ids TEXT,
+  ended_ms BIGINT,
   PRIMARY KEY (id)
 );
 
@@ -319,6 +323,9 @@ CREATE TABLE ocpi_pass (
   station_id VARCHAR,
   is_open BOOLEAN NOT NULL,
   created_ms BIGINT NOT NULL,
+  group_id VARCHAR,
+  evse_uids TEXT,
+  connector TEXT,
   PRIMARY KEY (id)
 );
 
@@ -347,6 +354,8 @@ CREATE TABLE ocpi_token (
   uid VARCHAR NOT NULL,
   type VARCHAR NOT NULL,
   document TEXT NOT NULL,
+  valid_from_ms BIGINT,
+  valid_until_ms BIGINT,
   PRIMARY KEY (id)
 );
 

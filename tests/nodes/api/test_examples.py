@@ -11,7 +11,7 @@ IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s
 """Ids that nodes give, as they are in the examples."""
 ORDER = """
 createPoint criarPonto listPoints getPointSummary getPoint changePoint getCalendar listarPontos reservar
-reserve getReservation moveReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
+reserve getReservation moveReservation relocateReservation startReservation getSession stateNeeds followPower meter stop plugIn stop cancelReservation
 getReadings getSignedValues listBills listCharges getBill correctBill listTotals getFigures
 listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip prepareStop getStop commitStop abortStop
 listNodes ping removeNode getAttested searchHeldPoints getJournal getSnapshot
@@ -25,7 +25,7 @@ putGroup getGroup listGroups addToGroup removeFromGroup deleteGroup
 inviteDriver listDrivers openInvitation signOutDevice blockDriver takeNotices listNotices
 changeContact getContact listContacts previewDriverImport exportDriver exportDriverPage eraseDriver getErasure
 takeHomeMessage takePartnerMessage putPartner getPartner listPartners getRoaming getStatement listStatementBills disputeBill withdrawDispute endPartner
-putLocation getLocation listLocations connectParty repeatRefused
+putLocation getLocation listLocations connectParty repeatRefused setHubClients renewCredentials
 isAlive isReady getMetrics exportTable whoAmI signIn signOut
 """
 """All operations, so that each finds what it needs. Without the event stream, which doesn't end."""
@@ -33,6 +33,8 @@ REFUSED = {
     "getConfiguration": 409,
     "changeConfiguration": 409,
     "abortStop": 404,
+    "relocateReservation": 404,
+    "renewCredentials": 422,
     "removeNode": 409,
     "commandStation": 409,
     "assignUnassigned": 409,
@@ -44,6 +46,7 @@ REFUSED = {
     **dict.fromkeys(("disputeBill", "withdrawDispute"), 422),
 }
 """No example can know an invitation's secret. A node that is alone has no partners, and nobody waits.
+There is no second point to relocate to, and the invited party hasn't registered.
 The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 

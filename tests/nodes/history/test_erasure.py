@@ -56,8 +56,8 @@ idempotency_key: location
 journal: node point_id type
 node: id
 ocpi_location: id members evses
-ocpi_party: id state origins digests secret version endpoints roles
-ocpi_pass: id partner owner uid token_type contract_id auth_method reference id_tag station_id
+ocpi_party: id state origins digests secret version endpoints roles hub_clients set_aside tariff_ids
+ocpi_pass: id partner owner uid token_type contract_id auth_method reference id_tag station_id group_id evse_uids connector
 ocpi_session: id partner session_id pass_id
 ocpi_token: id partner uid type document
 old_charge: point_id currency
@@ -68,7 +68,7 @@ partner_authorization: id contract_id point_id key trip_id currency tariff_id ta
 partner_bill: id partner month bill_id contract_id point_id booking_id credits currency document tariff spent cancels
 partner_bill: cdr_location
 reading: session_id
-reservation: point_id status trip_id trip_points currency reason tariff_id time_zone entry_id
+reservation: point_id status trip_id trip_points currency reason tariff_id time_zone entry_id asked_connector replaces
 retention: id file
 session: point_id reservation_id status currency reason station_id transaction_id stop_reason tariff_id time_zone curve states
 site: id name time_zone circuits points scheduler schedule load solar meter prices grid_limits file_digest tariff
@@ -78,7 +78,7 @@ station_event: station_id kind code
 station_online: station_id
 tariff: id name definition groups short_form created_by file_digest
 trip: status wanted stops reason outcomes
-waiting_entry: site_id point_id connector status reason reservation_id
+waiting_entry: site_id point_id connector status reason reservation_id replaces
 webhook_message: id receiver
 """
 """Columns of text that hold no name and no card of this node's drivers."""

@@ -48,11 +48,16 @@ class Platform:
         """The query of each request for that."""
         self.failures = {}
         self.takes_s = 0
+        self.other_providers = []
+        self.requests = []
+        self.intercept = lambda _asked: None
+        """Returns the response to a request in place of the usual one."""
 
     def credentials(self):
         country_code, party_id = self.owner.split("-")
         role = {"role": self.role, "country_code": country_code, "party_id": party_id}
-        roles = [role | {"business_details": {"name": self.name.title()}}]
+        others = [{"role": "EMSP", "country_code": other[:2], "party_id": other[3:]} for other in self.other_providers]
+        roles = [part | {"business_details": {"name": self.name.title()}} for part in (role, *others)]
         return {"token": f"secret-of-{self.name}", "url": f"{self.base}/versions", "roles": roles}
 
     def token(self, uid, whitelist="ALWAYS", owner=None, **more):
@@ -68,6 +73,7 @@ class Platform:
     async def serve(self, asked):
         _, module, *ids = map(unquote, urlsplit(asked.url).path.split("/"))
         self.called.append(module)
+        self.requests.append(asked)
         if module == "tokens" and ids:
             self.asked.append(ids[0])
         elif module == "tokens":
@@ -77,7 +83,8 @@ class Platform:
             return WebResponse(error="no response")
         if asked.headers["Authorization"] != authorization(f"secret-of-{self.name}")["Authorization"]:
             return envelope(code=2000, status=401)
-        return self.failures.get(module) or self._answer(module, ids, orjson.loads(asked.body or "null"))
+        failure = self.failures.get(module) or self.intercept(asked)
+        return failure or self._answer(module, ids, orjson.loads(asked.body or "null"))
 
     def _answer(self, module, ids, body):
         match module:
@@ -101,6 +108,11 @@ class Platform:
                 self.cdrs.append(body)
             case "results":
                 self.results.append(body["result"])
+            case "tariffs" if body is None:
+                del self.objects[module][ids[2]]
+            case "locations" if ids[3:]:
+                evses = self.objects[module][ids[2]]["evses"]
+                evses[:] = [body if evse["uid"] == ids[3] else evse for evse in evses]
             case _:
                 self.objects[module][ids[2]] = body
         return envelope()

@@ -36,7 +36,7 @@ class Reply(NamedTuple):
 
     @property
     def data(self):
-        assert (self.status, self.code) == (200, 1000), self.body
+        assert self.status in (200, 201) and self.code == 1000, self.body
         return self.body.get("data")
 
 
@@ -60,11 +60,11 @@ class Quay(VirtualSite):
         for platform in list(self.platforms):
             await self.connect(platform)
 
-    async def connect(self, platform, status=200, *, accept_drivers=True):
+    async def connect(self, platform, status=200, *, accept_drivers=True, **more):
         if platform not in self.platforms:
             self.platforms.append(platform)
         way = {"versions_url": f"{platform.base}/versions", "token_a": f"secret-of-{platform.name}"}
-        body = {"origins": [platform.base], "accept_drivers": accept_drivers, **way}
+        body = {"origins": [platform.base], "accept_drivers": accept_drivers, **way, **more}
         return await self.do("POST", f"/v1/partners/{platform.name}/ocpi", body, status)
 
     async def request(self, asked):

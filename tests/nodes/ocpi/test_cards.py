@@ -169,7 +169,7 @@ async def test_tokens_end_with_their_registration_and_unused_passes_are_deleted(
 @at_quay
 async def test_a_hub_acts_for_all_that_are_not_connected_and_each_sees_only_its_own(quay):
     hub = Platform("hub", "NL-HUB", "HUB")
-    await quay.connect(hub)
+    await quay.connect(hub, hub_clients=["*"])
     assert (await quay.push(hub, hub.token("CARD", owner="DE-NOR"))).status == 404
     await quay.push(hub, hub.token("CARD", owner="FR-ONE"))
     await quay.charge(await quay.box(), "CARD")

@@ -135,7 +135,7 @@ async def test_a_party_is_shown_no_card_unless_it_sends_drivers_and_answers_abou
 @at_quay
 async def test_a_hub_is_left_to_find_the_owner_of_a_card(quay):
     hub = Platform("hub", "NL-HUB", "HUB")
-    await quay.connect(hub)
+    await quay.connect(hub, hub_clients=["FR-ONE"])
     hub.answers["CARD"] = {"token": hub.token("CARD", owner="FR-ONE")}
     assert await is_accepted(await quay.box())
 
@@ -266,9 +266,9 @@ async def test_a_party_without_receivers_is_sent_nothing_and_can_pull(quay):
     assert len((await quay.call(north, "GET", "cdrs")).data) == 1
 
 
-@pytest.mark.parametrize(("failure", "status"), [(DOWN, "AVAILABLE"), (envelope(code=2001), "OUTOFORDER")])
+@pytest.mark.parametrize("failure", [DOWN, envelope(code=2001)])
 @at_quay
-async def test_a_location_waits_for_its_tariff_unless_that_is_refused(quay, failure, status):
+async def test_a_location_does_not_wait_for_a_tariff_that_fails(quay, failure):
     north = quay.north
     await quay.box()
     await asyncio.sleep(1)
@@ -276,11 +276,10 @@ async def test_a_location_waits_for_its_tariff_unless_that_is_refused(quay, fail
     await quay.ask(ChangePoint(price_per_kwh_minor=7))
     await quay.ask(ReportFault("cable"))
     await asyncio.sleep(60)
-    assert statuses(north) == [status]
+    assert statuses(north) == ["OUTOFORDER"]
     north.failures.clear()
     await asyncio.sleep(600)
     assert "7-BRL-per-kwh" in north.objects["tariffs"]
-    assert not north.pulls
 
 
 @pytest.mark.parametrize(("failure", "is_repeated"), [(None, False), (envelope(code=2001), False), (DOWN, True)])

@@ -25,12 +25,12 @@ async def test_a_card_that_was_blocked_after_the_backup_is_refused(quay):
     others = [north.token("NEW"), {"uid": "invalid"}, quay.south.token("CARD"), north.token("NEW2")]
     north.listed = [*others, north.token("CARD", valid=False)]
     await quay.push(north, north.listed[-1])
+    north.pulls.clear()
     await quay.restore()
     await asyncio.sleep(1)
     assert [pull["offset"] for pull in north.pulls] == ["0", "2", "4", "5"]
     assert not await is_accepted(quay)
-    assert (await quay.call(north, "GET", "tokens/DE/NOR/NEW")).status == 404
-    assert not quay.south.pulls
+    assert (await quay.call(north, "GET", "tokens/DE/NOR/NEW")).status == 200
 
 
 @at_quay
@@ -47,7 +47,7 @@ async def test_a_block_whose_push_was_lost_clears_the_caches_within_a_quarter_of
     await asyncio.sleep(900 + 300)
     assert len(box.heard("ClearCache")) == 1
     assert "date_from" not in north.pulls[0]
-    assert pulled_ms - time_ms(north.pulls[1]["date_from"]) == pytest.approx(86_400_000, abs=60_000)
+    assert pulled_ms - time_ms(north.pulls[2]["date_from"]) == pytest.approx(86_400_000, abs=60_000)
 
 
 @pytest.mark.parametrize(("members", "expected"), [({}, False), ({"last_updated": LATER}, True)])
@@ -66,7 +66,6 @@ async def test_a_listed_token_that_is_no_later_changes_nothing_else(quay, valid)
     quay.north.listed = [quay.north.token("CARD", "ALWAYS", valid=valid)]
     await asyncio.sleep(900)
     assert (await quay.call(quay.north, "GET", "tokens/DE/NOR/CARD")).data["whitelist"] == "NEVER"
-    assert not quay.south.pulls
 
 
 @at_quay
@@ -107,6 +106,7 @@ async def test_a_list_without_an_end_is_given_up(quay, monkeypatch):
     north = quay.north
     await quay.push(north, north.token("CARD"))
     north.failures["tokens"] = envelope([north.token("CARD")])
+    north.pulls.clear()
     await asyncio.sleep(900)
     assert len(north.pulls) == 2
     north.failures.clear()

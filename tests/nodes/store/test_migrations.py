@@ -87,6 +87,14 @@ async def test_a_migrated_database_equals_a_new_one_and_keeps_its_rows(place, ne
     assert "alembic_version" not in after
 
 
+@pytest.mark.slow
+async def test_only_a_hub_that_was_connected_may_go_on_bringing_any_provider(place) -> None:
+    write_older(place, 18, "ocpi")
+    await start(place)
+    allowed = {party["id"]: "*" in str(party["hub_clients"]) for party in all_rows(place)["ocpi_party"]}
+    assert allowed == {"provider": False, "hub": True}
+
+
 async def test_the_comparison_says_which_migration_to_write(place, new) -> None:
     await start(place)
     with connected(place) as connection:

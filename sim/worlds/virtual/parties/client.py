@@ -23,6 +23,7 @@ if TYPE_CHECKING:
     from starlette.types import ASGIApp
 
 _WHITELISTS = ("ALWAYS", "ALLOWED", "ALLOWED_OFFLINE", "NEVER")
+_PROVIDER_LETTERS = "EFGHIJKLM"
 _PUSHED_SHARE = 0.8
 _ANSWER_S = 20.0
 _RETRY_S = 5.0
@@ -54,16 +55,15 @@ class PartyClient:
     ) -> None:
         self.party = party
         self.node_id = node_id
-        self.server = PartyServer(party, rng, note)
+        self.server = PartyServer(party, rng, note, self._node_ms)
         self.note = note
         self._own_id = f"P{number:02}"
-        self._provider_id = f"E{number:02}" if party.is_hub else self._own_id
+        self._provider_ids = [f"{letter}{number:02}" for letter in _PROVIDER_LETTERS[: party.providers]]
         self._hosts = hosts
         self._rng = rng
         self._invite = invite
         self._secret: str | None = None
-        self._pushed: list[str] = []
-        """The uids of the tokens that the node is to have. It must ask about all others."""
+        self._pushed = self.server.listed
         self._due: list[str] = []
         self._application: tuple[object, ASGIApp] | None = None
         """With the node's object that it belongs to."""
@@ -73,7 +73,7 @@ class PartyClient:
         uid = driver.card or ocpi_id(driver.id).upper()
         token = self.server.tokens[uid] = {
             "country_code": "DE",
-            "party_id": self._provider_id,
+            "party_id": self._rng.choice(self._provider_ids),
             "uid": uid,
             "type": "RFID" if driver.card else "APP_USER",
             "contract_id": uid,
@@ -99,11 +99,15 @@ class PartyClient:
             await self.connect()
             await asyncio.sleep(self._rng.uniform(*_IDLE_S))
             if self._pushed and self._rng.random() < _BLOCKING_SHARE:
-                uid = self._rng.choice(self._pushed)
-                self.server.tokens[uid]["valid"] = False
-                self._due.append(uid)
+                self._revoke(self._rng.choice(self._pushed))
             else:
                 await self.pull(self._rng.choice(("cdrs", "sessions")), self._rng.uniform(*_PAGE_PAUSE_S))
+
+    def _revoke(self, uid: str) -> None:
+        self.server.tokens[uid]["valid"] = False
+        self.note("revoked", uid=uid)
+        if self.server.fault != "drops_pushes":
+            self._due.append(uid)
 
     async def suffer_faults(self, until_s: float) -> None:
         """Have one fault after the other, at the scenario's rates."""
@@ -117,6 +121,13 @@ class PartyClient:
             if fault == "loses_state":
                 self.server.lose_state()
                 self._secret = None
+            elif fault == "fails_one_cdr":
+                self.server.fails_next_cdr = True
+            elif fault == "answers_incompletely":
+                self.server.answers_incompletely = True
+            elif fault == "blocks_many":
+                for uid in self._rng.sample(self._pushed, len(self._pushed) // 2):
+                    self._revoke(uid)
             elif fault == "renews":
                 await self._send_credentials("PUT", self._secret)
             else:
@@ -129,6 +140,7 @@ class PartyClient:
         while self._secret is None or self._due:
             if self._secret is None:
                 self._due = list(self._pushed)
+                self.note("invited")
                 is_done = await self._send_credentials("POST", await self._invite(self))
             else:
                 is_done = await self._push_next_token()
@@ -150,13 +162,14 @@ class PartyClient:
 
     async def _send_credentials(self, method: str, secret: str | None) -> bool:
         """Register or renew. Only OCPI 2.2.1 has a role for hubs; in 2.3.0 they list their clients."""
-        role = {"role": "EMSP", "country_code": "DE", "party_id": self._provider_id}
+        roles = [("EMSP", party_id) for party_id in self._provider_ids]
         body: Json = {"token": self.server.new_secret(), "url": f"{self.server.origin}/versions"}
         if self.party.is_hub and self.party.version == "2.2.1":
-            role |= {"role": "HUB", "party_id": self._own_id}
+            roles = [("HUB", self._own_id)]
         elif self.party.is_hub:
             body["hub_party_id"] = f"DE{self._own_id}"
-        body["roles"] = [role | {"business_details": {"name": self.party.name}}]
+        company = {"country_code": "DE", "business_details": {"name": self.party.name}}
+        body["roles"] = [{"role": role, "party_id": party_id} | company for role, party_id in roles]
         known = self._secret
         reply = await self._call(method, self._path("credentials"), body, secret)
         if reply is not None and self._secret == known:
@@ -165,14 +178,14 @@ class PartyClient:
 
     async def _push_next_token(self) -> bool:
         token = self.server.tokens[self._due[0]]
-        path = self._path(f"tokens/DE/{self._provider_id}/{token['uid']}?type={token['type']}")
+        path = self._path(f"tokens/DE/{token['party_id']}/{token['uid']}?type={token['type']}")
         if await self._call("PUT", path, token, self._secret) is None:
             return False
         del self._due[0]
         if token["valid"]:
             self.note("listed", uid=token["uid"])
         else:
-            self.note("blocked", uid=token["uid"], node_ms=self._hosts[self.node_id].clock.now_ms())
+            self.note("blocked", uid=token["uid"], node_ms=self._node_ms())
         return True
 
     async def _start_session(self, token: Json, station_id: str, point_id: str) -> RequestOutcome:
@@ -193,6 +206,9 @@ class PartyClient:
     async def _command(self, name: str, members: Json) -> _Reply | None:
         body = members | {"response_url": f"{self.server.origin}/results/{name}"}
         return await self._call("POST", self._path(f"commands/{name}"), body, self._secret)
+
+    def _node_ms(self) -> int:
+        return self._hosts[self.node_id].clock.now_ms()
 
     def _path(self, rest: str) -> str:
         return f"/ocpi/{self.party.version}/{rest}"

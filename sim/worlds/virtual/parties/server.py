@@ -15,6 +15,7 @@ from sim.scenario.parties import Party, PartyFault
 _MODULES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "RECEIVER") | {"tokens": "SENDER"}
 _LATENCY_S = (0.01, 0.2)
 _SLOW_S = (1.0, 25.0)
+_PAGE_SIZE = 10
 _BLOCKED_SHARE = 0.2
 """Share of real-time authorisations that are refused although the token is valid."""
 
@@ -31,7 +32,12 @@ def _response(status_code: int, data: object = None, http_status: int = 200) -> 
 class PartyServer:
     """A party's endpoints for one node. ``note`` adds a line to the record."""
 
-    def __init__(self, party: Party, rng: Random, note: Callable[..., None]) -> None:
+    def __init__(self, party: Party, rng: Random, note: Callable[..., None], node_ms: Callable[[], int]) -> None:
+        """``node_ms`` reads the node's clock."""
+        self.fails_next_cdr = False
+        self.answers_incompletely = False
+        self.listed: list[str] = []
+        """The uids in the party's list of tokens. The node must ask about all others."""
         self.origin = f"https://{party.name}.example"
         self.fault: PartyFault | None = None
         self.tokens: dict[str, Json] = {}
@@ -42,7 +48,10 @@ class PartyServer:
         self._rng = rng
         self._note = note
         self._authorizations: set[str] = set()
+        self._node_ms = node_ms
         self._cdr_ids: set[str] = set()
+        self._failing_cdr_ids: set[str] = set()
+        self._locations: dict[str, Json] = {}
 
     def new_secret(self) -> str:
         """Return a credentials token with which the node may call."""
@@ -60,6 +69,7 @@ class PartyServer:
         """Forget the node's credentials, and all that it has sent."""
         self._authorizations.clear()
         self._cdr_ids.clear()
+        self._locations.clear()
         self.session_ids.clear()
 
     async def serve(self, asked: WebRequest) -> WebResponse:
@@ -74,12 +84,16 @@ class PartyServer:
         url = urlsplit(asked.url)
         _, module, *ids = map(unquote, url.path.split("/"))
         body = dict(parse_qsl(url.query)) if asked.body is None else orjson.loads(asked.body)
-        outcome, response = ("failed", _response(3000)) if fault == "fails" else self._handle(module, ids, body)
+        outcome, response = ("failed", _response(3000)) if fault == "fails" else self._handle(module, ids, body, asked)
+        if module == "locations" and outcome == "taken":
+            body = self._locations[ids[2]]
         self._note("received", module=module, ids=ids, body=body, outcome=outcome, is_answered=is_answered)
         await asyncio.sleep(delay_s if is_answered else asked.timeout_s)
+        if is_answered and ids[-1:] == ["authorize"] and b'"BLOCKED"' in response.body:
+            self._note("refusal", uid=ids[0], node_ms=self._node_ms())
         return response if is_answered else WebResponse(error="no response in time")
 
-    def _handle(self, module: str, ids: list[str], body: Json) -> tuple[str, WebResponse]:
+    def _handle(self, module: str, ids: list[str], body: Json, asked: WebRequest) -> tuple[str, WebResponse]:
         """Return the outcome for the record, and the response. The ``body`` of a GET is its query."""
         data: object = None
         match module:
@@ -89,22 +103,54 @@ class PartyServer:
                 urls = {name: f"{self.origin}/{name}" for name in _MODULES}
                 data = {"endpoints": [{"identifier": name, "role": _MODULES[name], "url": urls[name]} for name in urls]}
             case "tokens" if not ids:
-                data = list(self.tokens.values())[int(body["offset"]) :][: int(body["limit"])]
+                return "taken", self._page_of_tokens(asked, int(body["offset"]))
             case "tokens":
-                return "taken", self._authorize(ids[0])
+                return "taken", self._authorize(ids[0], asked)
+            case "locations":
+                return self._take_location(ids[2:], body)
             case "sessions":
                 self.session_ids[body.get("authorization_reference")] = body["id"]
-            case "cdrs" if body["id"] in self._cdr_ids:
-                return "taken", _response(2000, http_status=409)
-            case "cdrs" if self.fault == "refuses":
-                return "refused", _response(2001)
             case "cdrs":
-                self._cdr_ids.add(body["id"])
+                return self._take_cdr(body["id"])
         return "taken", _response(1000, data)
 
-    def _authorize(self, uid: str) -> WebResponse:
-        if (token := self.tokens.get(uid)) is None:
+    def _take_cdr(self, cdr_id: str) -> tuple[str, WebResponse]:
+        if cdr_id in self._cdr_ids:
+            return "taken", _response(2000, http_status=409)
+        if self.fails_next_cdr:
+            self.fails_next_cdr = False
+            self._failing_cdr_ids.add(cdr_id)
+        if cdr_id in self._failing_cdr_ids:
+            return "failed_for_ever", _response(3000, http_status=500)
+        if self.fault == "refuses":
+            return "refused", _response(2001)
+        self._cdr_ids.add(cdr_id)
+        return "taken", _response(1000)
+
+    def _take_location(self, ids: list[str], body: Json) -> tuple[str, WebResponse]:
+        """Store a whole location, or replace one of its EVSEs."""
+        location_id, *evse_uids = ids
+        if evse_uids:
+            if (known := self._locations.get(location_id)) is None:
+                return "refused", _response(2003, http_status=404)
+            body = known | {"evses": [body if evse["uid"] in evse_uids else evse for evse in known["evses"]]}
+        self._locations[location_id] = body
+        return "taken", _response(1000)
+
+    def _page_of_tokens(self, asked: WebRequest, offset: int) -> WebResponse:
+        tokens = [self.tokens[uid] for uid in self.listed if self._is_routed_to(self.tokens[uid], asked)]
+        end = offset + _PAGE_SIZE
+        link = f'<{self.origin}/tokens?offset={end}>; rel="next"' if end < len(tokens) else ""
+        return _response(1000, tokens[offset:end])._replace(link=link, total_count=str(len(tokens)))
+
+    def _is_routed_to(self, token: Json, asked: WebRequest) -> bool:
+        """Whether a request reaches a token's provider. A hub finds the provider itself."""
+        return self._party.is_hub or asked.headers.get("OCPI-to-party-id") == token["party_id"]
+
+    def _authorize(self, uid: str, asked: WebRequest) -> WebResponse:
+        if (token := self.tokens.get(uid)) is None or not self._is_routed_to(token, asked):
             return _response(2004, http_status=404)
         if not token["valid"] or self._rng.random() < _BLOCKED_SHARE:
-            return _response(1000, {"allowed": "BLOCKED", "token": token})
+            rest = {} if self.answers_incompletely else {"token": token}
+            return _response(1000, {"allowed": "BLOCKED", **rest})
         return _response(1000, {"allowed": "ALLOWED", "token": token, "authorization_reference": self.consent(uid)})

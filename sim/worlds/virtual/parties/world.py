@@ -10,7 +10,7 @@ from functools import partial
 import orjson
 
 from nodes.billing.cdr_export import ocpi_id
-from nodes.domain.ocpi import Evse, origin_of
+from nodes.domain.ocpi import ANY_CLIENT, Evse, origin_of
 from nodes.node import Node
 from nodes.ports import WebRequest, WebResponse
 from sim.engine.randomness import Randomness
@@ -145,6 +145,7 @@ class OutsideParties:
         node.partners.agreements.change(name, is_outside=True)
         node.partners.agreements.put(name, accept_drivers=True)
         secret = node.ocpi.handshake.invite(name, (client.server.origin,))
+        node.ocpi.allow_hub_clients(name, [ANY_CLIENT] if client.party.is_hub else [])
         await node.actor.flushed()
         return secret
 

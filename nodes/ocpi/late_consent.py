@@ -1,0 +1,55 @@
+"""Finds who pays for a charge that a station reports late, when its card is no longer accepted."""
+
+from dataclasses import replace
+
+from nodes.core import Core
+from nodes.ocpi import queries
+from nodes.ocpi.parties import Parties
+from nodes.ocpi.publication import Publication
+from nodes.ocpi.tokens import LATE_REPORT_MS, Tokens
+from nodes.partners.books import Books
+from nodes.partners.cards import CARD_GRACE_MS
+
+_CLOCK_ERROR_MS = 60_000
+"""By its station's clock, a charge may seem to begin this long before its authorisation."""
+
+
+class LateConsent:
+    """Judges a party's consent at the time of the charge. Whether the charge may go on is decided by ``PartyCards``."""
+
+    def __init__(self, core: Core, books: Books, parties: Parties, publication: Publication, tokens: Tokens) -> None:
+        self._core = core
+        self._books = books
+        self._parties = parties
+        self._publication = publication
+        self._tokens = tokens
+
+    async def payer(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
+        """Return the id of a stored pass for the charge; None: no party had consented when the charge began."""
+        is_too_old = began_ms < self._core.clock.now_ms() - LATE_REPORT_MS
+        if not self._parties.by_name or point_id not in self._publication.places or is_too_old:
+            return None
+        answered = await self._answered_pass(id_tag, station_id, point_id, began_ms)
+        return answered or await self._whitelisted_pass(id_tag, station_id, began_ms)
+
+    async def _answered_pass(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
+        """Return the pass of a party's own answer, given at that station shortly before the charge."""
+        _, evse = self._publication.places[point_id]
+        span_ms = began_ms - CARD_GRACE_MS, began_ms + _CLOCK_ERROR_MS
+        for consent in await self._books.read(queries.list_passes_without_session, id_tag, *span_ms):
+            is_for_evse = not consent.evse_uids or evse.uid.upper() in consent.evse_uids
+            if consent.auth_method == "AUTH_REQUEST" and consent.station_id == station_id and is_for_evse:
+                return consent.id
+        return None
+
+    async def _whitelisted_pass(self, id_tag: str, station_id: str, began_ms: int) -> str | None:
+        """Store a pass if exactly one provider's token was valid when the charge began."""
+        claims = await self._tokens.valid_at(id_tag, began_ms)
+        if len({token.owner for _, token in claims}) != 1:
+            return None
+        party, token = claims[0]
+        consent = self._parties.new_pass(party.id, token, "WHITELIST", None)
+        consent = replace(consent, id_tag=id_tag, station_id=station_id, created_ms=began_ms)
+        journal = self._core.actor.journal
+        await journal.flushed(journal.register(consent))
+        return consent.id

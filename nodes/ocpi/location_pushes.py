@@ -1,0 +1,171 @@
+"""Sends one party the published locations, and the tariffs that their connectors name."""
+
+from dataclasses import dataclass, field
+from hashlib import sha256
+
+import orjson
+
+from nodes.core import Core
+from nodes.domain.ocpi import Party, PartyState
+from nodes.domain.tariffs.pricing.tariff_output import party_members
+from nodes.ocpi.client import Client, Reply, url_of
+from nodes.ocpi.lane import DONE, Lane
+from nodes.ocpi.parties import Parties
+from nodes.ocpi.prices import Price
+from nodes.ocpi.publication import Publication
+from nodes.responses.record_json import Json
+
+_UNUSED_TARIFFS = ""
+"""The key in the lane of tariffs that deletes unused ones. All other keys are those of locations."""
+_SINGLE_EVSES_MAX = 5
+"""If more of a location's EVSEs have changed, the whole location is sent."""
+_GONE = (404, 405, 501)
+"""Responses to a deletion after which nothing is left to do: the tariff is unknown, or the party deletes none."""
+
+
+@dataclass(slots=True)
+class _Known:
+    """What one receiver on the party's platform has confirmed since the node's start."""
+
+    prices: set[Price] = field(default_factory=set)
+    digests: dict[str, list[bytes]] = field(default_factory=dict)
+    """By location: the digest of its own members, and then one for each EVSE."""
+
+
+class LocationPushes:
+    """Tariffs have a lane of their own, so that a failing tariff holds back no point's status."""
+
+    def __init__(self, name: str, core: Core, parties: Parties, client: Client, publication: Publication) -> None:
+        self.locations = Lane(f"locations for {name}", core.clock, self._send_location)
+        self.tariffs = Lane(f"tariffs for {name}", core.clock, self._repeat_tariffs)
+        self._name = name
+        self._core = core
+        self._parties = parties
+        self._client = client
+        self._publication = publication
+        self._known: dict[str | None, _Known] = {}
+
+    @property
+    def _party(self) -> Party:
+        return self._parties.by_name[self._name]
+
+    def catch_up(self) -> None:
+        """Send every location whole, with its tariffs."""
+        self._known.clear()
+        self.locations.catch_up(self._publication.locations)
+
+    async def _send_location(self, key: str) -> Reply:
+        """Send a location to each receiver, after the tariffs that it names unless those are failing."""
+        party = self._party
+        if party.state is not PartyState.CONNECTED:
+            return DONE
+        location = self._publication.location_json(key, party.id, party.version)
+        prices = self._publication.prices_at(key, party.id)
+        await self._core.actor.flushed()
+        if self.tariffs.failing or (await self._send_tariffs(party, prices)).problem is not None:
+            self.tariffs.catch_up([key])
+        replies = [await self._send_changes(party, key, location, receiver) for receiver in party.receivers]
+        if self.locations.is_idle and self._unused_tariff_ids():
+            self.tariffs.catch_up([_UNUSED_TARIFFS])
+        return _worst_of(replies)
+
+    async def _send_changes(self, party: Party, key: str, location: Json, receiver: str | None) -> Reply:
+        """Send the EVSEs that have changed, or else the whole location."""
+        known = self._known.setdefault(receiver, _Known())
+        digests = _digests_of(location)
+        changed = _changed_evses(location, digests, known.digests.pop(key, []))
+        replies = [
+            await self._call(party, "PUT", "locations", [location["id"], evse["uid"]], evse, receiver)
+            for evse in changed or ()
+        ]
+        if changed is None or any(reply.problem and reply.http_status for reply in replies):
+            replies = [await self._call(party, "PUT", "locations", [location["id"]], location, receiver)]
+        reply = _worst_of(replies)
+        if reply.problem is None:
+            known.digests[key] = digests
+        else:
+            known.prices.clear()  # the party may come back without them
+        return reply
+
+    async def _send_tariffs(self, party: Party, prices: dict[Price, int]) -> Reply:
+        replies = []
+        for receiver in party.receivers:
+            sent = self._known.setdefault(receiver, _Known()).prices
+            for price in [price for price in prices if price not in sent]:
+                reply = await self._send_tariff(party, price, prices[price], receiver)
+                if reply.problem is not None:
+                    replies.append(reply._replace(problem=f"tariff {price.id}: {reply.problem}"))
+                    sent.clear()
+                    break
+                sent.add(price)
+        return _worst_of(replies)
+
+    async def _send_tariff(self, party: Party, price: Price, updated_ms: int, receiver: str | None) -> Reply:
+        if party.url("tariffs") is not None and price.id not in self._party.tariff_ids:
+            self._parties.change(self._name, tariff_ids=(*self._party.tariff_ids, price.id))
+        tariff = price.json(self._core.actor.tariffs, party.version, self._publication.own_id, updated_ms)
+        return await self._call(party, "PUT", "tariffs", [price.id], tariff, receiver)
+
+    async def _repeat_tariffs(self, key: str) -> Reply:
+        """Send a location's tariffs again after a failure, or delete the unused tariffs."""
+        party = self._party
+        if party.state is not PartyState.CONNECTED:
+            return DONE
+        if key == _UNUSED_TARIFFS:
+            return await self._delete_unused(party)
+        prices = self._publication.prices_at(key, party.id)
+        await self._core.actor.flushed()
+        reply = await self._send_tariffs(party, prices)
+        if reply.problem is None and key in self.locations.refused:  # the reason may have been the missing tariff
+            self.locations.catch_up([key])
+        return reply
+
+    async def _delete_unused(self, party: Party) -> Reply:
+        """Delete the tariffs that no connector names, once the party has all locations in their present state."""
+        for tariff_id in self._unused_tariff_ids():
+            if not self.locations.is_idle or self.locations.failing or self.locations.refused:
+                break
+            for known in self._known.values():
+                known.prices = {price for price in known.prices if price.id != tariff_id}
+            for receiver in party.receivers:
+                reply = await self._call(party, "DELETE", "tariffs", [tariff_id], None, receiver)
+                if reply.problem is not None and not reply.is_refusal and reply.http_status not in _GONE:
+                    return reply._replace(problem=f"deleting tariff {tariff_id}: {reply.problem}")
+            self._parties.change(
+                self._name, tariff_ids=tuple(kept for kept in self._party.tariff_ids if kept != tariff_id)
+            )
+            if any(price.id == tariff_id for price in self._publication.prices_for(self._name)):
+                self.catch_up()  # the tariff has come into use again during its deletion
+        return DONE
+
+    def _unused_tariff_ids(self) -> list[str]:
+        in_use = {price.id for price in self._publication.prices_for(self._name)}
+        return [tariff_id for tariff_id in self._party.tariff_ids if tariff_id not in in_use]
+
+    async def _call(
+        self, party: Party, method: str, module: str, ids: list[str], body: Json | None, receiver: str | None
+    ) -> Reply:
+        if (endpoint := party.url(module)) is None:
+            return DONE
+        owner = party_members(self._publication.own_id)
+        url = url_of(endpoint, owner["country_code"], owner["party_id"], *ids)
+        return await self._client.call(party, method, url, body, receiver)
+
+
+def _digests_of(location: Json) -> list[bytes]:
+    own_members = location | {"evses": [evse["uid"] for evse in location["evses"]], "last_updated": None}
+    return [sha256(orjson.dumps(part)).digest() for part in (own_members, *location["evses"])]
+
+
+def _changed_evses(location: Json, digests: list[bytes], known: list[bytes]) -> list[Json] | None:
+    """Return the few EVSEs in which a location differs from what its receiver has; None: the whole location is due."""
+    if known[:1] != digests[:1]:
+        return None
+    changed = [evse for evse, new, old in zip(location["evses"], digests[1:], known[1:], strict=True) if new != old]
+    return changed if len(changed) <= _SINGLE_EVSES_MAX else None
+
+
+def _worst_of(replies: list[Reply]) -> Reply:
+    """Return the first failure, or else the first refusal, or else a success."""
+    problems = [reply for reply in replies if reply.problem is not None]
+    return min(problems, key=lambda reply: reply.is_refusal, default=DONE)
