@@ -46,7 +46,8 @@ class _Client:
             }
             if path.startswith("/v1/partner-messages"):
                 headers["Recarga-Forwarded-By"] = "server2"
-            connection.request(method, path, None if body is None else json.dumps(body, separators=(",", ":")), headers)
+            is_json = body is not None and not isinstance(body, bytes)
+            connection.request(method, path, json.dumps(body, separators=(",", ":")) if is_json else body, headers)
             response = connection.getresponse()
             data = response.read(_EVENTS_BYTES if path.startswith("/v1/events") else None)
         finally:

@@ -38,7 +38,9 @@ class Client(Protocol):
     def send(self, method: str, path: str, body: Json | None = None) -> Any:
         """Send a request that isn't measured."""
 
-    def ask(self, label: str, method: str, path: str, body: Json | None = None, *, status: int | None = None) -> Any:
+    def ask(
+        self, label: str, method: str, path: str, body: Json | bytes | None = None, *, status: int | None = None
+    ) -> Any:
         """Measure a request. ``label`` begins with its operation. It must succeed, or have that ``status``."""
 
     def measure(self, label: str, work: Callable[[], Any]) -> Any:

@@ -138,6 +138,7 @@ def test_every_problem_type_has_a_translation(language: str) -> None:
                 "invalid-request",
                 "point-invalid",
                 "station-refused",
+                "mail-failed",
                 "reports-outstanding",
                 "tariff-in-use",
                 "group-in-use",

@@ -113,4 +113,4 @@ async def test_a_list_without_an_end_is_given_up(quay, monkeypatch):
     north.listed = [north.token(f"CARD{number}") for number in range(100)]
     monkeypatch.setattr(token_pull, "TOKENS_MAX", 6)
     await asyncio.sleep(900)
-    assert [pull["offset"] for pull in north.pulls[2:]] == ["0", "2", "4", "6"]
+    assert [pull["offset"] for pull in north.pulls[2:]] == ["0", "2", "4"]

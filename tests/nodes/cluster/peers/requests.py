@@ -106,6 +106,7 @@ ABOUT_A_POINT: dict[type, st.SearchStrategy[object]] = {
 ABOUT_SOMETHING_ON_IT: dict[type, st.SearchStrategy[object]] = {
     c.Cancel: st.builds(c.Cancel, RESERVATIONS, st.none() | DRIVERS),
     c.MoveReservation: st.builds(c.MoveReservation, RESERVATIONS, st.none() | MS, MS, st.none() | DRIVERS),
+    c.Relocate: st.builds(c.Relocate, RESERVATIONS, POINTS),
     c.CommitStop: st.builds(c.CommitStop, RESERVATIONS, TRIPS),
     c.StartReservation: st.builds(c.StartReservation, RESERVATIONS, st.none() | DRIVERS, st.none() | WH),
     c.Meter: st.builds(c.Meter, SESSIONS, WH, st.none() | DRIVERS, st.sampled_from((None, "idle", "paused"))),
@@ -168,7 +169,7 @@ ABOUT_THE_LINE: dict[type, st.SearchStrategy[object]] = {
         wait=st.booleans(),
     ),
     ReadEntry: st.builds(ReadEntry, ENTRIES, st.none() | DRIVERS),
-    LeaveLine: st.builds(LeaveLine, ENTRIES, st.none() | DRIVERS),
+    LeaveLine: st.builds(LeaveLine, ENTRIES, st.none() | DRIVERS, st.booleans()),
 }
 READS = (FollowPower, ReadPoint, ReadCalendar, ReadReservation, ReadSession, ReadTrip, ReadDecision, ReadStop)
 KEYED = (c.Reserve, c.ReserveNow, c.PrepareStop, PlanTrip)
