@@ -23,3 +23,9 @@ async def bill(net):
     await agree(net)
     await charge(net, driver(net, "ana"), "server2.a")
     return await last_bill(net)
+
+
+@pytest.fixture
+def one_running_month(monkeypatch):
+    """Keep a test the same on a month's last day, when nodes otherwise accept that the next month has begun somewhere."""
+    monkeypatch.setattr("nodes.partners.agreements._DAY_MS", 0)

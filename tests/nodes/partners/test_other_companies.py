@@ -3,7 +3,6 @@
 import asyncio
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import replace
-from datetime import UTC, datetime, timedelta
 
 import aiohttp
 import orjson
@@ -478,6 +477,7 @@ async def test_a_rivals_word_doesnt_abort_a_stop_of_an_own_trip(three):
     assert await in_doubt._decision(in_doubt._stop(stop["id"])) is None
 
 
+@pytest.mark.usefixtures("one_running_month")
 async def test_a_refund_counts_in_a_month_that_has_begun(two):
     await agree(two)
     await charge(two, driver(two, "ana"), f"{B}.a")

@@ -62,6 +62,7 @@ def set_months_ahead(monkeypatch, node, months):
 
 
 @pytest.mark.parametrize("has_bill", [False, True])
+@pytest.mark.usefixtures("one_running_month")
 async def test_a_month_that_a_wrong_clock_has_begun_goes_back_when_both_sides_agree(net, bill, monkeypatch, has_bill):
     month = (await statement(net, A, B))["month"]
     with monkeypatch.context() as wrong:

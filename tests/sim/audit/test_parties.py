@@ -123,13 +123,13 @@ def test_a_card_that_needs_no_question_must_be_billed_to_its_party(run, whitelis
     drivers = [line | {"whitelist": whitelist} for line in read_lines(run) if line["type"] == "driver"]
     listed = [line | {"type": "listed", "at_s": 0} for line in drivers]
     (run / "parties.jsonl").write_text("\n".join(map(json.dumps, drivers + listed)))
-    assert violations(run, "P11") == expected
+    assert violations(run, "P11") == expected | {"unpaid-in-silence"}
 
 
 def test_a_start_by_app_that_was_not_called_off_must_be_billed_to_its_party(run):
     by_app = "driver_id in (select id from ocpi_pass where auth_method = 'COMMAND') and id_tag is not null"
     execute(run, "server1", f"update session set driver_id = 'card:' || id_tag where {by_app}")
-    assert violations(run, "P11") == {"wrong-driver"}
+    assert violations(run, "P11") == {"wrong-driver", "unpaid-in-silence"}
 
 
 @pytest.mark.long
