@@ -10,10 +10,13 @@ from nodes.alerts import queries
 from nodes.alerts.conditions import Conditions, Key, described
 from nodes.alerts.webhooks import Webhooks
 from nodes.domain.alerts import DOUBTS, Alert, AlertDetails, AlertKind
-from nodes.domain.billing.bill import Bill, BillCause
+from nodes.domain.billing.bill import Bill, BillCause, BillKind
+from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.ports import Clock, Receiver
 from nodes.responses.record_json import Json, record_json
+from nodes.stations.pending import STANDBY_WH
 
+_NO_PAYER = "no driver pays"
 _DOUBTS_OF_STATION_MAX = 20
 _ALERTS_MAX = 2_000
 """Beyond either bound, a station's further doubts share one alert."""
@@ -62,16 +65,21 @@ class AlertMonitor:
         return [each for each in self._alerts.values() if each.closed_ms is None]
 
     def _on_bill(self, bill: Bill) -> None:
-        """Open the alert about a gap in a new bill's tariff, and close those that a correction deals with.
+        """Open the alerts about a gap in a new bill's tariff and about a missing payer, and close those that a correction deals with.
 
         Nothing else remembers that, so it is written at once.
         """
         if (found := self.conditions.of_bill(bill)) is not None:
             self._open(*found)
-        sets_energy = bill.corrections is not None and bill.corrections.energy_wh is not None
-        if bill.cause is BillCause.REFUND or (bill.cause is BillCause.CORRECTION and sets_energy):
+        if _has_no_payer(bill):
+            fault = (
+                f"{_NO_PAYER} for the {bill.energy_wh} Wh of session {bill.session_id}: its card was unknown or refused"
+            )
+            details = AlertDetails(station_id=bill.place.station_id, fault=fault)
+            self.add_doubt(AlertKind.DOUBTFUL_BILL, bill.session_id or bill.id, details)
+        if bill.cause in (BillCause.REFUND, BillCause.CORRECTION):
             for alert in self._doubts():
-                if alert.subject in (bill.session_id, bill.replaces):
+                if alert.subject in (bill.session_id, bill.replaces) and _deals_with(bill, alert):
                     self._save(replace(alert, closed_ms=bill.issued_ms))
 
     def add_doubt(self, kind: AlertKind, subject: str, details: AlertDetails) -> None:
@@ -191,3 +199,18 @@ class AlertMonitor:
             "details": record_json(alert.details),
             "text": described(alert),
         }
+
+
+def _has_no_payer(bill: Bill) -> bool:
+    """Whether a station's charge is billed to a card that stands for no driver. An operator's own decision doesn't count."""
+    is_of_card = bill.place.station_id is not None and bill.driver_id == f"{UNKNOWN_DRIVER}{bill.id_tag}"
+    is_by_node = bill.cause in (BillCause.SESSION, BillCause.WAIT, BillCause.LATE_REPORT)
+    return is_of_card and is_by_node and bill.kind is BillKind.BILL and bill.energy_wh > STANDBY_WH
+
+
+def _deals_with(bill: Bill, alert: Alert) -> bool:
+    """Whether a refund or a correction ends a doubt: about the payer by naming a driver, and any other by stating the energy."""
+    if bill.cause is BillCause.REFUND or bill.corrections is None:
+        return bill.cause is BillCause.REFUND
+    is_about_payer = (alert.details.fault or "").startswith(_NO_PAYER)
+    return (bill.corrections.driver_id if is_about_payer else bill.corrections.energy_wh) is not None

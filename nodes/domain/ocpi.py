@@ -76,6 +76,10 @@ class Party:
     """The tariffs that were sent to the party, and not deleted there since."""
     ended_ms: Annotated[Millis | None, Layout(since=20)] = None
     """When the agreement or the registration ended; None while both last."""
+    former_hub_clients: Annotated[tuple[str, ...], _LATER] = ()
+    """The hub's clients before ``hub_clients_ms``, by which a charge that is reported late is judged."""
+    hub_clients_ms: Annotated[Millis | None, Layout(since=20)] = None
+    """When the operator last changed ``hub_clients``."""
 
     @property
     def hub(self) -> str | None:

@@ -4,6 +4,7 @@ import asyncio
 import logging
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
@@ -246,8 +247,13 @@ class MailSender:
         """Return the point of a mail's booking, or the site that an entry waits for. A deleted site is None."""
         booking = mail.booking
         if isinstance(booking, WaitingEntry) and booking.site_id is not None:
-            return self._sites.get(booking.site_id)
+            site = self._sites.get(booking.site_id)
+            return site and replace(site, time_zone=site.time_zone or self._zone_of_points(site))
         return self._core.actor.point(booking.point_id or "")
+
+    def _zone_of_points(self, site: Site) -> str | None:
+        points = filter(None, (self._core.actor.point(wired.point_id) for wired in site.points))
+        return next(filter(None, (point.spec.time_zone for point in points)), None)
 
     def _note_for_driver(self, mails: list[Mail], driver_id: str, failure: MailFailure | None) -> None:
         self._contacts.change(driver_id, last_error=None if failure is None else failure.text)

@@ -95,9 +95,18 @@ class Parties:
         connected = (party for party in self.by_name.values() if party.state is PartyState.CONNECTED)
         return next((party.id for party in connected if owner in (party.hub, *party.providers)), None)
 
-    def sent_drivers_at(self, name: str, at_ms: int) -> bool:
-        """Whether a party's drivers could begin to charge at an earlier time of its last registration."""
-        return self.sends_drivers(name) or at_ms < (self.by_name[name].ended_ms or 0)
+    def sent_drivers_at(self, party: Party, owner: str, at_ms: int) -> bool:
+        """Whether a provider's drivers could begin to charge through a platform at an earlier time of its last registration."""
+        if at_ms < (party.hub_clients_ms or 0):
+            party = replace(party, hub_clients=party.former_hub_clients)
+        had_agreement = self.sends_drivers(party.id) or at_ms < (party.ended_ms or 0)
+        return had_agreement and self.acts_for(party, owner)
+
+    def allow_hub_clients(self, name: str, clients: tuple[str, ...]) -> None:
+        """Replace the providers that a party may bring as a hub."""
+        former = self.by_name[name].hub_clients
+        if clients != former:
+            self.change(name, hub_clients=clients, former_hub_clients=former, hub_clients_ms=self._core.clock.now_ms())
 
     def acts_for(self, party: Party, owner: str) -> bool:
         """Whether a platform speaks for a provider: for its own, or as a hub for those that the operator has allowed."""

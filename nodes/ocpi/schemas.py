@@ -8,7 +8,7 @@ from pydantic import AfterValidator, Field, StrictBool, model_validator
 
 from nodes.api.schemas.fields import Body, PointId, Text, TimeZone
 from nodes.api.schemas.responses import AnswerModel
-from nodes.domain.ocpi import origin_of
+from nodes.domain.ocpi import ANY_CLIENT, origin_of
 from nodes.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime, time_ms, time_text
 from nodes.util.process import is_this_machine
 
@@ -25,6 +25,12 @@ def _origin(text: str) -> str:
     return origin
 
 
+def _hub_client(text: str) -> str:
+    if text != ANY_CLIENT and not re.fullmatch(r"[A-Za-z]{2}-[A-Za-z0-9]{3}", text):
+        raise ValueError("expected a provider's id such as DE-NOR, or * for any")
+    return text.upper()
+
+
 def _text(chars_max: int) -> Any:
     return Field(min_length=1, max_length=chars_max)
 
@@ -39,7 +45,7 @@ _Secret = Annotated[str, Field(pattern=SECRET_PATTERN)]
 _Count = Annotated[int, Field(strict=True, ge=1, le=10_000_000)]
 _TimeOfDay = Annotated[str, Field(pattern=r"^([01][0-9]|2[0-3]):[0-5][0-9]$")]
 _HubClients = Annotated[
-    list[Annotated[str, Field(pattern=r"^(\*|[A-Za-z]{2}-[A-Za-z0-9]{3})$"), AfterValidator(str.upper)]],
+    list[Annotated[str, AfterValidator(_hub_client)]],
     Field(
         max_length=2_000,
         description="the providers that it may bring as a hub; `*`: any that has no agreement of its own, present or ended",

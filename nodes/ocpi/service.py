@@ -94,7 +94,7 @@ class Ocpi:
 
     def allow_hub_clients(self, name: str, clients: Sequence[str]) -> None:
         """Set the providers that a party may bring as a hub, and read the tokens that the node has ignored so far."""
-        self.parties.change(name, hub_clients=tuple(clients))
+        self.parties.allow_hub_clients(name, tuple(clients))
         if name in self._pulls:
             self._pulls[name].begin_anew()
 

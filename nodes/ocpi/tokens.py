@@ -87,26 +87,24 @@ class Tokens:
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
         """Return the tokens for a card of the parties that may send drivers."""
-        return [
-            (party, token) for party, token, _ in await self._of_card(id_tag) if self._parties.sends_drivers(party.id)
-        ]
-
-    async def valid_at(self, id_tag: str, at_ms: int) -> list[tuple[Party, Token]]:
-        """Return the tokens that allowed a card to charge without a question at an earlier time."""
-        found = []
-        for party, token, row in await self._of_card(id_tag):
-            had_not_ended = token.is_valid_offline or at_ms < (row.valid_until_ms or 0)
-            if (row.valid_from_ms or 0) <= at_ms and had_not_ended and self._parties.sent_drivers_at(party.id, at_ms):
-                found.append((party, token))
-        return found
-
-    async def _of_card(self, id_tag: str) -> list[tuple[Party, Token, PushedToken]]:
         found = []
         for row in await self._books.read(queries.list_tokens, id_tag, CARD_TYPES, _CLAIMS_MAX):
             party = self._parties.by_name[row.partner]
             token = Token.model_validate_json(row.document)
-            if self._parties.acts_for(party, token.owner):
-                found.append((party, token, row))
+            if self._parties.sends_drivers(party.id) and self._parties.acts_for(party, token.owner):
+                found.append((party, token))
+        return found
+
+    async def valid_at(self, id_tag: str, at_ms: int) -> list[tuple[Party, Token]]:
+        """Return the tokens that allowed a card to charge without a question at an earlier time."""
+        found = []
+        for row in await self._books.read(queries.list_tokens, id_tag, CARD_TYPES, _CLAIMS_MAX):
+            party = self._parties.by_name[row.partner]
+            token = Token.model_validate_json(row.document)
+            had_begun = (row.valid_from_ms or 0) <= at_ms
+            had_not_ended = token.is_valid_offline or at_ms < (row.valid_until_ms or 0)
+            if had_begun and had_not_ended and self._parties.sent_drivers_at(party, token.owner, at_ms):
+                found.append((party, token))
         return found
 
     async def sweep(self) -> None:

@@ -210,10 +210,7 @@ class Transactions:
 
     async def _check_bill(self, ended: Session, before: Session) -> None:
         """Open an alert if a bill is doubtful. Returns when that is durable."""
-        doubt = doubt_about(ended, before, self._power_of(ended).energy_wh)
-        if ended.driver_id.startswith(UNKNOWN_DRIVER) and ended.id_tag != _NO_CARD and ended.energy_wh > STANDBY_WH:
-            doubt = "; ".join(filter(None, ("no driver pays for it, because its card was unknown or refused", doubt)))
-        if doubt is not None:
+        if (doubt := doubt_about(ended, before, self._power_of(ended).energy_wh)) is not None:
             self._warnings.doubt(f"session {ended.id} is billed {ended.energy_wh} Wh, but {doubt}", ended.id)
             await self._node_actor.flushed()
 

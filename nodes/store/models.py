@@ -540,6 +540,8 @@ class PartyRow(Row, table=True):
     set_aside: str | None = Field(default=None, sa_type=_JSON)
     tariff_ids: str | None = Field(default=None, sa_type=_JSON)
     ended_ms: int | None = None
+    former_hub_clients: str | None = Field(default=None, sa_type=_JSON)
+    hub_clients_ms: int | None = None
 
 
 class PushedTokenRow(Row, table=True):

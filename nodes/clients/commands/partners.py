@@ -322,6 +322,13 @@ def _print_statement(context: CommandContext, statement: "Statement", partner: s
         month_text = localizer(f"statement.{state}", month=statement.month) if partner else statement.month
         line = f"{month_text}: {localizer(f'statement.{side}')} {amounts[0] or '0'}"
         context.print_line(f"{line}; {localizer('statement.disputed')} {amounts[1]}" if amounts[1] else line)
+        if side == "receivable":
+            _print_providers(context, statement)
+
+
+def _print_providers(context: CommandContext, statement: "Statement") -> None:
+    """Print each provider's part of what a platform with several owes."""
+    localizer = context.localizer
     by_provider = statement.raw.get("receivable_by_provider", {})
     for provider, owed in by_provider.items() if len(by_provider) > 1 else ():
         parts = (f"{localizer.money(part['incl_minor'], part['currency'])} ({part['bills']})" for part in owed)

@@ -94,7 +94,7 @@ async def _renew(ocpi: Ocpi, name: str) -> None:
     try:
         await ocpi.handshake.renew(ocpi.parties.by_name[name])
     except Refused as error:
-        raise invalid("path", "id", str(error), name) from None
+        raise invalid("path", "id", f"the party hasn't renewed its credentials ({error})", name) from None
 
 
 async def _connect(ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) -> Json:

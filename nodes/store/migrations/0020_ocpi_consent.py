@@ -12,6 +12,8 @@ def upgrade(op: Operations) -> None:
     op.add_column("ocpi_party", Column("set_aside", JSON_TEXT))
     op.add_column("ocpi_party", Column("tariff_ids", JSON_TEXT))
     op.add_column("ocpi_party", Column("ended_ms", BigInteger))
+    op.add_column("ocpi_party", Column("former_hub_clients", JSON_TEXT))
+    op.add_column("ocpi_party", Column("hub_clients_ms", BigInteger))
     op.add_column("ocpi_token", Column("valid_from_ms", BigInteger))
     op.add_column("ocpi_token", Column("valid_until_ms", BigInteger))
     op.add_column("ocpi_pass", Column("group_id", STRING))

@@ -307,6 +307,8 @@ CREATE TABLE ocpi_party (
   set_aside TEXT,
   tariff_ids TEXT,
   ended_ms BIGINT,
+  former_hub_clients TEXT,
+  hub_clients_ms BIGINT,
   PRIMARY KEY (id)
 );
 

@@ -231,3 +231,16 @@ async def test_prices_of_reservations_are_not_published(quay):
     await quay.do("PATCH", f"/v1/points/{POINT}", {"tariff": "street"})
     (tariff,) = (await quay.call(quay.north, "GET", "tariffs")).data
     assert [part["type"] for element in tariff["elements"] for part in element["price_components"]] == ["ENERGY"]
+
+
+@pytest.mark.parametrize(("ago_s", "cdrs"), [(900, 1), (300, 0)])
+@at_quay
+async def test_a_late_charge_is_judged_by_the_hubs_clients_of_its_time(quay, ago_s, cdrs):
+    hub = Platform("hub", "NL-HUB", "HUB")
+    await quay.connect(hub, hub_clients=["FR-ONE"])
+    await quay.push(hub, hub.token("CARD", owner="FR-ONE"))
+    await asyncio.sleep(600)
+    await quay.do("PUT", "/v1/partners/hub/ocpi/hub-clients", {"hub_clients": []})
+    await asyncio.sleep(600)
+    await report_offline_charge(quay, ago_s)
+    assert len(hub.cdrs) == cdrs
