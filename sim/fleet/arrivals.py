@@ -21,7 +21,7 @@ _RECORDS_PER_READ = 500
 _record = Struct("<dI")
 
 Arrival = tuple[float, int]
-"""``(seconds after the start, vehicle)``."""
+"""An arrival: ``(seconds after the start, vehicle)``."""
 
 
 def count_vehicles(fleet: Fleet, duration_s: float, randomness: Randomness) -> int:

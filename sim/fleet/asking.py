@@ -13,18 +13,24 @@ from sim.fleet.request_outcome import IN_LINE, RequestOutcome
 from sim.history import Json
 
 _LOOKS_PER_NO_SHOW = 3
-"""How often a driver in line looks at the app within ``no_show_s``, besides whenever a vehicle leaves. It stands for the mail."""
+"""Number of times that a driver in line checks the app within ``no_show_s``.
+
+The driver also checks whenever a vehicle leaves. The checks stand in for the notification mail.
+"""
 _PAUSE_S = (1.0, 300.0)
-"""The shortest and the longest time between two looks."""
+"""Shortest and longest time between two checks of the app."""
 _RELOCATED = ("relocated", "point-retired")
-"""The reasons of a reservation that the node may have replaced."""
+"""Reasons for a reservation's end after which the node may have made a replacement."""
 
 
 class Asker:
-    """Gets a vehicle its reservation. The methods are parts of its SimPy process."""
+    """Obtains a reservation by asking for any point of a site, or for a place in line.
+
+    The methods are parts of the vehicle's SimPy process.
+    """
 
     def __init__(self, driver: Driver, point_id: str) -> None:
-        """``point_id``: the driver asks for its site; or waits for that point, if it has no site."""
+        """Prepare to ask for the site of ``point_id``, or to wait for the point itself if the point has no site."""
         self.has_left = False
         """Whether the driver has left the line, because they no longer want to charge."""
         self._driver = driver
@@ -90,7 +96,9 @@ class Asker:
         return {"site_id": self._site_id} | ({} if fits_all else {"connector": by_id[self._point_id].connector})
 
     def _wait(self, entry: Json) -> Generator[Event, Any, Json | None]:
-        """Look at an entry until it has ended, or leave the line. Return its reservation, if it gets one."""
+        """Poll a waiting entry until the entry has ended, or leave the line. Return the resulting
+        reservation, if any.
+        """
         driver = self._driver
         client = driver.client
         until_s = driver.simulated_s(entry["wait_until_ms"])

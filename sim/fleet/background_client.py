@@ -14,7 +14,7 @@ class BackgroundClient(ABC):
     """Acts ``per_hour`` times on average until ``until_s``: a Poisson process that pauses during each action."""
 
     class_name: ClassVar[str]
-    """Its class in the history, a key of ``SingleUseIdentities.FIRST_PROCESSES``."""
+    """The client's class in the history, a key of ``SingleUseIdentities.FIRST_PROCESSES``."""
 
     def __init__(self, client: FleetClient, rng: Random, *, per_hour: float, until_s: float) -> None:
         self._client = client

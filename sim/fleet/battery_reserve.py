@@ -1,4 +1,4 @@
-"""What a stationary battery can add to the chargers' limit during a run."""
+"""Model of the power that a stationary battery can add to the chargers' limit during a run."""
 
 from bisect import bisect_right
 from collections.abc import Sequence
@@ -10,21 +10,21 @@ from sim.fleet.power_sites import PowerSite
 from sim.scenario.power import SiteBattery
 
 _MARGIN = 1.1
-"""Vehicles do without the battery only if the connection has so many times their energy, ..."""
+"""Safety factor: vehicles do without the battery only if the connection can supply this multiple of their energy."""
 _SPARE_S = 1_800.0
-"""... this long before they leave, since they slow down when nearly full."""
+"""Time before departure by which the connection must supply the energy, since nearly full vehicles slow down."""
 
 
 class BatteryReserve:
-    """The energy of a battery that is filled as fast as the grid connection allows, and used only above it.
+    """Tracks the energy of a battery that is filled as fast as the grid allows, and used only above the grid's limit.
 
-    That is the most that it can do for the vehicles. It counts what they are offered, so it never promises too much.
-    ``sim.measure.balance.battery`` then finds how it serves the same charging at the lowest cost.
+    No other strategy gives the vehicles more. The model counts the power offered to the vehicles, so it never promises
+    too much. ``sim.measure.balance.battery`` then finds how the battery serves the same charging at the lowest cost.
     """
 
     def __init__(self, site: PowerSite, battery: SiteBattery, period_s: float) -> None:
         self.chargers_w = 0.0
-        """What the vehicles may take until the next decision."""
+        """Power that the vehicles may take until the next decision."""
         self._battery = battery
         self._one_way = battery.one_way_efficiency
         self._period_h = period_s / 3_600
@@ -34,21 +34,23 @@ class BatteryReserve:
             (from_s, site.connection[bisect_right(site.connection, (from_s, inf)) - 1][1] - others_w)
             for from_s, others_w in site.others
         ]
-        """What the connection leaves after the building; below 0: the building needs the battery."""
+        """Steps of the connection's power left over by the building. Below 0, the building needs the battery."""
         self._step = 0
         self._floors_wh = [0.0] * (len(self._spare) + 1)
-        """What it must hold at each of these steps, so that the building keeps the limit from then on."""
+        """Energy that the battery must hold at each step of ``_spare``, so that the building keeps the limit from then
+        on.
+        """
         for step in reversed(range(len(self._spare) - 1)):
             self._floors_wh[step] = self._floor_wh(step, self._spare[step][0])
         self._limits = site.limits
         self._totals_wh = [[0.0] * len(self._shares)]
-        """What each limit has allowed the chargers until each of its steps."""
+        """Cumulative energy that each limit has allowed the chargers, up to each step of the limits."""
         for (from_s, limits_w), (until_s, _) in pairwise(site.limits):
             before = zip(self._totals_wh[-1], limits_w, strict=True)
             self._totals_wh.append([wh + limit_w * (until_s - from_s) / 3_600 for wh, limit_w in before])
 
     def advance(self, now_s: float) -> None:
-        """Count the time since the last decision, and end that decision."""
+        """Update the stored energy for the time since the last decision, and reset ``chargers_w``."""
         most_w = self._battery.max_power_w
         while True:
             change_s = self._spare[self._step + 1][0] if self._step + 1 < len(self._spare) else inf
@@ -64,9 +66,10 @@ class BatteryReserve:
         self.chargers_w = 0.0
 
     def is_needed(self, stays: Sequence[Stay]) -> bool:
-        """Whether equal shares of the connection alone may leave a vehicle short. ``stays``: what is left of each.
+        """Whether equal shares of the connection alone may leave a vehicle short of energy.
 
-        Otherwise the battery's power would only fill them earlier, at the price of its losses.
+        ``stays`` holds the remaining part of each stay. If no vehicle is left short, the battery would only fill the
+        vehicles earlier, at the price of the battery's losses.
         """
         for row in (row for row, share in enumerate(self._shares) if share):
             needs = sorted(
@@ -95,7 +98,10 @@ class BatteryReserve:
         return self._totals_wh[step][row] + limits_w[row] * (until_s - from_s) / 3_600
 
     def added_to(self, limits_w: tuple[float, ...]) -> tuple[float, ...]:
-        """Return the limits with what the battery can give for a whole period, or less what it must take for the building."""
+        """Return the limits, raised by the power that the battery can give for a whole period.
+
+        If the battery must charge for the building's sake, the limits are lowered by the charging power instead.
+        """
         until_s = self._now_s + self._period_h * 3_600
         free_wh = self._stored_wh - self._floor_wh(bisect_right(self._spare, (until_s, inf)) - 1, until_s)
         power_w = (free_wh * self._one_way if free_wh > 0 else free_wh / self._one_way) / self._period_h
@@ -104,7 +110,10 @@ class BatteryReserve:
         return tuple(max(0.0, limit_w + share * power_w) for limit_w, share in zip(limits_w, self._shares, strict=True))
 
     def _floor_wh(self, step: int, at_s: float) -> float:
-        """Return what the building needs in the battery at a time within a step, if the chargers then let it fill."""
+        """Return the stored energy that the building needs at a time within a step.
+
+        Assumes that the chargers let the battery fill from then on.
+        """
         if step + 1 == len(self._spare):
             return 0.0
         power_w = min(self._battery.max_power_w, self._spare[step][1])

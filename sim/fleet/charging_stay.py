@@ -28,7 +28,7 @@ _ROUNDING_WH = 1e-7
 
 @statically_frozen
 class Charge:
-    """What a driver charges at one point. Durations and energies are those with its whole power."""
+    """Parameters of a vehicle's charge at one point. Durations and energies assume the full ``power_w``."""
 
     power_w: float
     """Maximum power: the smaller of the vehicle's and the point's."""
@@ -40,10 +40,10 @@ class Charge:
     wanted_wh: float = math.inf
     """Energy after which the driver leaves, if the battery has room for it."""
     vehicle_w: float = math.inf
-    """The most that the vehicle takes at this kind of connector."""
+    """Maximum power that the vehicle takes at this kind of connector."""
     curve: Curve = ()
     phases: int | None = None
-    """How many of the point's phases it uses; None: all."""
+    """Number of the point's phases that the vehicle uses; None: all."""
     phase_share: float = 1.0
     room_wh: int = field(init=False, repr=False)
     """Free capacity of the battery, in whole Wh rounded down."""
@@ -65,7 +65,7 @@ class Charge:
         return min(int(self.battery.energy_wh(self.power_w, elapsed_s) + _ROUNDING_WH), self.target_wh)
 
     def intake(self, now_s: float) -> Intake:
-        """Return the charge as it begins now, with power that may change."""
+        """Return an ``Intake`` for this charge, beginning at ``now_s``, whose offered power may change."""
         return Intake(self.battery, self.power_w, self.target_wh, now_s)
 
     @property
@@ -88,7 +88,7 @@ def _whole_wh(intake: Intake, now_s: float) -> int:
 
 
 def _pauses(segments: list[Segment], from_s: float, until_s: float) -> list[tuple[float, float]]:
-    """Return the times between these two in which no power flowed."""
+    """Return the intervals between ``from_s`` and ``until_s`` in which no power flowed."""
     begins = (from_s, *(each[1] for each in segments))
     ends = (*(each[0] for each in segments), until_s)
     return [(begin_s, end_s) for begin_s, end_s in zip(begins, ends, strict=True) if end_s - begin_s >= _IDLE_MIN_S]
@@ -100,7 +100,7 @@ class Stay:
     def __init__(self, driver: Driver) -> None:
         self.driver = driver
         self._charges: dict[str, Charge] = {}
-        """By point."""
+        """Cached results of ``charge_of``, by point."""
         self._came_s: float | None = None
         """When the driver came to the last reserved point."""
 
@@ -136,7 +136,10 @@ class Stay:
         return CLOSING
 
     def _note_lateness(self, reservation: Json, came_s: float) -> None:
-        """Record the key by which the driver came too late, if so: the point's terms, or a window that was over by then."""
+        """Record the scenario key that made the driver too late, if any.
+
+        The key is ``lateness_s`` if the window was already over, or else the point's term ``no_show_s``.
+        """
         driver = self.driver
         point = driver.client.city.by_id.get(reservation["point_id"])
         came_ms = driver.civil_ms(came_s)
@@ -321,7 +324,10 @@ class Stay:
                 return
 
     def _readings_count(self, session: Json, intake: Intake, supply: Supply | None) -> bool:
-        """Whether the readings from now on can change the bill: by when the energy flowed, or by pauses where time costs."""
+        """Whether further meter readings can change the bill.
+
+        Readings matter if the price depends on when the energy flowed, or on pauses where the tariff bills time.
+        """
         driver = self.driver
         if (prices := driver.client.city.prices.get(session["point_id"])) is None or driver.now_s >= intake.full_s:
             return False
@@ -376,7 +382,9 @@ class Stay:
             )
 
     def _limits_of(self, session: Json, bill: Json, window_end_ms: int) -> Iterator[str]:
-        """Yield the keys of the point's terms that ended a session, and those of the battery that limited it."""
+        """Yield the scenario keys that limited a session: the point's terms that ended the session, and
+        battery limits.
+        """
         plan = self.driver.plan
         point = self.driver.client.city.by_id.get(session["point_id"])
         if point is None or plan.station is not None:
@@ -393,7 +401,7 @@ class Stay:
             yield "battery.capacity_wh"
 
     def charge_of(self, point_id: str) -> Charge:
-        """Return what the vehicle charges at a point; at an unknown one with its own highest power."""
+        """Return the vehicle's ``Charge`` at a point. At an unknown point, the vehicle's own maximum power applies."""
         if (charge := self._charges.get(point_id)) is None:
             plan = self.driver.plan
             point = self.driver.client.city.by_id.get(point_id)

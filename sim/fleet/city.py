@@ -30,34 +30,34 @@ _USUAL_TERMS = Terms()
 
 @dataclass(frozen=True, slots=True)
 class CityPoint:
-    """What vehicles know of a charging point in advance."""
+    """A charging point, with the facts that vehicles know in advance."""
 
     id: str
     place: Place
     max_power_w: int
     connector: str | None = None
     terms: Json = field(default_factory=dict, compare=False)
-    """The terms that its entry in the points file has."""
+    """The terms in the point's entry in the points file."""
     price_per_kwh: float = field(default=0.0, compare=False)
-    """In the main unit of its currency; without meaning if ``City.prices`` has the point."""
+    """Energy price in the currency's main unit. Meaningless if ``City.prices`` has the point."""
 
     def term_ms(self, name: str) -> int:
-        """Return one of its terms, such as ``late_stop_s``, in milliseconds."""
+        """Return a term of the point, such as ``late_stop_s``, in milliseconds."""
         return 1000 * int(self.terms.get(name, getattr(_USUAL_TERMS, name)))
 
 
 @dataclass(frozen=True, slots=True)
 class CityStation:
-    """A charging station, and the points that its connectors are, from connector 1 on."""
+    """A charging station with one point for each connector, from connector 1 on."""
 
     id: str
     node_id: str
     points: tuple[CityPoint, ...]
     ocpp: str | None = None
-    """The version of a charger that the fleet's vehicles use. None: a station of ``network.stations``."""
+    """OCPP version of a charger that the fleet's vehicles use. None: a station of ``network.stations``."""
 
     def driver_id(self, number: int) -> str:
-        """Return the id of one of its own drivers."""
+        """Return the id of the station's own driver with this number."""
         return f"{self.id}-driver{number}"
 
 
@@ -71,7 +71,7 @@ class City:
     files: dict[str, Json]
     zipf_s: float
     warnings: list[str] = field(default_factory=list)
-    """What is probably a mistake in the points files."""
+    """Warnings about probable mistakes in the points files."""
     stations: list[CityStation] = field(default_factory=list)
     """Stations that speak OCPP. Points of ``network.stations`` aren't in ``points``: only their own drivers use them."""
     sites: list[CitySite] = field(default_factory=list)
@@ -79,18 +79,18 @@ class City:
     power_sites: list[PowerSite] = field(default_factory=list)
     """The sites by which power is shared and counted: those of the scenario, and one for all other points."""
     power_site_of: dict[str, PowerSite] = field(default_factory=dict)
-    """By point, also of stations."""
+    """The power site of each point, including the points of stations."""
     prices: dict[str, PointPrices] = field(default_factory=dict)
-    """Of the points that have a tariff."""
+    """The tariffs of each point that has a tariff, by point id."""
     companies: Companies | None = None
-    """None: all nodes serve all drivers."""
+    """The companies of the run. None: all nodes serve all drivers."""
     site_ids: dict[str, str] = field(default_factory=dict)
-    """By point: the site that its node has it in, if any."""
+    """Site id by point id, for the points that belong to a site at their node."""
     by_id: dict[str, CityPoint] = field(init=False)
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""
     first_alike: dict[str, str] = field(init=False)
-    """For each point, the first with the same power and connector."""
+    """For each point, the id of the first point with the same power and connector."""
     weights: dict[str, float] = field(init=False)
     _cumulative: list[float] = field(init=False)
     _groups: dict[Hashable, PointGroup] = field(init=False, default_factory=dict, compare=False, repr=False)
@@ -132,7 +132,10 @@ class City:
     def group(
         self, *, owner: str | None = None, site: CitySite | None = None, connectors: frozenset[str] | None = None
     ) -> PointGroup:
-        """Return the points to draw from: all, those of a node, or those of a site; with ``connectors`` those that fit."""
+        """Return a group of points to draw from: all points, a node's points or a site's points.
+
+        With ``connectors``, the group holds only points that have a listed connector.
+        """
         key = owner, None if site is None else site.slug, connectors
         if (group := self._groups.get(key)) is None:
             ids = site.points if site is not None else self.by_id if owner is None else self.by_owner[owner]
@@ -195,7 +198,7 @@ def build_city(
 
 
 def _without_sites(read: "PointsFile") -> Json:
-    """Return a points file as data. Its points keep the tariffs of its sites, and the time zones that these need."""
+    """Return a points file as data, without its sites. Points keep their sites' tariffs and the tariffs' time zones."""
     from nodes.responses.record_json import spec_json
 
     zones = {
@@ -242,7 +245,7 @@ def _add_stations(network: Network, randomness: Randomness, files: dict[str, Jso
 
 
 def _city_point(node_id: str, item: Json, area: Area) -> CityPoint:
-    """Return what vehicles know of an entry of a points file."""
+    """Build a ``CityPoint`` from an entry of a points file."""
     identifier = point_id(node_id, item["id"])
     place = place_of(item, area)
     price = item.get("price_per_kwh_minor", 0) / 10 ** minor_digits(item.get("currency", "BRL"))

@@ -102,7 +102,7 @@ class Bridge(Protocol):
 
 
 class Answered(Event):
-    """The event of a request that took no time. It counts as processed, so a process need not yield it."""
+    """The event of a request that took no time. The event counts as processed, so a process need not yield it."""
 
     __slots__ = ("outcome",)
     _ok = True
@@ -162,19 +162,21 @@ class FleetClient:
     _change_waiters: list[Event] = field(default_factory=list)
     """Events that ``next_change`` returned and that have not triggered yet."""
     _pauses: dict[Timeout, None] = field(default_factory=dict)
-    """What drivers wait for in ``pause``."""
+    """The timeouts that drivers are waiting for in ``pause`` and ``pause_until``."""
     driver_suffix: str = field(default="", kw_only=True)
-    """Ends the id of every driver, on nodes that have other clients and earlier runs. Empty: the nodes are the run's own."""
+    """Suffix of every driver id, for nodes that have other clients and earlier runs. Empty: the run owns the nodes."""
     power_log: PowerLog = field(default_factory=PowerLog, kw_only=True)
     stations: "dict[str, tuple[Station, dict[str, str]]]" = field(default_factory=dict, kw_only=True)
-    """By point, the simulated station at which vehicles plug in, and the driver of each of its transactions."""
+    """The simulated station at which vehicles plug in, and the driver of each of the station's transactions,
+    by point.
+    """
     behind_bays: list[str] = field(default_factory=list, kw_only=True)
-    """The point of each driver who has started by app, and will plug in when the car before theirs has left."""
+    """Points at which a driver has started by app and waits for the previous car to leave, once per driver."""
     watch: "Callable[[str, list[str]], AbstractContextManager[None]] | None" = field(default=None, kw_only=True)
     """Lets a node receive some points' events for a tab, within the context. Only in virtual time."""
 
     is_queue_told_all: bool = field(default=False, init=False)
-    """Whether points become free only by vehicles leaving them, so that who waits need not search again."""
+    """Whether points become free only when vehicles leave, so that waiting drivers need not search again."""
     start_ms: int = field(init=False)
     """Civil time at the scenario's start."""
 
@@ -222,7 +224,7 @@ class FleetClient:
         self._pauses.pop(timeout, None)
 
     def _end_pauses(self, _: Event) -> None:
-        """Wake everybody who waits in ``pause``: what a timeout would have called is called now."""
+        """Wake every process that waits in ``pause``, by running the callbacks of its timeout now."""
         for timeout in self._pauses:
             woken = self.environment.event()
             woken.callbacks = timeout.callbacks
@@ -231,7 +233,10 @@ class FleetClient:
         self._pauses.clear()
 
     def tell_pauses(self, point_id: str, pauses_s: Sequence[tuple[float, float]]) -> None:
-        """Say when the site gave nothing to the session at a point. Nodes know that themselves."""
+        """Report the intervals in which the site gave no power to a point's session.
+
+        Does nothing here, because nodes know the intervals themselves.
+        """
 
     def reading_due_s(self, window_left_s: float) -> float:
         """Return the time until a vehicle's next meter reading. ``window_left_s``: until its window ends."""
@@ -239,7 +244,7 @@ class FleetClient:
         return self.scenario.fleet.meter_every_s
 
     def shared_power(self, site: "PowerSite") -> "SharedPower | None":
-        """Return what shares the power of a site with a limit; None: its node does."""
+        """Return the model that shares the power of a site with a limit. None: the site's node shares the power."""
         del site
         return None
 
@@ -408,7 +413,10 @@ class FleetClient:
 
 
 def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None) -> Json:
-    """Return what the history says of a request. Its subject is a point or an existing trip; a site or entry is in ``value``."""
+    """Return the members of a request's ``invoke`` record in the history.
+
+    The record's subject is a point or an existing trip. A site or a waiting entry is named in ``value``.
+    """
     members: Json = {"value": value}
     action = request.action
     if request.point_id == ALL_NODES and isinstance(action, ReadBookings):
@@ -425,7 +433,7 @@ def _invoke_members(request: Request, value: Json, seen: ObservedVersion | None)
 
 
 def _add_completion(line: Json, invoke: Json, outcome: RequestOutcome, answer: Answer | None) -> None:
-    """Add to a completion's record what is known of its outcome."""
+    """Add the known details of a request's outcome to the completion record ``line``."""
     f = line["f"]
     if (value := recorded_answer(f, outcome.kind, outcome.body, invoke["value"])) is not None:
         line["value"] = value
@@ -448,7 +456,7 @@ def _add_completion(line: Json, invoke: Json, outcome: RequestOutcome, answer: A
 
 
 def _changed_point(request: Request) -> str | None:
-    """Return the point that a request would change; of a trip, the first one that it names."""
+    """Return the point that a request would change. For a trip, return the first point that the trip names."""
     match request.action:
         case PlanTrip():
             return next((point_id for stop in request.action.stops for point_id in stop.points), None)

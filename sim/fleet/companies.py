@@ -14,12 +14,12 @@ if TYPE_CHECKING:  # checking a scenario needs no requests
 
 
 class Companies:
-    """Gives drivers a home when they first appear, each by a random stream of its own."""
+    """Assigns each driver a home company on first appearance, drawn from a random stream for that driver alone."""
 
     def __init__(self, companies: Sequence[Company], randomness: Randomness) -> None:
         self.of_node = {node_id: each for each in companies for node_id in each.nodes}
         self.homes: dict[str, Company] = {}
-        """By driver."""
+        """The home company of each driver, by driver id."""
         self.keys: dict[str, str] = {}
         """The driver of each idempotency key."""
         self._companies = companies
@@ -31,7 +31,9 @@ class Companies:
         return owner is home or (home.offers_to(owner) and owner.offers_to(home))
 
     def home_of(self, driver_id: str, point_id: str | None) -> Company:
-        """Return a driver's company. A driver who has come for a certain point or node is of one that may use it."""
+        """Return a driver's company. A driver who has come for a certain point or node gets a company with access
+        there.
+        """
         if driver_id not in self.homes:
             fitting = [each for each in self._companies if point_id is None or self.may_use(each, point_id)]
             rng = self._randomness.stream("home", driver_id)
@@ -39,9 +41,10 @@ class Companies:
         return self.homes[driver_id]
 
     def through_home(self, node_id: str, request: "Request") -> "tuple[str, Request]":
-        """Return a node of the driver's company in place of another, and the request with the driver's token.
+        """Route a request through the driver's company: return a company node, and the request with the driver's token.
 
-        Readers go on using any node. Operators ask the point's own, because their responses name drivers.
+        Readers go on using any node. Operators ask the node that owns the point, because responses to operators name
+        drivers.
         """
         if not (driver_id := getattr(request.action, "driver_id", None)):
             return node_id if request.key is None else owner_of(request.point_id), request

@@ -20,7 +20,10 @@ def billing_periods_of(scenario: Scenario, site: PowerSite) -> list[BillingPerio
 
 
 class DemandMeter:
-    """Counts the quarters of an hour of building, chargers and solar power. A battery is planned afterwards."""
+    """Tracks a site's peak grid power per quarter of an hour, from the building, the chargers and solar power.
+
+    A battery is left out, because the battery is planned afterwards.
+    """
 
     def __init__(self, site: PowerSite, per_kw: float) -> None:
         self._site = site
@@ -33,7 +36,10 @@ class DemandMeter:
         self._peak_w = 0.0
 
     def advance(self, now_s: float, charged_wh: float) -> Demand:
-        """Count until ``now_s``, in seconds since 1970, by when the vehicles have taken ``charged_wh`` in all."""
+        """Advance the meter to ``now_s``, in seconds since 1970, and return the state of the demand charge.
+
+        ``charged_wh`` is the total energy that the vehicles have taken by then.
+        """
         periods = self._site.billing_periods
         ends_s = [self._site.start_s + period.until_s for period in periods]
         chargers_w = 0.0

@@ -27,7 +27,7 @@ _RETRY_S = 0.2
 """First pause before a retry, in wall-clock seconds; exponential backoff with jitter."""
 SEARCH_LIMIT = 50
 _SITE_SEARCH_LIMIT = 1_000
-"""The nodes' limit: who stands at a site sees all of its chargers."""
+"""Result limit of a search at a site: the nodes' maximum, because a driver at a site sees all of its chargers."""
 _MS = 1000
 _id_of = itemgetter("id")
 
@@ -48,15 +48,15 @@ class Driver:
         self.full: list[tuple[str, int, int]] = []
         """Sessions in which the vehicle stayed plugged in with its energy: point, start, and when it had the energy."""
         self.idle_s = 0.0
-        """For how long, in all of them."""
+        """Total time that the vehicle stood idle in the sessions of ``full``."""
         self.energy_wh = 0
         """Energy that the vehicle has left with."""
         self.has_charged = False
         """Whether the vehicle has been plugged in, so that the power log has its visit."""
         self.judge_price: Callable[[str], bool] | None = None
-        """Whether the driver accepts the price at a point. None: any price."""
+        """Callback that tells whether the driver accepts the price at a point. None: the driver accepts any price."""
         self._accepts: dict[Hashable, bool] = {}
-        """Its results so far, by what they depend on."""
+        """Cached results of ``judge_price``, by the point's prices and kind (``City.first_alike``)."""
         self._was_answered = True
         """Whether a server decided the last request."""
         self._identity = Identity(plan.vehicle, plan.class_name, plan.vehicle)
@@ -74,7 +74,7 @@ class Driver:
 
     @cached_property
     def rng(self) -> Random:
-        """The random numbers of the driver's choices. Many have none to make, and seeding takes long."""
+        """Random stream for the driver's choices. Created lazily: many drivers make no choice, and seeding is slow."""
         plan = self.plan
         return self.client.randomness.stream("act", plan.vehicle if plan.stream is None else plan.stream)
 
@@ -171,7 +171,9 @@ class Driver:
         return self.permitted([each for each in ids if connectors is None or by_id[each].connector in connectors])
 
     def _finds_too_expensive(self) -> bool:
-        """Whether the driver refuses the price at all points of the site, or without one at all that were considered."""
+        """Whether the driver refuses the price at all points of the site or, without a site, at all points
+        considered.
+        """
         if (
             self.judge_price is not None
             and self.plan.site is not None
@@ -181,10 +183,10 @@ class Driver:
         return bool(self._accepts) and not any(self._accepts.values())
 
     def find_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, list[str]]:
-        """Search for points that the driver can use, nearest first: those that are free for the stay from ``start_s``, or
-        with None all. Empty if the search fails.
+        """Search for points that the driver can use, nearest first. Return an empty list if the search fails.
 
-        Drivers who come to a site see only its points; with ``elsewhere``, only others nearby.
+        With ``start_s``, only points that are free for the stay from then on are returned; with None, all points.
+        Drivers who come to a site see only the site's points; with ``elsewhere``, only other points nearby.
         """
         answered = self._send_search(start_s, elsewhere=elsewhere)
         outcome = answered.outcome if type(answered) is Answered else (yield answered)
@@ -341,7 +343,7 @@ def _no_pause() -> Generator[Event, Any, None]:
 
 
 def reason_to_give_up(plan: Plan, attempts: int, city: City, look_radius_m: float) -> str:
-    """Return the key that made a driver give up whom no point has refused by its terms."""
+    """Return the scenario key that made a driver give up, for a driver whom no point's terms have refused."""
     is_walk_in = plan.walks_up and not plan.trip_stops
     if not attempts and plan.connectors is not None and not city.group(site=plan.site, connectors=plan.connectors):
         return "connectors"

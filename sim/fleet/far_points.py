@@ -8,7 +8,7 @@ from sim.wording import count
 
 _LAT_MAX = 85
 _RADIUS_M_MAX = 200_000
-"""The bounds of ``Area``."""
+"""Upper bounds of an ``Area``'s latitude and radius."""
 
 
 def far_points_warnings(area: Area, look_radius_m: float, places: Sequence[Place]) -> Iterator[str]:

@@ -156,13 +156,13 @@ class Fleet:
                 yield draw_plan(scenario.fleet, self.city, randomness, vehicle, arrival_s, visitors, scenario.time)
 
     def _visitors_with(self, vehicle: int) -> SiteVisitors | None:
-        """Return the visitors of a site to which a vehicle belongs, if it does."""
+        """Return the ``SiteVisitors`` that include a vehicle, or None if the vehicle is no site's visitor."""
         at = bisect_right(self._visitors, vehicle, key=lambda each: each.vehicles.start)
         return self._visitors[at - 1] if at else None
 
     def _send_off(self, client: "FleetClient", kind: "type[Vehicle]") -> Generator[Event, Any, None]:
         def come_back(plan: Plan, previous: Process | None) -> Generator[Event, Any, tuple[Plan, int]]:
-            """One return of a site's own vehicle, when its previous stay is over."""
+            """Run one stay of a site's own vehicle, after the vehicle's previous stay is over."""
             if previous is not None:
                 before, energy_wh = yield previous
                 plan = next_days_plan(plan, before, energy_wh, environment.now)

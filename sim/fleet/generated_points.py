@@ -16,11 +16,11 @@ from sim.scenario.schema import Area, Network, PointKind
 from sim.scenario.sites import ChargerKind, Site
 
 _METRES_PER_DEGREE = 111_320.0
-"""Per degree of latitude, and of longitude at the equator."""
+"""Metres per degree of latitude, and per degree of longitude at the equator."""
 _SITE_RADIUS_M = 10.0
-"""Covers the rounding of coordinates."""
+"""Margin on a site's radius, which covers the rounding of coordinates."""
 _SITE_SLUG_CHARS = 56
-"""Leaves room for the number of a charger in a point's id."""
+"""Maximum length of a site's slug, which leaves room for the number of a charger in a point's id."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,16 +40,16 @@ class CitySite:
     """A place with its own chargers."""
 
     slug: str
-    """Distinguishes the site from all others."""
+    """Identifier that distinguishes the site from all other sites."""
     node_id: str
     """The owner of the chargers."""
     place: Place
     radius_m: float
-    """The chargers are within this distance of the place."""
+    """Distance from ``place`` within which all chargers lie."""
     points: tuple[str, ...]
     """Ids of the chargers."""
     name: str = ""
-    """As the scenario has it."""
+    """The site's name in the scenario."""
 
     @cached_property
     def point_set(self) -> frozenset[str]:

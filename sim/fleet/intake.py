@@ -1,4 +1,4 @@
-"""What a plugged-in vehicle takes over time, while the power that it is offered changes."""
+"""The energy that a plugged-in vehicle takes over time, while the offered power changes."""
 
 from math import inf
 
@@ -7,7 +7,7 @@ from sim.power_log import Segment
 
 
 class Intake:
-    """One charge. It begins with an offer of nothing, and ends when the vehicle has ``target_wh``.
+    """Tracks one charge under a changing power offer. The offer starts at 0 W, and the charge ends at ``target_wh``.
 
     Everything follows in closed form from the last change of the offer, so time may pass without a call.
     """
@@ -21,12 +21,12 @@ class Intake:
         self.power_w = 0.0
         """The present offer, up to ``max_w``."""
         self.full_s = inf if target_wh > 0 else now_s
-        """When it has the energy, at the present offer."""
+        """Time at which the vehicle has ``target_wh``, at the present offer."""
         self.segments: list[Segment] = []
-        """What it took until the last change of the offer."""
+        """The power that the vehicle took up to the last change of the offer."""
         self._battery = battery
         self._flat_wh = (battery.curve[0][0] - battery.soc) * battery.capacity_wh
-        """Up to this energy it takes all that is offered."""
+        """Charged energy up to which the vehicle takes all the offered power."""
         self._from_s = now_s
         self._before_wh = 0.0
 
@@ -40,7 +40,7 @@ class Intake:
         return self._before_wh + self._after(self._before_wh).energy_wh(self.power_w, now_s - self._from_s)
 
     def takes_w(self, charged_wh: float) -> float:
-        """Return the most that it takes when it has that energy."""
+        """Return the maximum power that the vehicle takes once ``charged_wh`` is charged."""
         return self.max_w if charged_wh <= self._flat_wh else self._after(charged_wh).power_w(self.max_w)
 
     def offer(self, now_s: float, offered_w: float) -> None:
@@ -76,7 +76,7 @@ class Intake:
 
 
 def ended_at(segments: list[Segment], end_s: float) -> list[Segment]:
-    """Return the segments without what comes after a time."""
+    """Return the segments cut off at ``end_s``."""
     kept = [each for each in segments if each[0] < end_s]
     if kept and kept[-1][1] > end_s:
         from_s, until_s, first_w, last_w, energy_wh = kept[-1]

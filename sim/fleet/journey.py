@@ -104,7 +104,7 @@ class Itinerary:
 
 
 _POLLS_MAX = 12
-"""Polls for a trip's decision. A node decides within 10 s."""
+"""Maximum number of polls for a trip's decision. A node decides within 10 s."""
 _POLL_S = (1.0, 8.0)
 """First and longest pause between two polls, in wall-clock seconds; doubled each time."""
 _CANCEL_BEFORE_START_SHARE = 0.7

@@ -42,7 +42,7 @@ class MisbehavingClient(BackgroundClient):
         self._keys = 0
 
     def _act(self) -> _Process:
-        """Visit a point and do one of the following there."""
+        """Visit a point and perform one randomly chosen kind of misbehaviour there."""
         actions: tuple[Callable[[], _Process], ...] = (
             self._reserve_now,
             self._reuse_key,

@@ -130,7 +130,9 @@ class Operator(BackgroundClient):
     def _send(
         self, point_id: str, action: ChangePoint | ReportFault | ClearFault, value: Json
     ) -> Generator[Event, Any, None]:
-        """Repeat a request, with one key and through one node after the other, until it is decided or time runs out."""
+        """Send a request, and retry with the same key through random nodes until the request is decided or time runs
+        out.
+        """
         client = self._client
         rng = self._rng
         pauses = 0

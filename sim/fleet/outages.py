@@ -29,7 +29,7 @@ def outages_of(scenario: Scenario, city: City, randomness: Randomness, end_s: fl
 
 
 def _planned(scenario: Scenario, city: City, end_s: float) -> Iterator[Outage]:
-    """Yield the planned outages. Of equal chargers, the first are out."""
+    """Yield the planned outages. Among chargers of the same kind, the first chargers go out of service."""
     time = scenario.time
     for spec, site in zip(scenario.network.sites, city.sites, strict=True):
         first = 0

@@ -1,4 +1,4 @@
-"""A site's own vehicles: the same ones return every day or by a timetable, and what they didn't get they still lack."""
+"""A site's own vehicles, which return every day or by a timetable. Energy not charged carries over to the next stay."""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -26,14 +26,14 @@ if TYPE_CHECKING:
 _ROUNDING_WH = 1e-6
 """Further room in a battery, so that floating-point errors cost no watt-hour of what is wanted."""
 _SHORTEST_BREAK_S = 600
-"""Between two duties. A shorter break isn't worth plugging in, so the two count as one."""
+"""Shortest break between two duties. A shorter break isn't worth plugging in, so the two duties are merged."""
 _LONGEST_STAY_S = 7 * 86_400
 _LAST_STAY_S = 86_400
-"""Of a vehicle that has no further duty."""
+"""Length of the stay of a vehicle that has no further duty."""
 
 
 def timetables_of(scenario: Scenario) -> dict[str, "Timetable"]:
-    """Return the timetable of each site that has one, by its name. Raises ``DocumentError``."""
+    """Return the timetables of the scenario's sites, by site name. Raises ``DocumentError``."""
     found = {}
     for site in scenario.network.sites:
         if site.duties is not None:
@@ -86,7 +86,10 @@ def next_days_plan(plan: Plan, previous: Plan, energy_wh: float, now_s: float) -
 
 
 def log_missed_duties(plan: Plan, energy_wh: float, log: PowerLog) -> None:
-    """Record it if an own vehicle lacked energy before a stay that gave it ``energy_wh``, or does so for its last duty."""
+    """Log the duties for which a site's own vehicle lacked energy: the duty before this stay, and the last duty.
+
+    ``energy_wh`` is the energy that the stay gave the vehicle.
+    """
     assert plan.site is not None
     assert plan.own is not None
     assert plan.leaves_s is not None
@@ -97,14 +100,19 @@ def log_missed_duties(plan: Plan, energy_wh: float, log: PowerLog) -> None:
 
 
 def _lacking(plan: Plan, lacking_wh: float, full_wh: float) -> Plan:
-    """Return the plan of a vehicle that arrives with that much less than ``full_wh``, or else empty."""
+    """Return the plan of a vehicle that arrives with ``lacking_wh`` less than ``full_wh``, or empty if it
+    lacks more.
+    """
     wanted_wh = max(1, round(min(lacking_wh, full_wh)))
     soc = max(0.0, (full_wh - wanted_wh - _ROUNDING_WH) / plan.capacity_wh)
     return replaced(plan, wanted_wh=wanted_wh, soc=soc, missing_wh=plan.missing_wh + max(0.0, lacking_wh - full_wh))
 
 
 def _plans_at(site: CitySite, spec: Site, scenario: Scenario, city: City, randomness: Randomness) -> Iterator[Plan]:
-    """Yield the plans of a site's vehicles. Each vehicle and day has its own random streams, so that one more changes no other."""
+    """Yield the daily plans of a site's own vehicles.
+
+    Each vehicle and day has separate random streams, so that adding a vehicle or a day changes no other plan.
+    """
     time = scenario.time
     fleet = spec.own_vehicles
     assert fleet is not None
@@ -151,7 +159,7 @@ def _plans_by_timetable(
 
 
 def _joined(duties: Sequence["Duty"], kind: VehicleClass, rng: Random) -> list["Duty"]:
-    """Return the duties with their energy. Those with too short a break between them become one."""
+    """Return the duties with their energy, merging duties that have too short a break between them."""
     joined: list[Duty] = []
     for duty in duties:
         energy_wh = duty.energy_wh + (duty.km * kind.wh_per_km.draw(rng) if kind.wh_per_km else 0.0)
@@ -163,7 +171,10 @@ def _joined(duties: Sequence["Duty"], kind: VehicleClass, rng: Random) -> list["
 
 
 def _as_own(plan: Plan, kind: VehicleClass, name: str, leaves_s: float) -> Plan:
-    """Return the plan of a vehicle that waits for a charger as long as it can, unless its class says how long."""
+    """Return the plan marked as a site's own vehicle, with the vehicle's name and departure.
+
+    The vehicle waits for a charger as long as possible, unless its class sets ``patience_s``.
+    """
     patience_s = plan.patience_s if "patience_s" in kind.model_fields_set else inf
     return replaced(plan, leaves_s=leaves_s, own=name, patience_s=min(patience_s, plan.longest_wait_s))
 

@@ -1,4 +1,4 @@
-"""What a driver intends to do, drawn in advance."""
+"""A driver's plan for a visit, drawn in advance."""
 
 import math
 from bisect import bisect_right
@@ -20,14 +20,19 @@ from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import next_clock_time
 
 _SHORTEST_STAY_S = 600.0
-"""Of a driver who needs the vehicle at a time of the day: who could charge only later leaves that much later."""
+"""Shortest stay of a driver who needs the vehicle at a time of the day.
+
+A driver who could only start charging later leaves correspondingly later.
+"""
 _LEAST_SOC_WANTED = 0.05
-"""Nobody charges for less, as a share of the battery."""
+"""Smallest share of the battery that a driver wants to charge."""
 
 
 @statically_frozen
 class Plan:
-    """What one vehicle intends to do. Times are civil seconds; ``arrival_s`` counts from the scenario's start."""
+    """The intended behaviour of one vehicle. Times are civil seconds; ``arrival_s`` counts from the
+    scenario's start.
+    """
 
     vehicle: int
     class_name: str
@@ -44,7 +49,7 @@ class Plan:
     shows_up: bool
     cancels: bool
     insists: bool
-    """Accepts only one point, drawn by popularity."""
+    """Whether the driver accepts only one point, drawn by popularity."""
     lateness_s: float
     overstay_s: float
     """How long the vehicle stays plugged in after the window's end."""
@@ -75,9 +80,9 @@ class Plan:
     ac_power_w: float = math.inf
     """Highest power at connectors for alternating current; ``power_w`` applies, too."""
     priority: int = 0
-    """Position in the queue, before drivers with a lower one."""
+    """Priority in the queue: the driver goes before drivers with a lower priority."""
     own: str | None = None
-    """Which of a site's own vehicles this is, such as ``Depot 7``: all its returns have that name."""
+    """Name of a site's own vehicle, such as ``Depot 7``. All returns of the vehicle have the same name."""
     group: str | None = None
     """The group of drivers whose prices apply."""
     accepted_price: float = math.inf
@@ -85,26 +90,26 @@ class Plan:
     idle_fee_delay_s: float = math.inf
     """How long after an idle fee has begun the driver unplugs; below 0: before."""
     tells_idle: bool = True
-    """Whether the node learns that the vehicle is full. False for a recorded session of which that isn't known."""
+    """Whether the node learns that the vehicle is full. False for a recorded session that doesn't say when."""
     moves: bool = False
     """Whether the driver moves or extends the reservation."""
     phases: int | None = None
-    """On how many it charges with alternating current, if its class says so."""
+    """Number of phases on which the vehicle charges with alternating current, if its class sets the number."""
     missing_wh: float = 0.0
-    """Of an own vehicle: what it lacked for the duty from which it returns."""
+    """Energy that a site's own vehicle lacked for the duty from which the vehicle returns."""
     last_duty_wh: float = 0.0
-    """What it needs for its next duty, if it doesn't return from that within the run."""
+    """Energy that a site's own vehicle needs for its next duty, if that duty doesn't end within the run."""
     watches: bool = False
     """Whether the driver waits for a taken point to be freed, instead of trying another point or time."""
     asks_for: str = "point"
     """See ``VehicleClass.asks_for``."""
 
     def own_record(self) -> dict[str, str | float] | None:
-        """Return what ``sim.power_log`` keeps of a site's own vehicle."""
+        """Return the details of a site's own vehicle that ``sim.power_log`` keeps, or None for other vehicles."""
         return None if self.own is None else {"name": self.own, "capacity_wh": self.capacity_wh, "soc": self.soc}
 
     def end_of_stay_s(self, start_s: float) -> float:
-        """Return when a stay ends that starts then."""
+        """Return the end of a stay that starts at ``start_s``."""
         if self.leaves_s is None:
             return start_s + self.stay_s
         return max(self.leaves_s, start_s + min(_SHORTEST_STAY_S, self.stay_s))
@@ -139,10 +144,10 @@ def draw_plan(
     visitors: SiteVisitors | None = None,
     time: Time | None = None,
 ) -> Plan:
-    """Draw a vehicle's plan from its own random stream.
+    """Draw a vehicle's plan from the vehicle's own random stream.
 
-    ``visitors``: those of a site to which the vehicle belongs. ``time``: the scenario's, for drivers who need their vehicle
-    at a time of the day.
+    ``visitors`` are the site visitors that include the vehicle. ``time`` is the scenario's time section, for drivers
+    who need their vehicle at a time of the day.
     """
     if visitors is None:
         return draw_visit(fleet.classes, city, randomness, vehicle, arrival_s, None, vehicle, time)
@@ -160,7 +165,9 @@ def draw_visit(
     stream: int | str,
     time: Time | None,
 ) -> Plan:
-    """Draw the plan of a vehicle of one of these classes. ``stream``: the identity of its random streams."""
+    """Draw the plan of a vehicle whose class is among ``classes``. ``stream`` identifies the vehicle's random
+    streams.
+    """
     rng = randomness.stream("plan", stream)
     kind = _choose_class(classes, rng)
     stay_s = max(1.0, kind.stay_s.draw(rng))
@@ -217,7 +224,10 @@ _NO_WISHES = (None,) * 4
 
 
 def _with_wishes(plan: Plan, kind: VehicleClass, rng: Random, time: Time | None) -> Plan:
-    """Add what some drivers want besides a full battery, from a stream of its own: it changes no other part of the plan."""
+    """Return the plan with the class's optional wishes: AC power, wanted charge or energy, and ``ready_by``.
+
+    The wishes are drawn from a separate stream, so that no other part of the plan changes.
+    """
     changes: dict[str, Any] = {}
     if kind.battery.max_ac_power_w is not None:
         changes["ac_power_w"] = max(1_000.0, kind.battery.max_ac_power_w.draw(rng))
@@ -237,7 +247,7 @@ def _with_wishes(plan: Plan, kind: VehicleClass, rng: Random, time: Time | None)
 
 
 def _choose_class(classes: Sequence[VehicleClass], rng: Random) -> VehicleClass:
-    """Draw a class by its share: the same one as ``Random.choices``, in less time."""
+    """Draw a class, weighted by share. Gives the same result as ``Random.choices``, in less time."""
     drawn = rng.random()
     if len(classes) == 1:
         return classes[0]
@@ -246,7 +256,10 @@ def _choose_class(classes: Sequence[VehicleClass], rng: Random) -> VehicleClass:
 
 
 def _is_drawn(share: float, randomness: Randomness, stream: str, vehicle: int | str) -> bool:
-    """Whether the vehicle belongs to a share that has its own stream: classes without it keep their plans."""
+    """Draw whether the vehicle belongs to a share.
+
+    The draw uses a separate stream, so that classes without the share keep their plans.
+    """
     return share == 1 or (share > 0 and randomness.stream(stream, vehicle).random() < share)
 
 

@@ -16,9 +16,11 @@ class QueuePosition:
     wanted: Collection[str]
     """Points that the driver accepts."""
     turn: Event
-    """Triggers with a point's id when it is the driver's turn. ``PointQueue.keep_position`` renews it."""
+    """Event that triggers with a point's id when the driver's turn comes. ``PointQueue.keep_position`` renews the
+    event.
+    """
     priority: int = 0
-    """Drivers with a higher one are called first."""
+    """The driver's priority. Drivers with a higher priority are called first."""
     number: int = 0
     """Order of arrival."""
     at_front: Event | None = None
@@ -36,12 +38,14 @@ _NO_LANES: Mapping[frozenset[str], _Lane] = {}
 
 
 class PointQueue:
-    """A first-come-first-served queue, by priority, which drivers keep among themselves; the nodes don't know it.
+    """A first-come-first-served queue, by priority, which drivers keep among themselves, unknown to the nodes.
 
-    One queue serves all points. A point that a vehicle leaves goes to the first driver who accepts it; if all accept
-    the same points, this is the FCFS queue of queueing theory. The queue only learns of points that vehicles leave.
+    One queue serves all points. A point that a vehicle leaves goes to the first driver who accepts the point. If all
+    drivers accept the same points, this is the FCFS queue of queueing theory. The queue only learns of points that
+    vehicles leave.
 
-    It is kept in lanes, of which only the front is ever looked at, so a long queue costs no more per driver than a short one.
+    Drivers who accept the same points form a lane. Only the front of each lane is examined, so a long queue costs no
+    more per driver than a short queue.
     """
 
     def __init__(self) -> None:
@@ -99,7 +103,7 @@ class PointQueue:
             self.freed(called_to)
 
     def watch(self, environment: Environment, point_id: str) -> Event:
-        """Return an event that triggers when a vehicle next leaves a point: for all who watch it, in no order."""
+        """Return an event that triggers when a vehicle next leaves a point. All watchers are woken, in no order."""
         return self._watched.setdefault(point_id, environment.event())
 
     def freed(self, point_id: str) -> None:
@@ -132,8 +136,10 @@ class PointQueue:
         return False
 
     def reaching_front(self, environment: Environment, position: QueuePosition) -> Event | None:
-        """Return an event that triggers when nobody ahead waits for the same points any more. Until then all of them are
-        claimed. None: nobody does, or the driver has been called.
+        """Return an event that triggers when no driver ahead waits for the same points any more.
+
+        Until then, all these points are claimed. Returns None if no such driver is ahead, or if the driver has been
+        called.
         """
         if position.turn.triggered or _front(self._lanes[frozenset(position.wanted)]) is position:
             return None

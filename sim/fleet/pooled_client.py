@@ -17,10 +17,11 @@ from sim.history import Json
 
 @dataclass(slots=True)
 class PooledClient(FleetClient):
-    """A request waits for one of ``client.connections_max`` connections before it is recorded as sent.
+    """A ``FleetClient`` that limits each node to ``client.connections_max`` connections.
 
-    So the wait is lateness of the load generator. In the HTTP library's own queue it would be taken for the network's
-    latency, and use up the request's timeout.
+    A request waits for a connection before being recorded as sent, so the wait counts as lateness of the load
+    generator. In the HTTP library's own queue, the wait would be taken for network latency, and use up the request's
+    timeout.
     """
 
     connection_waits: int = field(init=False, default=0)

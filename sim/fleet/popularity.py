@@ -7,14 +7,14 @@ from itertools import accumulate, repeat
 from random import Random
 
 _UNKNOWN_WEIGHT = 1e-9
-"""Of a point that the scenario doesn't know."""
+"""Weight of a point that the scenario doesn't know."""
 _FEW_POINTS = 50
 _FEW_CHOICES = 8
 """Up to 8 choices from more than 50 points are drawn in turn, all others by sorting."""
 _SMALL_GROUP = 200
-"""A draw from a group of at most this many points goes through all of them."""
+"""Largest group for which a draw simply goes through all points."""
 _REDRAWS_MAX = 30
-"""Draws of points that were already chosen, after which the rest is drawn by sorting."""
+"""Maximum number of draws that hit an already chosen point. The remaining points are then drawn by sorting."""
 
 
 def choose(weights: Mapping[str, float], ids: Sequence[str], count: int, rng: Random) -> list[str]:
@@ -25,7 +25,7 @@ def choose(weights: Mapping[str, float], ids: Sequence[str], count: int, rng: Ra
 
 
 class PointGroup:
-    """Points that are drawn from again and again. A draw from many of them takes O(log n)."""
+    """A fixed set of points for repeated weighted draws. A draw from a large group takes O(log n)."""
 
     def __init__(self, weights: Mapping[str, float], ids: Sequence[str]) -> None:
         self._weights = weights

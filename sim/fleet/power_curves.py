@@ -1,4 +1,4 @@
-"""How curves and schedules become the weeks that nodes know."""
+"""Converts a scenario's curves and schedules to the weekly form that nodes accept."""
 
 from collections.abc import Mapping
 from datetime import UTC, datetime, tzinfo
@@ -13,9 +13,12 @@ from sim.scenario.week import DAY_MIN, WEEK_MIN, Step, steps_by_time
 _MONDAY = datetime(2024, 1, 1, tzinfo=UTC)
 _DAYS = [day.value for day in Weekday]
 _PEAK_W_MIN = 1_000
-"""Nodes refuse a curve with a lower peak as a mistake of the unit, so it is rounded to the safe side."""
+"""Lowest peak of a curve that nodes accept.
+
+Nodes refuse a lower peak as a mistake of the unit, so such a curve is rounded to the safe side.
+"""
 _QUARTER_S = 900
-"""Nodes take a curve in quarters of an hour."""
+"""Resolution of a curve at the nodes: a quarter of an hour."""
 _QUARTERS = WEEK_MIN * 60 // _QUARTER_S
 
 
@@ -25,7 +28,9 @@ def zone_for_nodes(time: Time) -> str:
 
 
 def weekly_limits(schedule: Mapping[str, int], key: str, limit: int, time: Time) -> list[Json]:
-    """Return a schedule as nodes take it. ``key`` names the unit of it and of the connection's ``limit``."""
+    """Return a schedule in the nodes' format. ``key`` names the unit of the schedule and of the connection's
+    ``limit``.
+    """
     zone = UTC if time.time_zone else time.zone
     steps = steps_by_time({**schedule, "00:00-24:00": schedule.get("00:00-24:00", limit)}, _MONDAY, WEEK_MIN * 60, zone)
     days: dict[tuple[int, int, float], list[str]] = {}

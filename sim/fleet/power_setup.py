@@ -32,7 +32,9 @@ _PHASES = ("L1", "L2", "L3")
 
 
 def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate | None = None) -> None:
-    """Put every point of the city into a site, and into the nodes' points files those with a limit or that drivers ask for.
+    """Assign every point of the city to a power site.
+
+    Sites that have a limit, or that drivers ask for, are also added to the nodes' points files.
 
     ``end_s``: when the run ends at the latest. Raises ``DocumentError``.
     """
@@ -77,7 +79,9 @@ def _printable(name: str) -> str:
 
 
 def _check_economics(city: City, site: PowerSite, scenario: Scenario, path: Path, locate: Locate) -> bool:
-    """Return whether the site has ``economics``. Raises ``DocumentError`` if they don't fit its points."""
+    """Return whether the site has ``economics``. Raises ``DocumentError`` if the section doesn't fit the
+    site's points.
+    """
     economics = next(each.economics for each in scenario.network.sites if each.name == site.name)
     if economics is None or site.node_id is None:
         return False
@@ -181,7 +185,7 @@ def _read_prices(
 
 
 def _read_curves(site: PowerSite, power: Power, time: Time, end_s: float) -> Iterator[str]:
-    """Give the site its building's load and its solar power; yield warnings about their files."""
+    """Read the building's load and the solar power into ``site.curves``; yield warnings about the files."""
     for key in ("load", "solar"):
         if getattr(power, key) is not None:
             from sim.fleet.site_series import run_curve
@@ -208,7 +212,10 @@ def _with_feed_in_as_solar(signed_load: list[Step], solar: list[Step]) -> dict[s
 
 
 def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: Locate) -> None:
-    """Give a site its definition, as the nodes check it, and its limits over the run. ``scheduler``: its name there."""
+    """Set a site's definition, validated by the nodes' rules, and the site's limits over the run.
+
+    ``scheduler`` is the name by which nodes know the site's scheduler.
+    """
     from nodes.sites.definition import site_from  # runs without a limit don't wait for these
     from nodes.sites.own_schedulers import SchedulerError, load_scheduler
     from sim.fleet.power_curves import weekly_curve, weekly_limits, zone_for_nodes
@@ -272,7 +279,7 @@ def _wiring(site: PowerSite, power: Power, locate: Locate) -> Iterator[Json]:
 
 
 def _take_limits(site: PowerSite, record: "Site", end_s: float) -> None:
-    """Give the site its true limits: with the curves as their files have them, not as the week that nodes get."""
+    """Set the site's true limits, from the curves in the files and not from the weekly curves that nodes get."""
     from nodes.sites.limits import SiteLimits
 
     limits = site.wiring = SiteLimits(replace(record, load=(), solar=()))

@@ -1,4 +1,4 @@
-"""A site of a run as far as power goes: what the nodes' points files, the model and the log have in common."""
+"""``PowerSite``: the power data of a site, shared by the nodes' points files, the model and the log."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -16,7 +16,7 @@ if TYPE_CHECKING:
 
 Loads = tuple[tuple[int, float], ...]
 ONE_PHASE_W_MAX = 7_400
-"""32 A at 230 V, as chargers and cars are labelled."""
+"""Maximum power on one phase: 32 A at 230 V, as chargers and cars are labelled."""
 
 
 @dataclass(slots=True)
@@ -26,44 +26,49 @@ class PowerSite:
     name: str
     slug: str
     node_id: str | None
-    """None: the points are on several nodes."""
+    """The node that owns the points. None: the points are on several nodes."""
     points: dict[str, int]
-    """Highest power by id."""
+    """Maximum power of each point, by point id."""
     power: Power | None
     start_s: float
     """The scenario's start, in seconds since 1970."""
     definition: Json | None = None
-    """Its entry in the node's points file."""
+    """The site's entry in the node's points file."""
     limits: list[tuple[float, tuple[float, ...]]] = field(default_factory=list)
-    """What the points may take in each row of ``SiteLimits``, from seconds after the start on."""
+    """Steps of the power that the points may take in each row of ``SiteLimits``. Times are seconds after the start."""
     loads: dict[str, Loads] = field(default_factory=dict)
     min_w: dict[str, float] = field(default_factory=dict)
     prices: Sequence[tuple[float, float]] = ()
-    """From seconds since 1970 on."""
+    """Steps of the energy price. Times are seconds since 1970."""
     ends_s: dict[str, float] = field(default_factory=dict)
-    """Where its files end before the run may, by key, in seconds after the start. The last value holds from then on."""
+    """End of each data file that may end before the run does, by key, in seconds after the start.
+
+    The file's last value holds from then on.
+    """
     surcharge_per_kwh: float = 0.0
-    """What ``economics`` adds to the prices."""
+    """Amount per kWh that ``economics`` adds to the prices."""
     billing_periods: list[BillingPeriod] = field(default_factory=list)
-    """The periods of its demand charge. The last ends with ``time.duration_s``."""
+    """The periods of the site's demand charge. The last period ends with ``time.duration_s``."""
     wiring: "SiteLimits | None" = None
     curves: dict[str, list[Step]] = field(default_factory=dict)
-    """The watts of ``load`` and ``solar``. This and the following: from seconds after the start on."""
+    """Steps of ``load`` and ``solar``, in watts. Times here and in the following fields are seconds after the start."""
     others: list[Step] = field(default_factory=list)
     """The building's load less the solar power."""
     connection: list[Step] = field(default_factory=list)
-    """The most that the grid may give, by the limit and its schedule."""
+    """Steps of the maximum power that the grid may give, by the limit and its schedule."""
 
     @property
     def connection_shares(self) -> list[float]:
-        """For each row of its limits: the watts there per watt of a building or a battery."""
+        """The share of a building's or a battery's power that falls on each row of the site's limits."""
         assert self.wiring is not None
         return [0.0 if row.circuit is not None else 1.0 if row.phase is None else 1 / 3 for row in self.wiring.rows]
 
     def fewer_phases(self, point: str, phases: int | None, vehicle_w: float) -> tuple[int | None, float]:
-        """Return the phases of a vehicle that charges with alternating current, and their share of the point's.
+        """Return the number of phases that a vehicle uses with alternating current, and their share of the point's
+        phases.
 
-        None: it uses all. ``phases``: those of its class, if that names them.
+        The number is None if the vehicle uses all phases. ``phases`` is the number that the vehicle's class sets, if
+        any.
         """
         if phases is None and vehicle_w <= ONE_PHASE_W_MAX and self.power is not None and self.power.counts_amperes:
             phases = 1
@@ -72,7 +77,9 @@ class PowerSite:
         return phases, phases / wired
 
     def loads_of(self, point: str, phases: int | None) -> Loads:
-        """Return what a vehicle on so many phases loads; None: on all."""
+        """Return the loads that a vehicle at a point puts on the limits' rows. ``phases``: the number used;
+        None: all.
+        """
         return self.loads[point] if phases is None or self.wiring is None else self.wiring.loads(point, phases)
 
     def log(self, log: PowerLog) -> None:

@@ -1,4 +1,4 @@
-"""What drivers know of a point's tariff."""
+"""A point's tariffs as drivers know them, to estimate costs and idle fees."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -17,7 +17,7 @@ from sim.history import Json
 
 
 def tariffs_in(file: Json) -> dict[str, Tariff]:
-    """Return the tariffs of one of ``City.files`` by name."""
+    """Return the tariffs of a points file from ``City.files``, by name."""
     tariffs = {}
     for name, data in file.get("tariffs", {}).items():
         tariff = read_tariff(without_groups(data)).tariff
@@ -28,7 +28,7 @@ def tariffs_in(file: Json) -> dict[str, Tariff]:
 
 @dataclass(frozen=True, slots=True, eq=False)
 class PointPrices:
-    """The tariffs of a point. Points with the same ones share the object."""
+    """The tariffs of a point. Points with the same tariffs share the object."""
 
     tariff: Tariff
     of_groups: Mapping[str, Tariff]

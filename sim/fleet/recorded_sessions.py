@@ -23,7 +23,7 @@ from sim.scenario.schema import Network, Replay, Time
 __all__ = ["RecordedSession", "check_replay", "network_for", "read_sessions", "replay_plans", "stations_of"]
 
 _slug_from = lru_cache(maxsize=4_096)(slug_from)
-"""Many sessions have the same station."""
+"""Cached ``slug_from``, because many sessions have the same station."""
 _HEADROOM = 1.25
 """Factor on a session's mean power, so that the vehicle finishes charging before it leaves."""
 
@@ -52,7 +52,10 @@ def read_sessions(replay: Replay, warnings: list[str] | None = None) -> list[Rec
 
 
 _last_read: dict[tuple[str, bytes], tuple[list[RecordedSession], list[str]]] = {}
-"""Sessions and warnings of the last file, by the replay's settings and the content: all replications of a sweep read it."""
+"""Cache of the last file's sessions and warnings, keyed by the replay's settings and the file's content.
+
+All replications of a sweep read the same file.
+"""
 
 
 def _read_sessions(replay: Replay, warnings: list[str] | None) -> list[RecordedSession]:
@@ -79,15 +82,18 @@ def _read_sessions(replay: Replay, warnings: list[str] | None) -> list[RecordedS
 
 
 _USUAL_POWERS_W = (22_000, 50_000, 150_000, 400_000, 1_000_000)
-"""Of chargers; the last is the most that a session may have."""
+"""Usual power ratings of chargers. The last rating is the most that a session may have."""
 _LONGEST_WINDOW_S = 30 * 86_400
-"""The most that a point's terms allow."""
+"""Longest window that a point's terms allow."""
 
 
 def _with_connectors(sessions: list[RecordedSession]) -> list[RecordedSession]:
-    """Give sessions that overlap at one station a connector each, if the file doesn't name it: the first has no number."""
+    """Assign separate connectors to sessions that overlap at one station, where the file doesn't tell them apart.
+
+    The first connector has no number.
+    """
     free_at: dict[str, list[datetime]] = {}
-    """By point's name: when each of its connectors is free again."""
+    """The time at which each connector is free again, by point name."""
     names = {slug_from(name) for name in stations_of(sessions)}
     numbered = []
     for session in sessions:
@@ -148,7 +154,7 @@ def _without_default_prices(network: Network) -> Network:
 
 
 def idle_warnings(sessions: list[RecordedSession], replay: Replay) -> list[str]:
-    """Return a warning if a tariff has to take sessions for charging all the time."""
+    """Return a warning if sessions have no end of charging, so that a tariff bills their whole stay as charging."""
     if not (unknown := sum(each.charging_s is None for each in sessions)):
         return []
     key = "columns.done_charging or columns.charging_duration" if replay.uses_done_charging else "uses_done_charging"
@@ -177,7 +183,7 @@ def check_replay(sessions: list[RecordedSession], replay: Replay, time: Time, ci
 
 
 def _slug_of(session: RecordedSession, slugs: Container[str]) -> str:
-    """Return the id of a session's point without its node: that of the connector, or else of the whole station."""
+    """Return the id of a session's point, without the node: the connector's slug, or else the whole station's."""
     slug = _slug_from(point_name(session))
     return slug if slug in slugs else _slug_from(session.station)
 

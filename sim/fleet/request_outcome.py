@@ -1,4 +1,4 @@
-"""What an answer means to the client (``RequestOutcome``), and what the history keeps of it (``recorded_answer``)."""
+"""Interprets a node's answer for the client (``RequestOutcome``) and for the history (``recorded_answer``)."""
 
 from typing import Any
 
@@ -17,7 +17,7 @@ _NOT_EXECUTED = frozenset(
 _PROBLEM_PREFIX = "urn:recarga:problem:"
 _ACCEPTED_STATUS = 202
 IN_LINE = "in-line"
-"""In place of a problem type: the request has reserved nothing, and its driver has a waiting entry."""
+"""Error code used in place of a problem type: the request has reserved nothing, and the driver has a waiting entry."""
 
 
 @statically_frozen
@@ -83,11 +83,11 @@ _RECORDED_READS: dict[str, tuple[str, ...]] = {
     "reservation": ("id", "status", "driver_id", "start_ms", "end_ms"),
     "calendar": ("busy",),
 }
-"""The same for reads, by the kind of record. Points are handled in ``recorded_answer``."""
+"""Members of a read's answer that the history keeps, by kind of record. Points are handled in ``recorded_answer``."""
 _TRIP_MEMBERS = ("id", "status", "driver_id", "stops", "reason", "failed_stop")
-"""The same for trips. Stops are recorded exactly as the node returned them."""
+"""Members of a trip that the history keeps. Stops are recorded exactly as the node returned them."""
 _TRIP_PROBLEM_MEMBERS = ("stop", "reason", "next_free_start_ms")
-"""The same for a refused trip: the stop that failed, the reason, and when its point is free next."""
+"""Members of a trip's refusal that the history keeps: the failed stop, the reason, and the point's next free time."""
 
 
 def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:

@@ -1,4 +1,4 @@
-"""Which columns of a file of charging sessions hold what, in the formats that operators and researchers publish."""
+"""Recognises the columns of a file of charging sessions, in the formats that operators and researchers publish."""
 
 import re
 from collections.abc import Mapping
@@ -45,18 +45,20 @@ TIME_OF_DAY = re.compile(
 
 @dataclass(frozen=True, slots=True)
 class SessionFormat:
-    """The columns of one format, each with the names that it has in different exports."""
+    """A file format for sessions: the names that each column has in different exports."""
 
     name: str
     columns: Mapping[Meaning, tuple[_Names, ...]]
     time_zone: str | None = None
-    """The zone of its times, if they don't name one."""
+    """Time zone of the times that don't name a zone."""
     date_order: DateOrder | None = None
-    """How it writes dates, if the column doesn't show it."""
+    """Order of day and month in the format's dates, used if the column doesn't show the order."""
     marks: tuple[str, ...] = ()
-    """Columns of which a file has one at least, if the others have names that many formats use."""
+    """Columns that identify the format, for formats whose other column names are common. A file must have at
+    least one.
+    """
     unit_s: int | None = None
-    """The unit of durations that are plain numbers, in seconds, if their column doesn't name it."""
+    """Seconds per unit of durations that are plain numbers, used if their column names no unit."""
 
 
 ACN = SessionFormat(
@@ -90,7 +92,7 @@ _STATIONS = (
     *("Carregador", "Eletroposto"),
     *("Borne", "ID borne", "Point de charge"),
 )
-"""Usual names in German, Portuguese and French."""
+"""Usual names of the station column in German, Portuguese and French."""
 _SITES = (
     *("site", "site name", "site id", "location", "location name", "location id", "car park"),
     *("Standort", "Standortname", "Local", "Localização", "Lieu"),
@@ -114,7 +116,7 @@ _DATES = (
 _END_DATES = (ColumnRule(_DATE, _FILLERS, needs=f"departure {_END}"), "Enddatum")
 """Columns with the date, beside one with the time of day."""
 _READINGS_IN_WH = (("meter start", "meter stop"), ("start value", "stop value"))
-"""As OCPP and SteVe call them; others need a unit in their names."""
+"""Names of meter readings in Wh, as OCPP and SteVe call the columns. Other names must include a unit."""
 _READINGS = (
     *_READINGS_IN_WH,
     *(("meter start", "meter end"), ("start meter", "stop meter"), ("start meter", "end meter")),
@@ -124,7 +126,10 @@ _READINGS = (
 
 
 def _moment(words: str) -> tuple[_Names, ...]:
-    """Return the names of a column with a time, or with date and time. One with only the word "date" may lack the time."""
+    """Return the rules for the name of a column with a time, or with date and time.
+
+    A column named with only the word "date" may lack the time.
+    """
     return ColumnRule(words, f"{_TIME} {_FILLERS}"), ColumnRule(words, f"{_DATE} {_FILLERS}", needs=_TIME)
 
 
@@ -149,7 +154,7 @@ STEVE = SessionFormat(
     },
     time_zone="UTC",
 )
-"""Its export as CSV, and the JSON of its API."""
+"""The format of SteVe's CSV export and of the JSON of SteVe's API."""
 FORMATS = (
     ACN,
     STEVE,
@@ -298,9 +303,9 @@ class TakenColumns:
 
 
 def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionFormat, ...] = FORMATS) -> TakenColumns:
-    """Recognise the columns of a table. Those that are ``given`` are taken as they are.
+    """Recognise the columns of a table. Columns named in ``given`` are taken as they are.
 
-    Raises ``DocumentError`` if there is no column for something that is necessary, or none with a given name.
+    Raises ``DocumentError`` if a necessary column is missing, or if no column has a given name.
     """
     named: dict[Meaning, tuple[int, ...]] = {}
     for each in get_args(Meaning):
@@ -362,7 +367,7 @@ def has_arrivals(table: Table) -> bool:
 
 
 def _in_any_format(table: Table, indices: Mapping[Meaning, tuple[int, ...]]) -> dict[Meaning, tuple[int, ...]]:
-    """Return the site, and the meter's readings if the energy has no column of its own."""
+    """Find the columns that any format may have: the site, and the meter's readings if the energy has no column."""
     more: dict[Meaning, tuple[int, ...]] = {}
     with suppress(DocumentError):  # two columns with that name
         more["site"] = _find(table, _SITES)
@@ -374,7 +379,9 @@ def _in_any_format(table: Table, indices: Mapping[Meaning, tuple[int, ...]]) -> 
 
 
 def _with_dates(table: Table, indices: dict[Meaning, tuple[int, ...]]) -> dict[Meaning, tuple[int, ...]]:
-    """Return the indices with a column of dates before an arrival and a departure that are times of day, if there is one."""
+    """Return the indices with a date column, if any, added before an arrival or departure that is only a time
+    of day.
+    """
     dates: dict[Meaning, tuple[_Names, ...]] = {"arrival": _DATES, "departure": _END_DATES}
     for meaning, names in dates.items():
         at = indices.get(meaning, ())
@@ -384,7 +391,7 @@ def _with_dates(table: Table, indices: dict[Meaning, tuple[int, ...]]) -> dict[M
 
 
 def _missing(indices: Mapping[Meaning, tuple[int, ...]]) -> list[Meaning]:
-    """Return what is necessary, but held by no column."""
+    """Return the necessary meanings that no column holds."""
     return [either[0] for either in _NECESSARY if not any(meaning in indices for meaning in either)]
 
 

@@ -28,14 +28,14 @@ from sim.scenario.schema import Replay
 from sim.wording import numeral
 
 ENERGY_KWH_MAX = 1_000
-"""More than the battery of any truck."""
+"""Maximum energy of a session: more than the battery of any truck."""
 POWER_KW_MAX = 1_000
-"""Mean power of a session; the fastest chargers for trucks give about as much."""
+"""Maximum mean power of a session; the fastest chargers for trucks give about as much."""
 _POWER_KW_USUAL = 400
-"""The most that chargers for cars have."""
+"""Highest power of chargers for cars."""
 _TOO_STRONG = f"more than {_POWER_KW_USUAL} kW on average; check the units of energy and duration"
 _ENERGY_WH_USUAL = 200
-"""If no session of a file has more, its numbers are kWh."""
+"""Plausibility threshold for a column of Wh: if no session of a file has more, the numbers are really kWh."""
 _THOUSANDS = "numbers such as 8,500 or 8.500 in a column of Wh are taken for thousands"
 _PROBLEMS_MAX = 1_000
 _WITH_UNIT = re.compile(r"(.*?)\s*(k?Wh)", re.IGNORECASE)
@@ -58,19 +58,19 @@ class RecordedSession:
     connector: str = ""
     """Number of the station's connector, if the file has it."""
     charging_s: float | None = None
-    """For how long the vehicle took power, if the file has it and the replay ``uses_done_charging``."""
+    """Time for which the vehicle took power, if the file has the value and the replay ``uses_done_charging``."""
 
 
 @dataclass(slots=True)
 class SessionFile:
-    """What was understood of a file."""
+    """The result of parsing a file of sessions: valid sessions, problems and counts of rows left out."""
 
     table: Table
     taken: TakenColumns
     sessions: list[RecordedSession] = field(default_factory=list)
-    """In the order of the file."""
+    """The valid sessions, in the order of the file."""
     problems: list[Problem] = field(default_factory=list)
-    """What is wrong with rows that can't be replayed, for the first thousand."""
+    """Problems of the first thousand rows that can't be replayed."""
     invalid: int = 0
     """Number of rows that can't be replayed."""
     repeated: int = 0
@@ -80,13 +80,13 @@ class SessionFile:
     outside: int = 0
     """Rows that arrive before ``from`` or not before ``to``."""
     warnings: list[str] = field(default_factory=list)
-    """Values that are probably mistakes, what was assumed, and valid rows that are left out, with their lines."""
+    """Warnings about probable mistakes, assumptions made, and valid rows that are left out, with their lines."""
 
 
 def read_session_file(replay: Replay) -> SessionFile:
-    """Read the sessions that arrive in ``[from, to)``, and what is wrong with the other rows of that time.
+    """Read the sessions that arrive in ``[from, to)``, and the problems of the invalid rows in the same period.
 
-    Raises ``DocumentError`` if it isn't a file of sessions.
+    Raises ``DocumentError`` if the file isn't a file of sessions.
     """
     table = read_records(replay.path, replay.sheet, partial(has_sessions, given=replay.columns), "fleet.replay.sheet")
     return parse_sessions(table, replay)
@@ -190,7 +190,7 @@ class _RowReader:
         return has_times or bool(simplified(cells.text(row, "station")))  # not a row with units
 
     def is_repeated(self, session: RecordedSession, row: Row) -> bool:
-        """Whether an earlier row said the same of a session, and has no other number for it."""
+        """Whether an earlier row has the same session data, and no different session number."""
         if not session.energy_wh:  # several drivers may fail to charge at once
             return False
         times = (session.arrival.timestamp(), session.departure.timestamp())
@@ -201,7 +201,9 @@ class _RowReader:
         return False
 
     def _sites_of_shared_names(self) -> dict[str, dict[str, str]]:
-        """Return the names that stations of several sites have, each with those sites: simplified, and as first written."""
+        """Return the station names that occur at several sites, each with its sites (simplified name to first
+        spelling).
+        """
         cells = self._cells
         if "site" not in cells.indices:
             return {}

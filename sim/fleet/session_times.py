@@ -26,9 +26,9 @@ _DAY = timedelta(days=1)
 _STAY_MAX = timedelta(days=30)
 """The longest window that a point's terms allow."""
 _STAY_OF_SWAPPED = timedelta(days=27)
-"""With day and month swapped, the next day is in the next month."""
+"""Length from which a stay suggests swapped day and month: with the two swapped, the next day is in the next month."""
 _FIRST_YEAR = 2008
-"""Before it there were hardly any charging stations. Clocks that were never set say 1970 or 2000."""
+"""First plausible year: there were hardly any charging stations before. Clocks that were never set say 1970 or 2000."""
 
 _TWICE = "a local time that occurs twice, as summer time ends, is taken for the first; add its offset, such as +01:00"
 _NEXT_DAY = "an end at an earlier time of day than the start is taken to be on the next day"
@@ -53,7 +53,7 @@ _WITH_UNITS = re.compile(
     r"(?:(\d{1,9}(?:[.,]\d+)?) ?(?:s|secs?|seconds?|sek\.?))?",
     re.IGNORECASE,
 )
-"""``1h30m0s``, ``1 h 30 min``, ``PT1H30M``."""
+"""Pattern of a duration with units: ``1h30m0s``, ``1 h 30 min``, ``PT1H30M``."""
 _SECONDS = (86_400, 3_600, 60, 1)
 _UNITS_S = (
     *((unit, 3_600) for unit in ("hours", "hour", "hrs", "hr", "stunden", "std", "horas", "hora", "heures")),
@@ -62,7 +62,7 @@ _UNITS_S = (
     ("h", 3_600),
     ("s", 1),
 )
-"""How names of columns with durations end, and the seconds in that unit."""
+"""Unit suffixes in the names of duration columns, with the seconds per unit."""
 _DURATIONS: tuple[Meaning, ...] = ("duration", "charging_duration")
 
 
@@ -154,7 +154,7 @@ class SessionTimes:
         return time if time >= start else time + _DAY
 
     def check_dates(self) -> None:
-        """Add notes about what only all rows together show."""
+        """Add notes about suspicious dates that show only when all rows are compared."""
         if "dmy" in self._first_with_order and "mdy" in self._first_with_order:
             self._notes.add(_BOTH_ORDERS, f"day first in {self._table.place(self._first_with_order['dmy'])}")
             self._notes.add(_BOTH_ORDERS, f"month first in {self._table.place(self._first_with_order['mdy'])}")
@@ -169,7 +169,7 @@ class SessionTimes:
         self._notes.add(note, self._table.place(row.line))
 
     def _text(self, row: Row, meaning: Meaning) -> str:
-        """Return what the row says of a time; date and time of day from two columns joined by a space."""
+        """Return the text of a time in the row. Date and time of day from two columns are joined by a space."""
         text = self._cells.text(row, meaning)
         if not text:
             raise Flaw(meaning, "expected a time, found nothing")
@@ -234,7 +234,7 @@ class SessionTimes:
         return self._usual_date_order
 
     def _named_zone(self, row: Row, meaning: Meaning) -> tzinfo | None:
-        """Return the zone that the row names for a time, if it does. Raises ``ValueError``."""
+        """Return the time zone that the row names for a time, or None. Raises ``ValueError``."""
         name = self._cells.text(row, "arrival_zone" if meaning == "arrival" else "departure_zone")
         if name and name not in self._zones:
             self._zones[name] = time_zone(name)

@@ -22,14 +22,19 @@ from sim.fleet.power_sites import PowerSite
 from sim.power_log import PowerLog
 
 _LAST = EventPriority(2)
-"""A decision comes after everything else at its time, so that it sees all who come and go then."""
+"""Event priority of a decision: last at its time, so that the decision sees all arrivals and departures of
+that time.
+"""
 _AHEAD_S = 2 * 86_400
 """How far ahead schedulers are told the limits."""
 _QUEUE_MEMORY_S = 8 * 86_400
-"""For this long after a vehicle has waited for a charger, others are expected to. It covers a weekly timetable."""
+"""Time for which more waiting vehicles are expected after a vehicle has waited for a charger.
+
+Long enough to cover a weekly timetable.
+"""
 _ROUNDING_S = 1e-6
 _PROBLEMS_MAX = 10
-"""Different ones in the log."""
+"""Maximum number of different scheduler problems in the log."""
 _time_of = itemgetter(0)
 _order_of = attrgetter("arrival_s", "tie")
 
@@ -60,7 +65,10 @@ class Plug:
         self.loads = site.loads_of(point_id, phases)
         self.min_w = site.min_w[point_id] * site.fewer_phases(point_id, phases, inf)[1]
         self.tie = ""
-        """Orders those that came at the same time: a reserved point's id. Others keep the order in which they plugged in."""
+        """Tie-breaker for vehicles that came at the same time: a reserved point's id.
+
+        Vehicles without a reservation keep the order in which they plugged in.
+        """
         self.given_w = 0.0
         self.watched_s = inf
         """The ``full_s`` for which a timer is set."""
@@ -83,10 +91,13 @@ def _need_battery(battery: BatteryReserve, plugs: list[Plug], now_s: float) -> b
 class SharedPower:
     """Shares the power of one site among the vehicles that need energy.
 
-    The scheduler decides at multiples of ``period_s``, and when a limit changes. In between, a vehicle that comes takes what
-    is free, and power that becomes free goes to those that are short of it. That takes constant time, and while nobody is
-    short, nothing is decided. A scheduler that may hold power back (``cheapest``, a user's own) decides all of this itself,
-    and so does any at a site with a battery, which adds to the limit what it can give, while vehicles need that.
+    The scheduler decides at multiples of ``period_s``, and when a limit changes. In between, an arriving vehicle takes
+    the free power, and power that becomes free goes to vehicles that are short of power. These steps take constant
+    time, and while no vehicle is short, no decision is made.
+
+    A scheduler that may hold power back (``cheapest``, a user's own) also makes the decisions in between. So does any
+    scheduler at a site with a battery. The battery's available power is added to the limit while vehicles need the
+    extra power.
     """
 
     def __init__(self, environment: Environment, site: PowerSite, log: PowerLog, queue: PointQueue) -> None:
@@ -96,7 +107,7 @@ class SharedPower:
         self._log = log
         self._queue = queue
         self._queued_s = -inf
-        """When a vehicle last waited for one that was still charging."""
+        """The last time that a vehicle waited for a charger whose vehicle was still charging."""
         self._start_s = site.start_s
         self._period_s = site.power.period_s
         self._knows_needs = site.power.knows_departures
@@ -110,17 +121,17 @@ class SharedPower:
         per_kw = site.power.demand_charge_per_kw
         self._demand_meter = DemandMeter(site, per_kw) if per_kw and self._looks_ahead else None
         self._released_wh = 0.0
-        """What the vehicles have taken that no longer need energy."""
+        """Energy taken by the vehicles that no longer need energy."""
         self._plugs: dict[str, Plug] = {}
-        """Those that need energy, by point."""
+        """The vehicles that need energy, by point."""
         self._occupied = 0
-        """Points with a vehicle, full or not."""
+        """Number of points with a vehicle, full or not."""
         self._ordered: list[Plug] | None = None
         self._short: deque[Plug] = deque()
         self._past: list[Visit] = []
         self._problems: set[str] = set()
         self._due_s = inf
-        """Of the next decision."""
+        """Time of the next decision."""
         self._change_s = -inf
         """Until when ``_limits_w`` apply."""
         self._limits_w: tuple[float, ...] = ()
@@ -136,7 +147,9 @@ class SharedPower:
         tie: str = "",
         phases: int | None = None,
     ) -> Plug:
-        """Let a vehicle take its share from now on. ``full`` is triggered when it has its energy."""
+        """Add a vehicle, which takes a share of the power from now on. ``full`` is triggered when the vehicle has its
+        energy.
+        """
         now_s = self._environment.now
         if point_id in self._plugs:  # its session was ended, which it hasn't noticed yet
             self._release(self._plugs[point_id])
@@ -180,7 +193,7 @@ class SharedPower:
             self._left_w[index] += plug.given_w * share
 
     def _hand_on(self, now_s: float) -> None:
-        """Give power that has become free to those that are short, in the order of arrival."""
+        """Give power that has become free to the vehicles that are short of power, in the order of arrival."""
         if not self._gives_all:
             self._decide_at(now_s)
         short = self._short
@@ -190,7 +203,7 @@ class SharedPower:
             short.popleft()
 
     def _top_up(self, plug: Plug, now_s: float) -> bool:
-        """Give a vehicle what is free; return whether it has all that it takes."""
+        """Give a vehicle the free power; return whether the vehicle now has all the power that it can take."""
         intake = plug.intake
         left_w = self._left_w
         max_w = max(plug.min_w, intake.takes_w(intake.charged_wh(now_s)))
@@ -252,7 +265,9 @@ class SharedPower:
         self._follow(plugs, cars, power_w, now_s, self._tick_from(due_s + _ROUNDING_S))
 
     def _with_forecasts(self, situation: Situation, plugs: list[Plug]) -> ModelSituation:
-        """Add what nodes don't know: the solar power, the demand charge, and whether vehicles wait for chargers."""
+        """Return the situation with facts that nodes don't know: solar power, the demand charge, and whether vehicles
+        queue.
+        """
         model = ModelSituation(*situation)
         model.surplus = self._surplus
         model.surplus_price = self._surplus_price
@@ -323,7 +338,7 @@ class SharedPower:
         return ceil((time_s + offset_s) / self._period_s) * self._period_s - offset_s
 
     def _take_limits(self, now_s: float) -> None:
-        """Make all the power of that time free."""
+        """Load the limits that apply at ``now_s``, and mark all their power as free."""
         if now_s >= self._change_s:
             steps = self._site.limits
             following = bisect_right(steps, now_s, key=_time_of)

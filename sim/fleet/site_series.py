@@ -16,7 +16,7 @@ from sim.wording import count, duration, numeral
 
 _DAY_S = 86_400
 _YEAR_DAYS = 364
-"""A file with so many whole days has a year: its time zone may cut off one."""
+"""Number of whole days from which a file counts as a year: the file's time zone may cut off one day."""
 
 
 class RunSeries(NamedTuple):
@@ -149,7 +149,10 @@ def _repeated(series: Series, until_s: float, time: Time, end_s: float, *, is_so
 
 
 def _like(day: date, days: list[date], *, by_weekday: bool) -> date:
-    """Return the one of some consecutive days that stands for a day: itself, one of its season, or the next in turn."""
+    """Return the day of the consecutive ``days`` whose values stand in for ``day``.
+
+    The result is ``day`` itself, a day of the same season, or the next day in rotation.
+    """
     if days[0] <= day <= days[-1]:
         return day
     if len(days) < _YEAR_DAYS:

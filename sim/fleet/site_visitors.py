@@ -19,7 +19,7 @@ class SiteVisitors:
 
     site: CitySite
     vehicles: range
-    """Their numbers in the fleet."""
+    """The visitors' vehicle numbers in the fleet."""
     rates: Sequence[Step]
     """Arrivals per second over the run."""
     classes: Sequence[VehicleClass]
@@ -59,7 +59,9 @@ def visitors_of(
 
 
 def warnings_of(scenario: Scenario, city: City) -> Iterator[str]:
-    """Yield what is valid, but probably a mistake in the demand: vehicles that fit no charger, or come at night."""
+    """Yield warnings about valid but probably mistaken demand, such as vehicles that fit no charger or come
+    at night.
+    """
     fleet = scenario.fleet
     places = [
         (spec.name, site.points, [kind for kind in fleet.classes if spec.is_visited_by(kind.name)])

@@ -34,28 +34,38 @@ _AHEAD_S = (30.0, 1_200.0)
 _OVERSTAY_SHARE = 0.2
 """Share of drivers who stay until the battery is full, whatever they have reserved."""
 _DODGING_SHARE = 0.3
-"""Where drivers stay idle, they also try to avoid the no-show fee: in that share of their reservations."""
+"""Share of reservations in which the driver tries to avoid the no-show fee. Applies only where drivers stay idle."""
 _NEARLY_FULL_PERCENT = (85, 98)
 _MIN_CURRENTS_A = (6, 6, 6, 6, 6, 6, 8)
 _SECOND_CAR_SHARE = 0.5
-"""At a station that loses the ids of refused transactions: share of visits with a card that charges at another connector."""
+"""Share of visits that use a card which is already charging at another connector.
+
+Applies only at a station that loses the ids of refused transactions.
+"""
 _RESISTED_STOP_S = 1_200.0
-"""How long a driver who has stopped by app stays away from a station that goes on charging, and waits at one
-that doesn't begin."""
+"""Time that a driver allows a station which is slow to stop or start.
+
+After a stop by app, the driver stays away this long from a station that goes on charging. The driver also waits this
+long at a station that doesn't begin to charge.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class StationDriver:
-    """A driver; one without a card uses the app."""
+    """A driver at a station. A driver without a card uses the app."""
 
     id: str
     card: str | None
     party_app: Callable[[str, PlugIn | Stop], Awaitable[RequestOutcome]] | None = None
-    """Of an outside party's customer, who can't reserve: starts or stops at a point through that party."""
+    """Callback that starts or stops at a point through an outside party. Set for the party's customers, who can't
+    reserve.
+    """
 
 
 class StationDrivers:
-    """The drivers of one station. At most one of them is at a connector, until the next one comes."""
+    """Simulates the drivers of one station. A connector has at most one driver at a time, until the next
+    driver comes.
+    """
 
     def __init__(
         self,
@@ -67,9 +77,9 @@ class StationDrivers:
         identities: SingleUseIdentities,
         rng: Random,
     ) -> None:
-        """Without a ``client`` all drivers have to use cards, and time passes as on the clock."""
+        """Set up the drivers. Without a ``client``, all drivers have to use cards, and time passes as on the clock."""
         self.visitors: dict[str, str] = {}
-        """Who was at the connector when a transaction began, by the station's key of it."""
+        """The driver who was at the connector when a transaction began, by the station's transaction key."""
         self._client = client
         self._scale = 1.0 if client is None else client.scale
         self._uses_api = client is not None and not settings.cards_only
@@ -172,7 +182,7 @@ class StationDrivers:
         return await self._end(connector, driver, outcome.body["id"] if outcome.kind == "ok" else None)
 
     def _describe(self, vehicle: Vehicle, connector: Connector, driver: StationDriver, energy_wh: int) -> None:
-        """Say what a vehicle wants and, where power is shared, how it takes it."""
+        """Set the energy that a vehicle wants and, where power is shared, the vehicle's phases and minimum current."""
         room_wh = vehicle.capacity_wh * (100 - vehicle.soc_percent) / 100
         vehicle.visit = Visit(driver.id, "station", min(energy_wh, room_wh))
         point_id = self._place.points[connector.id - 1].id
@@ -265,7 +275,9 @@ class StationDrivers:
     async def _ask(
         self, connector: Connector, f: str, action: Reserve | Cancel | PlugIn | Stop, value: Json
     ) -> RequestOutcome:
-        """Send a request, through one node after the other until it is decided."""
+        """Send a request, and retry through random nodes until the request is decided, ``_REQUEST_TRIES`` times at
+        most.
+        """
         client = self._client
         assert client is not None
         self._serial += 1

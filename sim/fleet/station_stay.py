@@ -14,13 +14,13 @@ _CONNECTOR = 1
 _LOOK_S = 10.0
 """How often a driver looks at a vehicle that may be full, or at a connector that is taken."""
 _DELIVERY_S = (1.0, 2.0, 4.0, 8.0)
-"""Pauses of a driver who has unplugged, until the station has reported that."""
+"""Pauses that a driver makes after unplugging, until the station has reported the end."""
 
 
 def wait_for_bay(driver: Driver, point_id: str) -> Generator[Event, Any, None]:
     """Wait while another car is plugged in without a charge, or is the next to plug in.
 
-    A start by app would charge that one at this driver's cost.
+    A start by app would charge the other car at this driver's cost.
     """
     if point_id not in driver.client.stations:
         return
@@ -36,7 +36,7 @@ def wait_for_bay(driver: Driver, point_id: str) -> Generator[Event, Any, None]:
 
 
 class StationStay:
-    """One stay, after the driver has started by app."""
+    """A vehicle's stay at a simulated station, after the driver has started by app."""
 
     def __init__(
         self, driver: Driver, point_id: str, battery: Battery, visit: Visit, phases: int | None = None
@@ -49,13 +49,16 @@ class StationStay:
         wanted_wh = max(1, self._wanted_wh)
         self._curve = _cut(battery, wanted_wh)
         self._vehicle = Vehicle(wanted_wh, 0, ceil(battery.max_power_w), phases=phases or 3, flows=[], visit=visit)
-        """Its battery is only the part that the driver wants filled, so it stops by itself."""
+        """The vehicle as the station sees it.
+
+        The battery is only the part that the driver wants filled, so charging stops by itself.
+        """
         self.full_s = inf
-        """When it had the energy."""
+        """Time at which the vehicle had the wanted energy."""
 
     @property
     def energy_wh(self) -> int:
-        """What the vehicle has taken."""
+        """Energy that the vehicle has taken."""
         return min(self._vehicle.charged_mj // MJ_PER_WH, self._wanted_wh)
 
     def run(
@@ -106,7 +109,7 @@ class StationStay:
 
 
 def _cut(battery: Battery, wanted_wh: int) -> Curve:
-    """Return the curve of a battery from its present state, as 0, to that with the wanted energy, as 1."""
+    """Return a battery's curve, rescaled so that 0 is the present state and 1 the state with the wanted energy."""
     span = wanted_wh / battery.capacity_wh
     before = [(at, share) for soc, share in battery.curve if (at := (soc - battery.soc) / span) < 1 - 1e-9]
     if len(before) in (0, len(battery.curve)):

@@ -1,4 +1,4 @@
-"""Where a plugged-in vehicle's power comes from: all of its point's, or a share of a site's."""
+"""Power supply of a plugged-in vehicle: the point's full power, or a share of a site's power."""
 
 from collections.abc import Generator
 from functools import partial
@@ -19,20 +19,25 @@ if TYPE_CHECKING:
     from sim.fleet.shared_power import SharedPower
 _ASK_S = 20.0
 _STARTING_ASK_S = 10.0
-"""While the node waits for others to lower their power."""
+"""Interval between requests for the limit while the node waits for other vehicles to lower their power."""
 _FULL_ASK_S = 60.0
-"""A vehicle that has its energy still has to acknowledge lower limits."""
+"""Interval between requests for the limit once the vehicle has its energy: lower limits must still be acknowledged."""
 
 
 class LimitFollower:
-    """The part of a charging point without a station that obeys its node. Its requests are not in the history."""
+    """Polls the node for a session's power limit and applies the limit, for a charging point without a station.
+
+    These requests are not in the history.
+    """
 
     def __init__(
         self, driver: Driver, session: Json, intake: Intake, reserved_w: float, full: Event, phase_share: float = 1.0
     ) -> None:
         self._driver = driver
         self._phase_share = phase_share
-        """A limit is a current on each phase, so a vehicle on fewer phases gets only this share of its watts."""
+        """Share of a limit's watts that the vehicle gets. A limit is a current on each phase, so fewer phases give
+        less.
+        """
         self._environment = driver.client.environment
         self._session = session
         self._intake = intake
@@ -44,7 +49,7 @@ class LimitFollower:
         self._environment.process(self._follow())
 
     def stop(self) -> None:
-        """End, because the vehicle is unplugged."""
+        """Stop following limits, because the vehicle is unplugged."""
         self._is_plugged = False
 
     def _follow(self) -> Generator[Event, Any, None]:
@@ -101,7 +106,7 @@ class LimitFollower:
 
 
 class Supply:
-    """Changes a vehicle's offer from now until ``unplug``."""
+    """Base of the supplies that vary the power offered to a vehicle, from now until ``unplug``."""
 
     def __init__(self, driver: Driver, full: Event | None) -> None:
         self._driver = driver
@@ -119,7 +124,7 @@ class Supply:
 
 
 class _ModelSupply(Supply):
-    """A share that the laboratory itself decides."""
+    """A supply whose share of the site's power is decided by the simulation itself (``SharedPower``)."""
 
     def __init__(
         self,
@@ -142,7 +147,7 @@ class _ModelSupply(Supply):
 
 
 class _NodeSupply(Supply):
-    """A share that the point's node decides. A vehicle that becomes full sends a reading at once."""
+    """A supply whose share is decided by the point's node. A vehicle that becomes full sends a reading at once."""
 
     def __init__(self, driver: Driver, session: Json, intake: Intake, reserved_w: float, phase_share: float) -> None:
         full = driver.client.environment.event()
@@ -154,7 +159,9 @@ class _NodeSupply(Supply):
 
 
 def stated_needs(driver: Driver, point_id: str, departure_ms: int, wanted_wh: int) -> dict[str, int]:
-    """Return what a driver tells the node when plugging in, as members of the command."""
+    """Return the departure and wanted energy that a driver tells the node when plugging in, as members of the
+    command.
+    """
     site = driver.client.city.power_site_of.get(point_id) if driver.client.has_nodes else None
     if site is None or site.power is None or not (site.definition and site.power.knows_departures):
         return {}

@@ -14,17 +14,18 @@ from sim.fleet.target import ALL_NODES
 _REFRESH_S = 60.0
 _PAGE = 100
 _FIRST_PROCESS = 10**12
-"""Beyond the process numbers of vehicles, which may have a request open at the same time."""
+"""First process number of tabs, beyond the numbers of vehicles, which may have a request open at the same time."""
 
 
 class Tab:
-    """Reads the reservations and sessions when it opens, after each of the driver's changes, and once a minute.
+    """Simulates a driver's open tab of the web client, which reads the lists of reservations and sessions.
 
-    It stays with one node while that responds. That is often not the vehicle's, which would remember what it has forwarded.
+    The tab reads on opening, after each of the driver's changes, and once a minute. The tab stays with one node while
+    the node responds. That node is often not the vehicle's node, which would remember the requests it has forwarded.
     """
 
     def __init__(self, plan: Plan, client: FleetClient, driver_id: str, node_ids: list[str]) -> None:
-        """``node_ids``: those that the driver may use."""
+        """Open the tab. ``node_ids`` are the nodes that the driver may use."""
         self._client = client
         self._driver_id = driver_id
         self._node_ids = node_ids
@@ -43,7 +44,7 @@ class Tab:
         self._wake()
 
     def show(self, point_ids: list[str]) -> None:
-        """Have these points on the map, and their events."""
+        """Show these points on the tab's map, and subscribe to their events."""
         self._map.close()
         if self._client.watch is not None:
             self._map.enter_context(self._client.watch(self._node_id, point_ids))

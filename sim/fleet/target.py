@@ -8,7 +8,7 @@ from nodes.requests.request import Request
 from nodes.responses.answer import Answer
 
 ALL_NODES = ""
-"""In place of the node of a request with ``ReadBookings``: the list of the whole network, as clients ask for it."""
+"""Placeholder for the node of a ``ReadBookings`` request: asks for the list of the whole network, as clients do."""
 
 
 class NotSentError(Exception):

@@ -17,7 +17,7 @@ from sim.wording import count
 
 
 def add_tariffs(city: City, scenario: Scenario, locate: Locate) -> None:
-    """Give each point its own tariff, else its site's, else the network's. Raises ``DocumentError``."""
+    """Set the tariff of each point: the point's own, else the site's, else the network's. Raises ``DocumentError``."""
     read = tariffs_of(scenario)
     network = scenario.network
     if read.problems:
@@ -54,7 +54,9 @@ def _kept_tariffs(path: str, file: Json, read: ScenarioTariffs) -> Iterator[str]
 
 
 def _adapt(entry: Json, read: ScenarioTariffs, scenario: Scenario) -> str | None:
-    """Give an entry the currency and the time zone of its tariff; return why it can't have that tariff."""
+    """Set a point entry's currency and time zone for its tariff. Return a problem if the tariff doesn't fit,
+    else None.
+    """
     currency = read.tariffs[entry["tariff"]].currency
     if (own := entry.get("currency", "BRL")) not in (currency, NO_CURRENCY):
         return f"is in {currency}, but the point {entry['id']} is in {own}; set network.currency: {own}"

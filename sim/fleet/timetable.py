@@ -42,15 +42,17 @@ _CLASS_NAMES = ("vehicle_type", "vehicle_class", "bus_type", "type", "model", "f
 """Names of a column that has the vehicles' classes, if its cells name a class of the scenario."""
 _DATE = re.compile(r"\d{4}([-/.])\d\d?\1\d\d?|\d\d?([-/.])\d\d?\2\d{2,4}|20\d\d[01]\d[0-3]\d")
 _IDLE_S = 4 * 86_400
-"""A run that begins or ends with so long a time without any duty gets a warning. A weekend and a holiday are shorter."""
+"""Time without any duty, at the start or the end of a run, that causes a warning. A weekend and a holiday are
+shorter.
+"""
 _CLOCK = re.compile(r"([0-4]?\d):([0-5]\d)(?::[0-5]\d)?(?: ?([AP])M)?", re.IGNORECASE)
-"""Timetables write 25:10 for ten past one on the next day."""
+"""Pattern of a time of day. Timetables write 25:10 for ten past one on the next day."""
 _DUTIES_MAX = 1_000_000
-"""In a run: 1,000 vehicles with three a day for a year."""
+"""Maximum number of duties in a run: 1,000 vehicles with three duties a day for a year."""
 _AMOUNT_MAX = 5_000
-"""Of a duty's kWh or km."""
+"""Maximum kWh or km of a duty."""
 _MARGIN_DAYS = 8
-"""Duties are made for this long after the run, so that each stay has the next one."""
+"""Number of days after the run for which duties are generated, so that each stay has a next duty."""
 
 
 class Duty(NamedTuple):
@@ -61,7 +63,7 @@ class Duty(NamedTuple):
     line: int
     energy_wh: float
     km: float
-    """Of a duty whose energy isn't given."""
+    """Distance of a duty whose energy isn't given."""
 
 
 def _are_weekdays(texts: Iterable[str]) -> bool:
@@ -102,7 +104,7 @@ class Timetable:
         ]
         self.duties: dict[str, list[Duty]] = {}
         self.classes: dict[str, VehicleClass] = {}
-        """Of the vehicles whose rows name one."""
+        """The class of each vehicle whose rows name a class."""
         self._at = "vehicle"
         """The column that was read last."""
         total = 0

@@ -22,13 +22,16 @@ _MS = 1000
 _WINDOW_TAKEN = "window-taken"
 _LATER_SHARE = 0.5
 _EARLIER_SHARE = 0.25
-"""Of the moves; the others extend."""
+"""Share of the moves that go to an earlier time. Moves that go neither later nor earlier extend the window."""
 _AGAIN_SHARE = 0.5
-"""Of the drivers who extend their charge, too."""
+"""Share of drivers who, after moving a reservation, also extend the running charge."""
 
 
 class Mover:
-    """Changes a window by up to its length. After a refusal, or without a response, the driver keeps to the old one."""
+    """Moves or extends a reserved window by up to the window's length.
+
+    After a refusal, or without a response, the driver keeps to the old window.
+    """
 
     def __init__(self, driver: Driver) -> None:
         plan = driver.plan
@@ -133,7 +136,7 @@ class Vehicle:
         yield from self._arrive_and_charge(reservation, wished_s, asker)
 
     def _asker(self) -> Asker | None:
-        """Return what asks for a site or a place in line; None: the driver asks for single points."""
+        """Return an ``Asker`` for a site or a place in line; None: the driver asks for single points."""
         if self._plan.asks_for == "point" or not (drawn := self._driver.any_point()):
             return None
         is_alone = drawn[0] not in self._client.city.site_ids
@@ -173,7 +176,7 @@ class Vehicle:
         return None
 
     def _candidates(self, start_s: float) -> Generator[Event, Any, list[str]]:
-        """Return the points to try, in order: those that a search shows as free, or else any popular one."""
+        """Return the points to try, in order: the points that a search shows as free, or else any popular point."""
         plan = self._plan
         city = self._client.city
         if plan.station is not None:
@@ -195,7 +198,9 @@ class Vehicle:
         return (yield from driver.request("reserve", request, value, patient=False))
 
     def _watch(self, point_id: str, wished_s: float) -> Generator[Event, Any, tuple[str, float] | None]:
-        """Wait until a vehicle leaves the point. Return it with the start to ask for; None: the patience ended first."""
+        """Wait until a vehicle leaves the point. Return the point and the start to ask for; None: patience ran out
+        first.
+        """
         client = self._client
         driver = self._driver
         freed = client.queue.watch(client.environment, point_id)

@@ -16,7 +16,7 @@ from sim.fleet.supply import stated_needs
 from sim.history import Json
 
 _DRIVE_M_PER_S = 6.4
-"""Of the straight line to another point: 30 km/h, on streets that are 1.3 times as long."""
+"""Speed along the straight line to another point: 30 km/h, on streets that are 1.3 times as long."""
 _SEARCH_INTERVAL_S = 300.0
 """How often drivers at the front of the queue search again: a no-show or a repair frees a point without a vehicle leaving it."""
 
@@ -50,7 +50,9 @@ class WalkIn:
         return (yield from self._wait_in_queue(until_s)) if driver.plan.queues and not driver.barred_by else None
 
     def _choose(self, free: list[str]) -> list[str]:
-        """Return the points to try, in order: at a site first those that give this vehicle most power, else by popularity."""
+        """Return the points to try, in order: at a site by the power they give this vehicle, elsewhere by
+        popularity.
+        """
         driver = self._driver
         city = self._driver.client.city
         alike = city.first_alike
