@@ -76,9 +76,10 @@ class AuditResult:
 def audit(run_dir: Path, on_line: OnLine = lambda _: None, *, only: str | None = None) -> AuditResult:
     """Check every promise over a run's folder: ``history.jsonl`` and ``nodes/*.db``.
 
-    ``on_line`` is called with every line of the history that is read; a run without nodes needs none.
-    ``only``: the one promise to check in a run with nodes.
-    Raises ``AuditError`` with file and line if one of them cannot be read.
+    ``on_line`` is called with every line of the history that is read; a run without nodes needs no lines. ``only``
+    selects a single promise to check in a run with nodes.
+
+    Raises ``AuditError`` with file and line if a file cannot be read.
     """
     if not has_nodes(run_dir / "history.jsonl"):
         notes = dict.fromkeys(CHECKS, _NO_NODES)

@@ -26,27 +26,30 @@ class AuditInput:
     history: History
     databases: dict[str, Database]
     stations: Stations | None = None
-    """What the charging stations measured; None: there were none."""
+    """The charging stations' own measurements; None: the run had no stations."""
     sites: list[Site] = field(default_factory=list)
-    """Those with a limit, and what flowed at them."""
+    """The sites that have a limit, with the power that flowed at each site."""
     companies: Companies | None = None
-    """None: there were none. Otherwise ``databases`` have the names of partners' drivers, in place of their contract ids."""
+    """The run's companies; None: the run had no companies.
+
+    With companies, ``databases`` have the names of partners' drivers in place of contract ids.
+    """
     raw_books: dict[str, Books] = field(default_factory=dict)
-    """By node, as they are stored."""
+    """Tariffs and bills by node, exactly as stored."""
     parties: Parties = field(default_factory=Parties)
     requests: list[Request] = field(init=False)
     callers: Callers = field(init=False)
     logs: dict[str, PointLog] = field(init=False)
-    """By point."""
+    """The replayed journal of each point, by point id."""
     reservations: dict[str, ReservationRow] = field(init=False)
     sessions: dict[str, SessionRow] = field(init=False)
     trips: dict[str, TripRow] = field(init=False)
     sessions_of: dict[str, list[SessionRow]] = field(init=False)
-    """By reservation."""
+    """The sessions of each reservation, by reservation id."""
     _logs_by_node: dict[str, list[PointLog]] = field(init=False)
     _acknowledged: dict[str, Operation] = field(init=False)
     _callers_of: dict[tuple[str, int], list[Request]] = field(default_factory=dict, init=False)
-    """Results of ``callers_of``, by the event's point and ``ver``: several checks need them."""
+    """Cached results of ``callers_of``, by the event's point and ``ver``: several checks need the results."""
 
     def __post_init__(self) -> None:
         self.requests = requests_of(self.history.operations, self.history.metadata.copied)
@@ -75,18 +78,18 @@ class AuditInput:
         return self._logs_by_node[database.node.id]
 
     def acknowledged(self, *functions: str) -> Iterator[Operation]:
-        """Yield the successful operations of these kinds, each with the id in its response."""
+        """Yield the successful operations of the given kinds. Each operation has the id in its response."""
         return (found for found in self.history.operations if found.f in functions and found.is_ok)
 
     @property
     def has_other_clients(self) -> bool:
-        """Whether the databases may have data of requests that the audit doesn't know: on deployed nodes, or of a lost
+        """Whether the databases may hold data of requests unknown to the audit: on deployed nodes, or from a lost
         worker.
         """
         return self.history.metadata.mode == "remote" or bool(self.history.metadata.lost_workers)
 
     def askers(self, *subjects: str) -> list[Operation]:
-        """Return the operations that created these reservations and sessions, as far as they were acknowledged."""
+        """Return the acknowledged operations that created the given reservations and sessions."""
         return [self._acknowledged[subject] for subject in subjects if subject in self._acknowledged]
 
     def callers_of(self, event: Event) -> list[Request]:

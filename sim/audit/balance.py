@@ -1,6 +1,6 @@
-"""Checks that a site's balance adds up, grid = building + chargers + battery - solar, and that its battery keeps its promises.
+"""Checks a site's energy balance, grid = building + chargers + battery - solar, and the promises of the site's battery.
 
-It works that out again from the site's records, in its own way, and compares it with the figures of the report.
+The balance is computed again from the site's records, independently, and compared with the figures of the report.
 """
 
 from bisect import bisect_left, bisect_right
@@ -24,7 +24,7 @@ _YEAR_S = 365 * 86_400
 
 
 class Terms(NamedTuple):
-    """What the audit needs of a scenario."""
+    """The scenario settings that the balance check needs."""
 
     start: datetime
     """The start of the run, in the site's time zone."""
@@ -59,7 +59,7 @@ class _Run:
         self.grid_w = [load + battery for load, battery in zip(self.without_battery_w, self.battery_w, strict=True)]
 
     def values(self, steps: Sequence[Sequence[float]] | None) -> list[float]:
-        """Return the value of a step function in each step of the run; 0 without one."""
+        """Return the value of a step function in each step of the run; 0 if ``steps`` is empty or None."""
         steps = steps or [(0.0, 0.0)]
         starts = [from_s for from_s, _ in steps]
         return [steps[max(0, bisect_right(starts, at_s) - 1)][1] for at_s in self.edges[:-1]]
@@ -88,7 +88,7 @@ class _Run:
         return list(accumulate(changes_w[:-1]))
 
     def energy_wh(self, powers_w: Sequence[float]) -> float:
-        """Return the energy of a power in each step."""
+        """Return the total energy, given the power in each step."""
         return fsum(watts * hours for watts, hours in zip(powers_w, self.hours, strict=True))
 
     def bill(self, grid_w: Sequence[float]) -> tuple[float, float]:
@@ -129,7 +129,10 @@ class _Run:
 
 
 def check_balance(records: Sequence[Json], terms: Terms, figures: Json) -> Iterator[str]:
-    """Yield what is wrong. ``records``: one site's of ``power.jsonl``; ``figures``: the site's in the report."""
+    """Yield a message for each error in a site's balance.
+
+    ``records`` are the site's records in ``power.jsonl``, and ``figures`` are the site's figures in the report.
+    """
     run = _Run(records, terms)
     risen_wh = 0.0
     if terms.battery is not None:
@@ -165,7 +168,7 @@ def check_balance(records: Sequence[Json], terms: Terms, figures: Json) -> Itera
 
 
 def _check_promises(run: _Run, balance: Json) -> Iterator[str]:
-    """Yield whether the battery has raised the bill without need, and the peaks that are stated wrongly."""
+    """Yield a message if the battery has raised the bill without need, and for each peak that is stated wrongly."""
     cost, peak_w = run.bill(run.grid_w)
     cost_without, peak_without_w = run.bill(run.without_battery_w)
     loads = zip(run.without_battery_w, run.values(run.site["connection"]), strict=True)

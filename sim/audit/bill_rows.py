@@ -27,9 +27,9 @@ class TariffRow(NamedTuple):
     name: str
     version: int
     definition: str | None
-    """JSON. None: it was deleted."""
+    """The tariff as JSON. None: the tariff was deleted."""
     groups: str
-    """JSON: pairs of a group and the version that its drivers pay by."""
+    """JSON pairs of a group and the tariff version that the group's drivers pay by."""
 
 
 class GroupRow(NamedTuple):
@@ -38,7 +38,7 @@ class GroupRow(NamedTuple):
     version: int
     name: str
     drivers: str | None
-    """JSON. None: it was deleted."""
+    """The group's drivers as JSON. None: the group was deleted."""
     created_ms: int
 
 
@@ -73,7 +73,7 @@ class BillRow(NamedTuple):
 
 
 class DueRow(NamedTuple):
-    """A session that waits for its next bill."""
+    """A session whose next bill is pending."""
 
     id: str
     due_ms: int
@@ -98,13 +98,15 @@ class PartnerBillRow(NamedTuple):
     dispute: str | None
     booking_id: str | None = None
     document: str | None = None
-    """Of a copy: the bill as JSON."""
+    """The bill as JSON. Set only in a home's copy."""
     cancels: str | None = None
-    """Of a credit's copy: the ``id`` of the copy that it cancels."""
+    """The ``id`` of the copy that this credit cancels. Set only in the copy of a credit."""
 
 
 class AuthorizationRow(NamedTuple):
-    """What a home has vouched for: a booking, or a card's check, which may have no point."""
+    """An authorization that a driver's home company has given: for a booking, or for a card check, which may have no
+    point.
+    """
 
     id: str
     contract_id: str
@@ -113,20 +115,20 @@ class AuthorizationRow(NamedTuple):
 
 
 class Books(NamedTuple):
-    """What a node's database has of tariffs and bills."""
+    """The tariffs and bills in a node's database."""
 
     tariffs: dict[str, TariffRow]
     groups: list[GroupRow]
-    """Older versions first."""
+    """The versions of driver groups, older versions first."""
     bills: list[BillRow] | None
-    """By number. None: the node is of a version that issues none."""
+    """Bills and credits, in order of number. None: the node's version issues no bills."""
     due: dict[str, DueRow]
     partner_bills: Sequence[PartnerBillRow] = ()
     authorizations: Sequence[AuthorizationRow] = ()
 
 
 def parsed(name: str, text: str | None) -> Any:
-    """Return a JSON column of the row with that name. Raises ``AuditError``."""
+    """Parse a JSON column. ``name`` identifies the row in the ``AuditError`` that invalid JSON raises."""
     try:
         return None if text is None else orjson.loads(text)
     except orjson.JSONDecodeError as error:
@@ -134,7 +136,10 @@ def parsed(name: str, text: str | None) -> Any:
 
 
 def read_operator_log(path: Path) -> dict[str, list[Json]] | None:
-    """Return the lines by type, without a truncated last one; None if there is no file. Raises ``AuditError``."""
+    """Return the lines of ``bills.jsonl`` by type, or None if there is no file.
+
+    A truncated last line is left out. Raises ``AuditError``.
+    """
     found: dict[str, list[Json]] = {"bill": [], "correction": [], "tariff": []}
     try:
         for line in map(orjson.loads, path.read_bytes().split(b"\n")[:-1]):

@@ -1,7 +1,7 @@
 """The audit's own calculator of tariffs, written from the rules in docs/reference/pricing_rules.md.
 
-Nodes make one period for each price. This one cuts a charge on a fixed grid, whether a price changes there or not, and down to
-single seconds where a tier of energy ends. It prices every slice on its own.
+Nodes make one period for each price. This calculator cuts a charge on a fixed grid, whether a price changes there or
+not, and down to single seconds where a tier of energy ends. Every slice is priced separately.
 """
 
 from bisect import bisect_right
@@ -18,7 +18,7 @@ Json = dict[str, Any]
 Interval = tuple[int, int]
 
 _GRID_S = 900
-"""Offsets of time zones, and so midnights and changes of the clocks, are multiples of it."""
+"""Spacing of the time grid. Offsets of time zones, and so midnights and clock changes, are multiples of the spacing."""
 _DAY_S = 86_400
 _DAYS = ("MONDAY", "TUESDAY", "WEDNESDAY", "THURSDAY", "FRIDAY", "SATURDAY", "SUNDAY")
 _DIGITS = {
@@ -38,7 +38,7 @@ def minor_digits(currency: str) -> int:
 
 
 class Usage(NamedTuple):
-    """What a driver has used. Times are milliseconds."""
+    """The time and energy that a driver has used, as input for pricing. Times are milliseconds."""
 
     start_ms: int
     end_ms: int
@@ -47,13 +47,13 @@ class Usage(NamedTuple):
     idle: Sequence[Interval] = ()
     paused: Sequence[Interval] = ()
     reserved: tuple[int, int, bool] | None = None
-    """From when, until when, and whether it expired."""
+    """The reserved time: start, end, and whether the reservation expired."""
     currents: Sequence[tuple[int, float]] = ()
     has_session: bool = True
 
 
 class Slice(NamedTuple):
-    """A time that is priced as at its beginning."""
+    """A time interval that is priced by the conditions at its beginning."""
 
     start_s: int
     duration_s: int
@@ -121,7 +121,7 @@ class Meter:
 
 
 def merged(intervals: Iterable[Interval]) -> list[Interval]:
-    """Return the same times as intervals that are sorted, not empty, and don't touch."""
+    """Return the union of the intervals, as sorted, non-empty intervals that don't touch."""
     found: list[Interval] = []
     for begin, end in sorted(each for each in intervals if each[0] < each[1]):
         if found and begin <= found[-1][1]:
@@ -132,12 +132,12 @@ def merged(intervals: Iterable[Interval]) -> list[Interval]:
 
 
 def overlap(intervals: Iterable[Interval], begin: int, end: int) -> int:
-    """Return how much of a time lies in intervals that don't overlap one another."""
+    """Return the length of the overlap between ``[begin, end)`` and the intervals, which must be disjoint."""
     return sum(max(0, min(end, last) - max(begin, first)) for first, last in intervals)
 
 
 class Calculator:
-    """Prices by one tariff, as nodes store it (OCPI 2.3.0 with ``idle``), in one time zone."""
+    """Computes prices under one tariff, in one time zone. The tariff is as nodes store it: OCPI 2.3.0 with ``idle``."""
 
     def __init__(self, tariff: Json, zone: str | None) -> None:
         self._tariff = tariff
@@ -153,7 +153,7 @@ class Calculator:
         return sorted({ceil(found[name]) for found, _ in self._elements for name in names if name in found})
 
     def slices(self, usage: Usage) -> Iterator[Slice]:
-        """Yield slices so short that no price changes within one."""
+        """Cut the usage into slices so short that no price changes within a slice."""
         if usage.reserved is not None:
             from_s = usage.reserved[0] // 1000
             until_s = usage.reserved[1] // 1000
@@ -242,7 +242,7 @@ class Calculator:
         return rounded(net * minor), rounded(gross * minor)
 
     def _facts(self, part: Slice, duration_s: int, energy_wh: int | Fraction) -> Json:
-        """Return what restrictions are compared with, by their names without ``min_`` and ``max_``."""
+        """Return the values that restrictions are compared with, by restriction name without ``min_`` and ``max_``."""
         local = datetime.fromtimestamp(part.start_s, self._zone)
         return {
             "time": local.hour * 3600 + local.minute * 60 + local.second,

@@ -1,4 +1,7 @@
-"""Reads ``companies.json``, and undoes what homes hide from their partners, so that most checks need not know of companies."""
+"""Reads ``companies.json``, and restores the driver names and keys that home companies hide from partners.
+
+Most checks therefore need not know of companies.
+"""
 
 import hmac
 import re
@@ -19,12 +22,12 @@ from sim.errors import AuditError
 FILE = "companies.json"
 _NOT_FOUND = 404
 _HIDDEN = re.compile(r"C[A-Z2-7]{19}@[a-z0-9-]+|^[0-9a-f]{32}(?=\n|$)")
-"""A contract's id, or the keyed hash of an idempotency key. A stored key is followed by its caller."""
+"""Pattern of a contract id, or of the keyed hash of an idempotency key. A stored key is followed by its caller."""
 
 
 @dataclass(frozen=True)
 class Companies:
-    """The members of the file."""
+    """The contents of ``companies.json``."""
 
     nodes: dict[str, str]
     """The company of each node."""
@@ -33,30 +36,36 @@ class Companies:
     keys: dict[str, str]
     """The driver of each idempotency key."""
     cards: dict[str, str]
-    """By card: the node at whose station it is shown."""
+    """The node at whose station each card is presented, by card."""
     contracts: dict[str, list[str]]
-    """Driver, partner and secret of each contract that any process has had. The databases lack those of erased drivers."""
+    """Driver, partner and secret of each contract that any process has had. Databases lack erased drivers'
+    contracts.
+    """
     drained_ms: dict[str, int]
-    """Each node's clock when the run stopped waiting for the exchange of bills. Empty: it didn't get that far."""
+    """Each node's clock when the run stopped waiting for the exchange of bills. Empty: the run didn't get that far."""
     liars: list[str] = field(default_factory=list)
     """The nodes of the companies that the scenario lets lie."""
     renamed: dict[str, dict[str, Any]] = field(default_factory=dict)
-    """By the id of a copy from a restored owner: ``sequence``, ``bill_id`` and ``credits`` in that owner's database."""
+    """The ``sequence``, ``bill_id`` and ``credits`` in a restored owner's database, by the id of the home's copy."""
     alerts: dict[str, list[list[str]]] = field(default_factory=dict)
-    """By node that served at ``drained_ms``: kind and subject of its alerts."""
+    """Kind and subject of the alerts of each node that was serving at ``drained_ms``."""
     stops: list[list[str]] = field(default_factory=list)
-    """A node, and ``fenced``, ``forked`` or ``not serving at the end``. Processes that had been replaced are left out."""
+    """Stopped nodes, each with ``fenced``, ``forked`` or ``not serving at the end``. Replaced processes are
+    left out.
+    """
     ends: list[tuple[str, str, int]] = field(default_factory=list)
-    """A node, the partner whose agreement it has ended, and its clock then."""
+    """Ended agreements: the node that ended the agreement, the partner, and the node's clock at the time."""
     search_liars: list[str] = field(default_factory=list)
-    """The nodes of the companies that the scenario lets falsify their replies to searches."""
+    """The nodes of the companies that falsify replies to searches in this scenario."""
 
     def revealed(self, value: Any) -> Any:
         """Return rows or JSON data with names in place of contract ids, and with the drivers' own idempotency keys."""
         return substituted(value, _HIDDEN, self._originals)
 
     def as_issued(self, copy: PartnerBillRow) -> PartnerBillRow:
-        """Return a copy with the place and the ids that it has in its owner's database, if a restore has changed them."""
+        """Return a bill's copy with the sequence number and ids from the owner's database, if a restore has changed
+        these.
+        """
         if (true := self.renamed.get(copy.id)) is None:
             return copy
         return copy._replace(sequence=true["sequence"], bill_id=true["bill_id"], credits=true["credits"])

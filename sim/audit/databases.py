@@ -217,7 +217,7 @@ class Database:
     reservations: dict[str, ReservationRow]
     sessions: dict[str, SessionRow]
     journal: list[Event]
-    """In order of ``ver``."""
+    """The node's events, in order of ``ver``."""
     answers: list[AnswerRow]
     trips: dict[str, TripRow] = field(default_factory=dict)
     """Trips that this node coordinates."""
@@ -233,7 +233,9 @@ class Database:
         return node_of(point_id) == self.node.id
 
     def own_events(self) -> Iterator[Event]:
-        """Yield the events of the node's own points; none if the first ones are missing, so that they can't be replayed."""
+        """Yield the events of the node's own points. Yields nothing if the first events are missing, which prevents a
+        replay.
+        """
         journal = self.journal if self.archive.first_ver == 1 else []
         return (event for event in journal if self.owns(event.point_id) and not event.is_of_trip)
 
@@ -307,7 +309,7 @@ def _books(path: Path, connection: sqlite3.Connection, tables: set[str]) -> Book
 
 
 def _journal(path: Path, connection: sqlite3.Connection, tables: set[str]) -> list[Event]:
-    """Return all events. One that is named after a table which the audit doesn't read, ``<table>.<verb>``, has no data."""
+    """Return all events. An event named ``<table>.<verb>`` after a table that the audit doesn't read has no data."""
     unread = tables - _READ_TABLES
     return [
         Event(row.ver, row.node, row.epoch, row.point_id, row.point_seq, row.type, row.at_ms, data={})
@@ -338,7 +340,7 @@ def _table(path: Path, connection: sqlite3.Connection, name: str, row_type: type
 
 
 def _storage_types(hint: Any) -> frozenset[type]:
-    """Return the types that SQLite may return for a member of that type."""
+    """Return the types that SQLite may return for a column with the type hint ``hint``."""
     plain = set(get_args(hint) or (hint,))
     if float in plain:
         plain.add(int)

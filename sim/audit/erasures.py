@@ -1,6 +1,7 @@
-"""Databases in which drivers have been erased. A pseudonym gets back the name that the run knows for one of its rows.
+"""Restores the names of erased drivers in a database, for the audit.
 
-One pseudonym stands for one name, so a row that went to the wrong driver is still found.
+A pseudonym is replaced by the name that the run knows for one of the pseudonym's rows. One pseudonym stands for one
+name, so a row that went to the wrong driver is still found.
 """
 
 import re
@@ -15,12 +16,12 @@ from sim.audit.history import History
 from sim.audit.stations import read_stations
 
 ERASED = "erased"
-"""What nodes write in place of free text about the driver."""
+"""Placeholder that nodes write in place of free text about an erased driver."""
 _PSEUDONYM = re.compile(r"erased-[0-9a-f]{12}|card:ERASED-[0-9A-F]{12}")
 
 
 def with_names(database: Database, history: History, folder: Path) -> Database:
-    """Return the database as it was before its erasures, as far as names go."""
+    """Return the database with the original names in place of erased drivers' pseudonyms."""
     bills = database.books.bills
     rows: list[Any] = [
         *database.reservations.values(),
@@ -41,7 +42,9 @@ def with_names(database: Database, history: History, folder: Path) -> Database:
 
 
 def substituted(whole: Any, pattern: re.Pattern[str], originals: Mapping[str, str]) -> Any:
-    """Return a database, rows or JSON data with the original of each match of the pattern, if it has one."""
+    """Return a database, rows or JSON data with each match of the pattern replaced by its entry in ``originals``, if
+    any.
+    """
 
     def named(value: Any) -> Any:
         if isinstance(value, str):

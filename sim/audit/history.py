@@ -33,7 +33,7 @@ TOLD: dict[str, dict[str, type]] = {
 
 @dataclass(slots=True)
 class Operation:
-    """One attempt of one process. Without a completion its outcome is unknown (``info``)."""
+    """One attempt of a request by one process. Without a completion the outcome is unknown (``info``)."""
 
     index: int
     """Line of the invocation."""
@@ -47,50 +47,58 @@ class Operation:
     key: str | None
     outcome: str = "info"
     end_index: int | None = None
-    """Line of the completion; None: it never completed."""
+    """Line of the completion; None: the operation never completed."""
     end_ns: int | None = None
     told: dict[str, Any] = field(default_factory=dict)
     error: str | None = None
     status: int | None = None
     witness: Witness | None = None
     flaw: str | None = None
-    """What an ``ok`` completion lacks."""
+    """Description of the member that an ``ok`` completion lacks, if any."""
     trip: str | None = None
     retry_after_s: Any = None
     """``Retry-After`` of the response, unchecked."""
     worker: int | None = None
-    """The worker of the load generator that sent it; None: the main process."""
+    """The load generator's worker that sent the request; None: the main process."""
     overlaps_until: int = 0
-    """The last invocation after its completion that may have come before it, by the uncertainty of workers' clocks."""
+    """Line of the last invocation that is recorded after the completion, but may really have come earlier.
+
+    The doubt comes from the uncertainty of workers' clocks.
+    """
 
     @property
     def latest_index(self) -> int | None:
-        """The line after which all invocations certainly followed its completion: with one clock, ``end_index``."""
+        """The line after which all invocations certainly followed the completion. With one clock, this is
+        ``end_index``.
+        """
         return self.overlaps_until or self.end_index
 
     @property
     def is_ok(self) -> bool:
-        """Whether it succeeded with a complete response."""
+        """Whether the operation succeeded with a complete response."""
         return self.outcome == "ok" and self.flaw is None
 
     @property
     def may_have_acted(self) -> bool:
-        """Whether it may have taken effect."""
+        """Whether the operation may have taken effect."""
         return self.outcome != "fail"
 
     @property
     def is_view(self) -> bool:
-        """Whether it read another node's point from the asked node's view."""
+        """Whether the operation read another node's point from the asked node's view."""
         return self.f == "read" and self.asked.get("what") == "view"
 
     @property
     def lets_node_choose(self) -> bool:
-        """Whether it asks for any point of a site, or would wait in line. No single point's state explains its refusal."""
+        """Whether the request is for any point of a site, or would wait in line.
+
+        No single point's state explains the refusal of such a request.
+        """
         return "site_id" in self.asked or "wait" in self.asked
 
     @property
     def subject(self) -> str | None:
-        """The reservation or session in the request; None if it was to create one."""
+        """Id of the reservation or session that the request names; None if the request was to create the booking."""
         found = self.asked.get("reservation_id") if self.f == "start" else self.asked.get("id")
         return found if isinstance(found, str) else None
 
@@ -103,7 +111,7 @@ _ASKED: dict[str, tuple[tuple[str, ...], ...]] = {
     "meter": (("id", "energy_wh"),),
     "stop": (("id",),),
 }
-"""Members that an invocation must have: one of these sets."""
+"""Members that an invocation must have, by operation. Any of the listed sets is enough."""
 _KINDS: dict[str, type] = {
     "driver_id": str,
     "start_ms": int,
@@ -120,13 +128,13 @@ _OF_NO_POINT = frozenset({"trip", "cancel_trip"})
 
 
 class Pairing:
-    """Pairs the lines of each process in order."""
+    """Pairs each process's invocations with their completions, in order."""
 
     def __init__(self, path: Path) -> None:
         self.operations: list[Operation] = []
-        """All but reads of views, in order of invocation."""
+        """All operations except reads of views, in order of invocation."""
         self.views: list[Operation] = []
-        """Reads of what a node believes of another node's point: no reads of the point."""
+        """Reads of a node's view of another node's point. These don't count as reads of the point."""
         self._path = path
         self._open: dict[int, Operation] = {}
         self._gone: set[int] = set()
@@ -240,7 +248,7 @@ class Pairing:
 
 
 def _is_right(name: str, value: Any) -> bool:
-    """Whether a member has the type that its name requires."""
+    """Whether a member's value has the type that the member's name requires."""
     if name.endswith(("_ms", "_wh", "_s")):
         return type(value) is int
     return isinstance(value, str) or not name.endswith("id")
@@ -253,7 +261,7 @@ def _point_in(asked: dict[str, Any]) -> str | None:
 
 
 def _flaw(operation: Operation) -> str | None:
-    """Return what a successful response lacks."""
+    """Return a description of the first required member that a successful response lacks, or None."""
     told = operation.told
     for name, kind in TOLD.get(operation.f, {}).items():
         if type(told.get(name)) is not kind:
@@ -309,10 +317,10 @@ def read_operations(path: Path, on_line: OnLine = lambda _: None) -> History:
 
 
 def _allow_for_workers(operations: list[Operation], metadata: RunMetadata) -> list[Operation]:
-    """Return the operations of a history that was merged from several clocks, with their ``overlaps_until``.
+    """Return the operations of a history that was merged from several clocks, with ``overlaps_until`` set.
 
-    Those of lost workers are left out, like the requests of any other client: their last ones are not in the history, and
-    may have undone the others.
+    Operations of lost workers are left out, like the requests of any other client. A lost worker's last requests are
+    not in the history, and may have undone the earlier requests.
     """
     if not metadata.uncertainty_ns:
         return operations

@@ -11,7 +11,7 @@ _READY_WITHIN_MS = 900_000
 
 
 class Pair(NamedTuple):
-    """An entry, and a point that it waits for."""
+    """A waiting entry paired with a point that the entry waits for."""
 
     point_id: str
     entry: EntryRow
@@ -22,13 +22,13 @@ class LineModel:
 
     def __init__(self) -> None:
         self.entries: dict[str, EntryRow] = {}
-        """The entries that wait, in the order of service: those of relocated reservations, then the others by age."""
+        """The waiting entries in order of service: entries for relocated reservations first, then the others by age."""
         self._points: dict[str, PointState] = {}
         self._restricted: dict[str, bool] = {}
         self._held: dict[str, dict[str, ReservationRow]] = defaultdict(dict)
-        """By driver: the reservations in force."""
+        """The reservations in force, by driver."""
         self._changed_ms: dict[str, int] = defaultdict(int)
-        """By driver: when one of their reservations or entries last changed."""
+        """Time of the last change to a driver's reservations or entries, by driver."""
 
     def apply(self, event: Event) -> None:
         """Apply a point's event."""
@@ -73,7 +73,7 @@ class LineModel:
         return max(self.time_of(pair.point_id), self._changed_ms[pair.entry.driver_id])
 
     def fitting_window(self, pair: Pair, at_ms: int) -> tuple[int, int] | None:
-        """Return the window that the entry's driver could reserve at the point at that time, if that is certain."""
+        """Return the window that the entry's driver could certainly reserve at the point at ``at_ms``, or None."""
         state = self._points[pair.point_id]
         entry = pair.entry
         assert state.point is not None

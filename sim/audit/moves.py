@@ -1,4 +1,4 @@
-"""Checks of moved reservations (P4) and of what one driver holds (P8) that need more than the model of one point."""
+"""Checks of moved reservations (P4) and of per-driver limits (P8), which need more than the model of one point."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterator
@@ -14,7 +14,7 @@ _BOOKED = ("reservation.reserved", "reservation.prepared", MOVED)
 
 
 def check_moves(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that each move has a request of its own that wasn't refused, and that a refused one released nothing."""
+    """Check that each move has a separate request that wasn't refused, and that a refused move released nothing."""
     for log in audit_input.logs.values():
         made: Counter[tuple[str, int]] = Counter()
         for event in log.events:
@@ -70,9 +70,10 @@ def _over_limits(database: Database, findings: Findings) -> Iterator[tuple[Event
 
 
 def _counted(event: Event, following: Event | None, others: list[ReservationRow]) -> list[ReservationRow] | None:
-    """Return which of the driver's other reservations count; None: no limit applies.
+    """Return the driver's other reservations that count towards the limits; None: no limit applies.
 
-    Against a charge without a reservation only running ones count, and one that a station reports is never refused.
+    Against a charge without a reservation, only running charges count. A charge that a station reports is never
+    refused.
     """
     if event.type != "reservation.reserved" or following is None or following.type != "session.started":
         return others

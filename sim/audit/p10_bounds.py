@@ -28,7 +28,7 @@ def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that every 429 and 503 has a ``Retry-After``. Histories of local runs don't contain it."""
+    """Check that every 429 and 503 has a ``Retry-After``. Histories of local runs don't contain the header."""
     for operation in (*audit_input.history.operations, *audit_input.history.views):
         if operation.status in _OVERLOADED:
             findings.checked += 1

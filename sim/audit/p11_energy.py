@@ -119,8 +119,9 @@ def _lacks_consent(audit_input: AuditInput, transaction: Transaction, row: Sessi
 
 
 def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
-    """Whether no driver pays because the node can't tell if the charge began before its driver called the start off: it
-    heard of the charge only afterwards, from a station whose clock is ahead.
+    """Whether no driver pays because the node can't tell if the charge began before the driver called the start off.
+
+    The node heard of the charge only afterwards, from a station whose clock is ahead.
     """
     began_ms = transaction.start_ms - transaction.clock_skew_ms
     starts = _called_off_starts(audit_input, transaction, row)
@@ -156,7 +157,7 @@ def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: Ses
 
 
 def _called_off_starts(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> list[SessionRow]:
-    """If no driver pays for a charge, return its driver's earlier starts at its point that no station had begun."""
+    """Return the driver's earlier starts at the charge's point that no station had begun. Empty if a driver pays."""
     if row.driver_id != f"card:{row.id_tag}":
         return []
     name_of = audit_input.parties.name_of
@@ -178,10 +179,11 @@ def sessions_by_transaction(audit_input: AuditInput) -> dict[Transaction, list[S
 def _matched(
     stations: Stations, sessions: list[SessionRow]
 ) -> tuple[dict[Transaction, list[SessionRow]], list[SessionRow]]:
-    """Return the sessions of each transaction, and those that have none.
+    """Return the sessions of each transaction, and the sessions that match no transaction.
 
-    They have the same id. If the station never heard it, they have the same register at the start. Among several such
-    transactions, all but one of which counted nothing, the time decides.
+    A session matches the transaction with the same id. If the station never heard the id, the meter's register at the
+    start must be the same. Among several such transactions, of which only one can have counted energy, the time
+    decides.
     """
     by_id = {(each.station, each.id): each for each in stations.transactions}
     by_register: dict[tuple[str, int | None], list[Transaction]] = defaultdict(list)
@@ -206,7 +208,7 @@ def _matched(
 def _check(
     audit_input: AuditInput, stations: Stations, transaction: Transaction, rows: list[SessionRow], findings: Findings
 ) -> None:
-    """Compare one transaction with its bills."""
+    """Compare a transaction with the sessions that bill the transaction."""
     counted_wh = transaction.energy_wh
     billed_wh = sum(_billed_wh(row) for row in rows)
     station = transaction.station
@@ -236,7 +238,7 @@ def _check(
 
 
 def _check_end(audit_input: AuditInput, transaction: Transaction, row: SessionRow, findings: Findings) -> None:
-    """Check that a session doesn't outlast its charge for long, nor the charge its session."""
+    """Check that a session and the station's charge end at about the same time: neither outlasts the other for long."""
     events = _events(audit_input, row)
     end = next((event for event in events if event.type in ("session.stopped", "session.recorded")), None)
     what = f"transaction {transaction.id} of station {transaction.station}"

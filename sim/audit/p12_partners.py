@@ -17,7 +17,7 @@ from sim.audit.verdicts import Findings
 from sim.databases import open_read_only
 
 Confined = dict[bytes, tuple[str, str, set[str]]]
-"""Words that only some companies may know: each with its kind, its driver if it has one, and the nodes of these companies."""
+"""Words that only some companies may know, each mapped to (kind, driver if any, nodes of these companies)."""
 _MARKS = re.compile(rb'"marks": ?\[([^]]*)')
 _WORD = re.compile(r"[\w@-]+")
 

@@ -33,7 +33,7 @@ _REPLY = b"reply"
 _TOKEN = re.compile(rb"token-for-([a-z0-9-]+)")
 _NEED = re.compile(rb'"(?:departure_ms|wanted_wh)": ?[0-9]')
 _EXCERPT_BYTES = 120
-"""Text that a violation quotes on each side of what was found."""
+"""Length of the text that a violation quotes on each side of a match."""
 
 
 @dataclass(slots=True)
@@ -46,7 +46,9 @@ class _Secret:
 
 
 class _Secrets:
-    """All secrets of a run, indexed by their longest word, so that the cost of a search doesn't depend on their number."""
+    """All secrets of a run, indexed by longest word, so that the cost of a search doesn't grow with the number of
+    secrets.
+    """
 
     def __init__(self, audit_input: AuditInput) -> None:
         self.kinds: set[str] = set()
@@ -153,7 +155,7 @@ def _check_credentials(audit_input: AuditInput, findings: Findings, received: Re
 def _check_confined(
     audit_input: AuditInput, findings: Findings, confined: Confined, node_id: str, where: str, text: bytes
 ) -> None:
-    """Search a text that a node has received from another, or stores, for what its company must not know."""
+    """Search a text that a node stores, or has received from another node, for words that the company must not know."""
     words = {word.rstrip(b".") for word in text.translate(_SPACES).split()} | marks_in(text)
     for word in sorted(words & confined.keys()):
         kind, driver, nodes = confined[word]
@@ -164,7 +166,7 @@ def _check_confined(
 
 
 _Routes = dict[bytes, dict[bytes, str]]
-"""For two points that were stops of one trip, in both orders: the driver of such a trip."""
+"""The driver of a trip, indexed by two points that were stops of the trip, in both orders."""
 
 
 def _routes(audit_input: AuditInput) -> _Routes:
@@ -180,14 +182,17 @@ def _routes(audit_input: AuditInput) -> _Routes:
 
 
 def _is_about_one_point(received: Received) -> bool:
-    """Whether it is an event, or a message of the public feed. Responses and messages between nodes may list many points."""
+    """Whether the received text is an event, or a message of the public feed.
+
+    Responses and messages between nodes may list many points.
+    """
     return received.channel in (b"live", b"replay") or received.source.startswith(b"pontos/")
 
 
 def _check_route(
     audit_input: AuditInput, findings: Findings, routes: _Routes, received: Received, words: list[bytes]
 ) -> None:
-    """Report an event that names two stops of a trip: it tells the route, even without the trip's id."""
+    """Report an event that names two stops of a trip, which reveals the route even without the trip's id."""
     points = sorted(routes.keys() & words)
     for one in points[:-1]:
         for other in points:

@@ -36,17 +36,19 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil
 
 _ROUNDING_W = 1.0
-"""Of each vehicle's power."""
+"""Rounding tolerance on each vehicle's power."""
 _ROUNDING_S = 0.005
-"""Stations count whole milliseconds, each by its own clock."""
+"""Rounding tolerance on times: stations count whole milliseconds, each by its own clock."""
 _VOLTAGE_TOLERANCE = 1.1
-"""A station that keeps its limit in amperes takes that much more at the highest permitted voltage (EN 50160)."""
+"""Factor by which a station that keeps its ampere limit takes more power at the highest permitted voltage (EN
+50160).
+"""
 _WITHHELD_S = 900.0
 _IDLE_CHECKS = {
     "withheld": ("power-withheld", 6, "was offered", "all obeyed"),
     "standstill": ("standstill", 11, "took", "the node had no alert"),
 }
-"""By the type of a line: the check, the amperes for which there has to be room, and words of its message."""
+"""Checks for idle vehicles, by type of line: the check's name, the amperes that must fit, and words for the message."""
 _USING_ALL_POWER = ("fair", "first_come", "earliest_deadline", "least_laxity", "equal_share")
 _DRAWS_SHOWN = 12
 _CONDUCTS = {"obeys": "obeys", "disobeys": "disobeys its profiles", "unmanaged": "has no profile yet"}
@@ -103,7 +105,9 @@ def check_site(site: Site, findings: Findings) -> None:
 
 
 def _could_talk(site: Site, at_s: float) -> bool:
-    """Whether the node has had the time to notice and to act, by that time."""
+    """Whether the node has been able to talk to all stations for ``NOTICE_S``, the time to notice and act, by
+    ``at_s``.
+    """
     return any(from_s + NOTICE_S <= at_s <= until_s for from_s, until_s in site.reachable)
 
 
@@ -131,7 +135,7 @@ def _is_handed_on(site: Site, overload: _Overload) -> bool:
 
 
 def _check_unmanaged(site: Site, findings: Findings) -> None:
-    """Joining a site must take no limit from a station, and give one to each that takes any."""
+    """Check that joining a site removes no limit from a station, and limits every station that takes profiles."""
     for draw in (each for each in site.draws if each.conduct == "unmanaged"):
         since = f"from {_when(site, draw.from_s)} on"
         if draw.first_w > draw.own_limit_a * draw.ampere_w + _ROUNDING_W:
@@ -166,8 +170,8 @@ def _moments(site: Site, end_s: float) -> Iterator[tuple[float, float, list[floa
 def _overloads(site: Site, end_s: float, findings: Findings) -> dict[str, list[_Overload]]:
     """Return the overloads by kind.
 
-    ``any``: all. ``avoidable``: a vehicle that obeys had more than its reserved share meanwhile, so the node could have lowered
-    the load. ``overload``: an avoidable one that remains without the stations that disobey.
+    ``any``: all overloads. ``avoidable``: a vehicle that obeys had more than its reserved share meanwhile, so the node
+    could have lowered the load. ``overload``: an avoidable overload that remains without the stations that disobey.
     """
     found: dict[str, list[_Overload]] = {"any": [], "avoidable": [], "overload": []}
     last: dict[tuple[str, int], _Overload] = {}
@@ -195,7 +199,9 @@ def _loads_w(draws: Sequence[Draw], at_s: float, fuses: int) -> list[float]:
 
 
 def _kinds(draws: Sequence[Draw], fuse: int, limit_w: float, from_s: float, until_s: float) -> Iterator[str]:
-    """Yield the kinds of an overload that begins a time span. Those that are judged by their length have to outlast it."""
+    """Yield the kinds of an overload at the start of a time span. Kinds judged by duration must last for the whole
+    span.
+    """
 
     def is_over(counted: Sequence[Draw], at_s: float) -> bool:
         return sum(draw.shares[fuse] * (draw.power_w(at_s) - _ROUNDING_W) for draw in counted) > limit_w
@@ -212,7 +218,9 @@ def _kinds(draws: Sequence[Draw], fuse: int, limit_w: float, from_s: float, unti
 
 
 def _evident_w(draw: Draw, at_s: float) -> float:
-    """Return a vehicle's power, less what a station can take beyond its limit without its readings showing that."""
+    """Return a vehicle's power, less the excess over the limit that a disobeying station's readings would not
+    reveal.
+    """
     power_w = draw.power_w(at_s) - _ROUNDING_W
     return max(0.0, power_w - draw.ampere_w) / _VOLTAGE_TOLERANCE if draw.conduct == "disobeys" else power_w
 
@@ -250,7 +258,7 @@ def _when(site: Site, at_s: float) -> str:
 
 
 def _check_withheld(site: Site, end_s: float, findings: Findings) -> None:
-    """Giving nobody power would overload nothing. So a vehicle must not wait at an idle site that has enough for it."""
+    """Check that no vehicle waits at an idle site with enough power: giving no power at all would never overload."""
     if site.definition.get("scheduler", "fair") not in _USING_ALL_POWER:
         return
     for kind, (check, least_a, what, although) in _IDLE_CHECKS.items():

@@ -12,12 +12,12 @@ from sim.audit.companies import Companies
 from sim.audit.verdicts import Findings
 
 _FEE_WH = 100
-"""A bill for no more is a fee. An authorization covers one charge and one fee."""
+"""Largest energy of a bill that counts as a fee. An authorization covers one charge and one fee."""
 _CLOCK_ERROR_MS = 3_600_000
-"""For that long after an authorization's end a charge may seem to begin."""
+"""Time after an authorization's end in which a charge may still seem to begin."""
 
 Untrue = dict[PartnerBillRow, BillRow | None]
-"""Copies, each with the liar's real bill of that id; None: it is invented."""
+"""Untrue copies of bills, each mapped to the liar's real bill with the same id; None: the copy is invented."""
 
 
 def untrue_copies(audit_input: AuditInput, companies: Companies) -> Untrue:
@@ -66,7 +66,11 @@ def _in_force(books: Books) -> list[PartnerBillRow]:
 
 
 def _has_spare_authorization(copy: PartnerBillRow, books: Books) -> bool:
-    """Whether the home owes nothing else for that session, and no more bills at that point than it has authorized."""
+    """Whether an unused authorization could explain an invented bill.
+
+    The home must owe nothing else for the bill's session, and no more bills at the bill's point than the home has
+    authorized.
+    """
     owed = [
         other
         for other in _in_force(books)

@@ -24,13 +24,13 @@ from sim.audit.p14_lies import Untrue, check_untrue_copies, untrue_copies
 from sim.audit.verdicts import Findings
 
 _ANYWHERE = "near"
-"""In place of a point, for a stop that names only a place."""
+"""Placeholder for the point of a stop that names only a place."""
 _CARD_CHECK_MS = 1_800_000
-"""For that long after a card's check its charge may begin."""
+"""Time after a card's check in which the card's charge may begin."""
 _IN_COPY = ("sequence", "month", "contract_id", "point_id", "credits", "currency", "incl_minor")
 
 _Problems = Iterator[tuple[str, str]]
-"""Checks that fail, and how."""
+"""Failed checks, as pairs of the check's name and a description."""
 
 
 def check_partners(audit_input: AuditInput, findings: Findings) -> None:
@@ -91,7 +91,7 @@ def _check_stops(audit_input: AuditInput, companies: Companies, findings: Findin
 
 
 def _excused_checks(rows: list[PartnerBillRow], untrue: Untrue) -> Iterator[str]:
-    """Yield the checks that a bill may fail because its owner has lied."""
+    """Yield the checks that a bill may fail because the issuing node has lied."""
     if any(row in untrue for row in rows):
         yield from ("copy-unexplained", "copy-differs")
     if any(row.contract_id == copy.contract_id for row in rows for copy in untrue):
@@ -144,7 +144,9 @@ def _wrong_rows(
 def _wrong_judgement(
     audit_input: AuditInput, bill: BillRow, wanted: set[tuple[str, str]], rows: list[PartnerBillRow]
 ) -> _Problems:
-    """The home accepts exactly the bills that its driver has caused. ``bill`` has the driver's name."""
+    """Check that the home accepts exactly the bills that the home's driver has caused. ``bill`` has the
+    driver's name.
+    """
     booking = audit_input.sessions.get(bill.session_id or "") or audit_input.reservations.get(bill.reservation_id or "")
     has_asked = (bill.driver_id, bill.point_id) in wanted or (bill.driver_id, _ANYWHERE) in wanted
     objection = next((row.dispute or "refused" for row in rows if row.is_refused or row.dispute), None)
@@ -156,7 +158,7 @@ def _wrong_judgement(
 
 
 def _wanted(audit_input: AuditInput) -> Iterator[tuple[str, str]]:
-    """Yield each driver with the points that they have asked for, or at which they have charged."""
+    """Yield a (driver, point) pair for each point that a driver has asked for or charged at."""
     for operation in audit_input.history.operations:
         driver_id = operation.asked.get("driver_id", "")
         if operation.f in ("reserve", "start"):

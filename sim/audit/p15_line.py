@@ -23,7 +23,7 @@ from sim.audit.violation_story import civil, span
 
 SERVED_WITHIN_MS = 5_000
 _RECOVERY_MS = 90_000
-"""After the last fault, from when a node counts as serving: see ``sim.audit.p8_leaks``."""
+"""Time after the last fault from which a node counts as serving: see ``sim.audit.p8_leaks``."""
 _BOOKED = ("reservation.reserved", "reservation.prepared", "reservation.moved")
 
 
@@ -51,7 +51,7 @@ def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_bookings(database: Database, findings: Findings) -> None:
-    """Check that an entry ends with the event of its one reservation, which so are in one transaction."""
+    """Check that a booked entry ends with the event of the entry's only reservation, so both are in one transaction."""
     made: dict[str, list[Event]] = defaultdict(list)
     for event in database.own_events():
         if (entry_id := event.data.get("entry_id")) is not None:
@@ -81,11 +81,11 @@ def _check_unused(audit_input: AuditInput, database: Database, findings: Finding
 
 
 class _Replay:
-    """Goes through one node's events, and the beginnings and ends of its entries.
+    """Replays one node's events together with the beginnings and ends of the node's waiting entries.
 
-    A point serves the line in the transaction that makes an entry fit. So an entry that fits after a change of the point, or when
-    it is made, can't wait at any node. One that comes to fit by time alone can wait while its node is down; that is judged
-    only where no fault is near.
+    A point serves the line in the transaction that makes an entry fit. So an entry that fits after a change of the
+    point, or on creation, must not wait at any node. An entry that comes to fit by time alone may wait while the node
+    is down, so this case is judged only where no fault is near.
     """
 
     def __init__(self, audit_input: AuditInput, database: Database, findings: Findings) -> None:
@@ -97,14 +97,14 @@ class _Replay:
         self._fits_since: dict[Pair, int] = {}
         self._ended_ms = metadata.clocks_ms.get(database.node.id) if metadata.ended else None
         self._calm_from_ms = metadata.civil_start_ms if metadata.mode == "virtual" else None
-        """From when the node certainly serves; None: that is unknown."""
+        """Time from which the node certainly serves; None: unknown."""
         if metadata.faults or database.node.epoch > 1:
             healed_ms = None if metadata.heal_ns is None else metadata.civil_ms(metadata.heal_ns)
             is_known = healed_ms is not None and database.node.id not in metadata.bent_clocks()
             self._calm_from_ms = (healed_ms or 0) + _RECOVERY_MS if is_known else None
 
     def run(self) -> None:
-        """Replay all."""
+        """Replay all events and entries."""
         events = list(self._database.own_events())
         changes = deque(sorted(self._changes()))
         for event, following in zip(events, [*events[1:], None], strict=False):
@@ -146,7 +146,10 @@ class _Replay:
             self._open(pair, event.at_ms)
 
     def _check_booking(self, event: Event) -> None:
-        """Check that no entry which is older than the booking, or than the entry that it is for, fits its time."""
+        """Check that no entry ahead of a booking fits the booked time.
+
+        An entry is ahead if it is older than the booking, or than the entry that the booking serves.
+        """
         data = event.data
         for pair in self._model.pairs_at(event.point_id):
             entry = pair.entry
@@ -165,7 +168,9 @@ class _Replay:
             self._fits_since[pair] = at_ms
 
     def _close(self, pairs: list[Pair], at_ms: int) -> None:
-        """Check that these entries haven't fitted these points for too long, now that either changes."""
+        """Check that no pair's entry has fitted the pair's point for too long. Called when the entry or the point
+        changes.
+        """
         for pair in pairs:
             self._findings.checked += 1
             since_ms = self._fits_since.pop(pair, None) or self._fitted_by_time(pair, at_ms)
@@ -176,7 +181,9 @@ class _Replay:
                 self._findings.violated("left-waiting", pair.point_id, message, rows=[pair.entry])
 
     def _fitted_by_time(self, pair: Pair, at_ms: int) -> int | None:
-        """Return a time just too long ago, if the entry has fitted since then while its node served."""
+        """Return a time just beyond the allowed wait, if the entry has fitted since then while the node served; else
+        None.
+        """
         last_ms = min(at_ms, pair.entry.wait_until_ms - 1)
         since_ms = last_ms - self._allowed_ms - 1
         if self._calm_from_ms is None or since_ms < max(self._calm_from_ms, self._model.unchanged_since(pair)):
@@ -186,7 +193,7 @@ class _Replay:
 
 
 def _is_reported_charge(event: Event, following: Event | None) -> bool:
-    """Whether a reservation is that of a charge which a station has reported. That is never undone."""
+    """Whether a reservation belongs to a charge that a station has reported. Such a charge is never undone."""
     if following is None or following.type != "session.started" or not following.is_of_station:
         return False
     return bool(following.data["reservation_id"] == event.data["reservation_id"])

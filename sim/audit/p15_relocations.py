@@ -13,7 +13,7 @@ from sim.audit.rows import EntryRow, Event, ReservationRow
 from sim.audit.verdicts import Findings
 
 _LEAD_MS = 3 * 86_400_000
-"""A failure relocates at once the reservations that begin within this time."""
+"""Lead time within which a reservation must begin for a failure to relocate the reservation at once."""
 
 
 def check_relocations(database: Database, findings: Findings) -> None:

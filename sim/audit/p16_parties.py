@@ -21,9 +21,9 @@ from sim.audit.rows import PassRow
 from sim.audit.verdicts import Findings
 
 _DECISION_MS = 60_000
-"""A node that has read a token just before it was blocked may make its pass this much later."""
+"""Longest delay between a token's blocking and a pass made by a node that had read the token just before."""
 _AT_ONCE_MS = 20
-"""A pass that is made this soon after a refusal is made from that refusal."""
+"""Time after a refusal within which a new pass counts as made from the refusal."""
 _STATES = {"locations": ("evses",), "sessions": ("status", "kwh")}
 """The members that are compared. A running session's cost grows without a change."""
 

@@ -54,7 +54,10 @@ def _check_journal(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _double_bookings(log: PointLog) -> int:
-    """Return how many events made reservations overlap. The same two overlap again when one starts or is extended."""
+    """Return how many events made reservations overlap.
+
+    A pair counts once, although the overlap shows again when either reservation starts or is extended.
+    """
     first_events: dict[frozenset[str], int] = {}
     for anomaly in log.anomalies:
         if anomaly.kind == "overlap":
@@ -83,10 +86,9 @@ def _check_reservations(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_sessions(audit_input: AuditInput, findings: Findings) -> None:
-    """Check the final tables: at most one active session, and none overlapped another or ran outside its
-    reservation.
+    """Check the final tables: at most one session is active, no sessions overlap, and none ran outside its reservation.
 
-    Those of charging stations have the station's times, and were perhaps reported hours later.
+    Sessions of charging stations are left out: these have the station's times, and were perhaps reported hours later.
     """
     of_drivers = (row for row in audit_input.sessions.values() if row.station_id is None)
     for point_id, sessions in _by_point(of_drivers).items():
@@ -128,7 +130,7 @@ class _Grant:
     free_from_ms: int
     """The earliest start of a window granted after this reservation's no-show."""
     releasable_index: float
-    """The line of the first request that may have released it; infinite: none."""
+    """The line of the first request that may have released the reservation; infinite if there is no such request."""
 
 
 def _check_acknowledged(audit_input: AuditInput, findings: Findings) -> None:

@@ -18,7 +18,7 @@ from sim.audit.verdicts import Findings
 from sim.audit.violation_story import members_text
 
 _SHOWN = 3
-"""Events shown with a violation."""
+"""Number of events shown with a violation."""
 
 
 def check_durability(audit_input: AuditInput, findings: Findings) -> None:
@@ -35,7 +35,7 @@ def check_durability(audit_input: AuditInput, findings: Findings) -> None:
 
 
 class _Kept:
-    """Looks up acknowledgements."""
+    """Checks that acknowledged operations are in the tables and in the journal."""
 
     def __init__(self, audit_input: AuditInput, findings: Findings) -> None:
         self._audit_input = audit_input
@@ -46,7 +46,7 @@ class _Kept:
                 self._about[subject] += events
 
     def check(self, operation: Operation) -> None:
-        """Look up one acknowledgement; what is missing was lost."""
+        """Look up one acknowledged operation in the database, and report missing data as lost."""
         if operation.flaw is not None:
             text = f"the request was acknowledged with an incomplete response: {operation.flaw}"
             self._lost("acknowledged-nothing", operation, text)
@@ -71,7 +71,7 @@ class _Kept:
         self._event(operation, "reservation.reserved", told["id"], **window)
 
     def moved(self, operation: Operation) -> None:
-        """Check that an event gave the reservation that end. It may have had it before the request."""
+        """Check that an event gave the reservation the acknowledged end. The event may be older than the request."""
         name = operation.told["id"]
         end_ms = operation.told["end_ms"]
         if all(event.data.get("end_ms") != end_ms for event in self._about[name]):
@@ -106,7 +106,7 @@ class _Kept:
         return self._event(operation, "session.started", told["id"], start_ms=told["started_ms"])
 
     def metered(self, operation: Operation) -> None:
-        """Check that the session has at least that energy, and the journal that reading."""
+        """Check that the session has at least the acknowledged energy, and that the journal has the reading."""
         name = operation.told["id"]
         energy_wh = operation.told["energy_wh"]
         row = self._audit_input.sessions.get(name)
@@ -139,7 +139,7 @@ class _Kept:
             self._event(operation, "session.stopped", told["id"], energy_wh=told["energy_wh"], end_ms=told["ended_ms"])
 
     def _compare(self, check: str, operation: Operation, row: ReservationRow | SessionRow, *columns: str) -> None:
-        """Check that the row has the acknowledged values in these columns."""
+        """Check that the row has the acknowledged values in ``columns``."""
         acknowledged = operation.told | {"point_id": operation.point}
         differences = [
             f"{name} is {getattr(row, name)!r} and should be {acknowledged[name]!r}"
@@ -150,7 +150,7 @@ class _Kept:
             self._lost(check, operation, f"{row.id} differs from what was acknowledged: {', '.join(differences)}")
 
     def _event(self, operation: Operation, kind: str, subject: str, **members: int) -> None:
-        """Check that there is an event of that type with these members."""
+        """Check that the journal has an event of type ``kind`` about ``subject``, with the given members."""
         for event in self._about[subject]:
             if event.type == kind and all(event.data[name] == value for name, value in members.items()):
                 return

@@ -10,9 +10,12 @@ from sim.audit.history import Operation
 from sim.audit.verdicts import Findings
 
 _WAITED_NS = 400_000_000
-"""An owner that reaches neither of a driver's directory nodes holds its response back for at least this long."""
+"""Minimum time for which an owner delays its response if neither of a driver's directory nodes is reachable."""
 _RETRIED_NS = 25_000_000_000
-"""Once it can reach one, it has told it within this time: its longest pause, and that of its circuit breaker."""
+"""Longest time that an owner needs to notify a reachable directory node.
+
+Covers the owner's longest pause and the pause of its circuit breaker.
+"""
 
 
 def check_lists(audit_input: AuditInput, findings: Findings) -> None:
@@ -37,7 +40,7 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _acknowledged(audit_input: AuditInput) -> Iterator[tuple[str, str, Operation]]:
-    """Yield the list and id of each booking, with the operation that made it."""
+    """Yield each acknowledged booking as the list's name, the booking's id, and the operation that made the booking."""
     for each in audit_input.acknowledged("reserve", "start", "trip"):
         if each.f == "trip":
             yield from (("reservations", stop.get("reservation_id"), each) for stop in each.told.get("stops", ()))

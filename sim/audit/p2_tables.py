@@ -1,4 +1,4 @@
-"""P2, continued: the journal is complete, and the tables are what its events lead to, row by row."""
+"""P2, continued: the journal is complete, and replaying the journal gives the tables, row by row."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Mapping
@@ -51,7 +51,7 @@ def _check_head(database: Database, findings: Findings) -> None:
 
 
 def _check_points(database: Database, findings: Findings) -> None:
-    """Check that every event is the next one of its point. P6 checks whose point it is."""
+    """Check that each point's events are numbered consecutively. P6 checks who owns the point."""
     last: dict[str, Event] = {}
     count: dict[str, int] = defaultdict(int)
     for event in database.journal:
@@ -85,7 +85,7 @@ def check_tables_agree(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_anomalies(audit_input: AuditInput, database: Database, findings: Findings) -> None:
-    """Report events about something that was never created, or twice: others must be missing."""
+    """Report events about something that was never created, or was created twice: other events must be missing."""
     for log in audit_input.logs_of(database):
         for anomaly in log.anomalies:
             if anomaly.kind in {"unknown", "twice"}:

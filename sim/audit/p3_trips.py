@@ -61,7 +61,7 @@ def stops_of(trip: TripRow) -> list[dict[str, Any]]:
 
 
 def _list_in(column: str) -> list[Any]:
-    """Return the JSON array in a column; an empty one if it is damaged."""
+    """Return the JSON array in a column, or an empty list if the column is damaged."""
     try:
         found = orjson.loads(column)
     except orjson.JSONDecodeError:
@@ -72,7 +72,8 @@ def _list_in(column: str) -> list[Any]:
 def _is_exported_whole(audit_input: AuditInput, trip_id: str, stops: list[ReservationRow]) -> bool:
     """Whether the exports of remote nodes must agree about a trip.
 
-    They need not if a node of the trip is no target. And they are made one after the other, while other clients go on.
+    The exports need not agree if a node of the trip is no target. Also, exports are made one after the other, while
+    other clients go on.
     """
     trip = audit_input.trips.get(trip_id)
     if any(name.partition(".")[0] not in audit_input.databases for name in (trip_id, *_named(trip))):
@@ -90,7 +91,7 @@ def _is_exported_whole(audit_input: AuditInput, trip_id: str, stops: list[Reserv
 
 
 def _check_trip(audit_input: AuditInput, trip_id: str, stops: list[ReservationRow], findings: Findings) -> None:
-    """Check that a stop was confirmed exactly if the decision names it."""
+    """Check that the confirmed stops are exactly the stops that the trip's decision names."""
     trip = audit_input.trips.get(trip_id)
     named = _named(trip)
     by_id = {row.id: row for row in stops}
@@ -128,7 +129,7 @@ def _named(trip: TripRow | None) -> list[str]:
 
 
 def _given_back(trip: TripRow | None) -> list[str]:
-    """Return the stops that were cancelled with the trip, according to its coordinator."""
+    """Return the stops that were cancelled with the trip, according to the trip's coordinator."""
     outcomes = [] if trip is None else _list_in(trip.outcomes)
     return [name for name, outcome in zip(_named(trip), outcomes, strict=False) if outcome == "CANCELED"]
 
@@ -152,9 +153,7 @@ def _askers(audit_input: AuditInput, trip: TripRow | None) -> list[Operation]:
 
 
 def _check_answer(audit_input: AuditInput, request: Request, operation: Operation, findings: Findings) -> None:
-    """Check that an acknowledged trip exists with these stops, as requested, and that a refused one was not
-    confirmed.
-    """
+    """Check that an acknowledged trip exists with the requested stops, and that a refused trip was not confirmed."""
     if operation.outcome == "ok":
         _check_acknowledged(audit_input, operation, findings)
     elif operation.outcome == "fail" and operation in request.decisions:

@@ -1,9 +1,10 @@
 """P4: requests with the same idempotency key have one effect and one response, at any node and also after a crash.
 
-The stored response is the one that was returned. A key makes at most one reservation, with the point, driver and end
-that were asked for, also if the response was lost; a refused request makes none. A reservation has one session, and
-neither changes after its end, except that one reading within a day completes the bill of a session that ended without
-one.
+The stored response equals the returned response. A key makes at most one reservation, with the requested point, driver
+and end, even if the response was lost. A refused request makes no reservation.
+
+A reservation has one session, and neither changes after its end. The exception is a session that ended without a
+reading: one reading within a day completes the bill.
 """
 
 from collections import defaultdict
@@ -45,12 +46,14 @@ def check_reused_keys(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _is_of_the_run(audit_input: AuditInput, key: str) -> bool:
-    """Whether a key is unique for sure. Other clients may use one at two nodes, or again after it has expired."""
+    """Whether a key is certainly unique. Other clients may use a key at two nodes, or again after the key has
+    expired.
+    """
     return not audit_input.has_other_clients or key in audit_input.callers.by_key
 
 
 def _owner(operation: Operation) -> str:
-    """Return the node that stores the key: each node has its own."""
+    """Return the node that stores an operation's key. Each node stores keys separately."""
     return (operation.point or "").partition(".")[0]
 
 
@@ -105,9 +108,7 @@ def check_kept_answers(audit_input: AuditInput, made: Mapping[str, list[Reservat
 
 
 def telling(request: Request) -> list[Operation]:
-    """Return the attempts that show how it happened: the first that may have taken effect, and the first refused
-    one.
-    """
+    """Return the attempts to show as evidence: the first that may have taken effect, and the first that was refused."""
     acted = [attempt for attempt in request.attempts if attempt.may_have_acted]
     refused = [attempt for attempt in request.attempts if attempt.outcome == "fail"]
     return acted[:1] + refused[:1]
@@ -116,7 +117,7 @@ def telling(request: Request) -> list[Operation]:
 def _check_kept(
     audit_input: AuditInput, database: Database, kept: AnswerRow, request: Request | None, findings: Findings
 ) -> None:
-    """Check that the cached response equals the vehicle's, and names a state that existed."""
+    """Check that the cached response equals the response that the vehicle got, and names a state that existed."""
     if request is None:
         return
     for decision in request.decisions[:1]:
@@ -144,8 +145,9 @@ def _check_missing(
 ) -> None:
     """Check that every effect with a key has a cached response, or else a retry would repeat the effect.
 
-    ``made`` has the first reservation of each key at the node's points, and ``decided`` the requests that made none there.
-    Responses expire, the oldest first. An older one that is still there shows that this one hasn't.
+    ``made`` has the first reservation of each key at the node's points, and ``decided`` the requests that made no
+    reservation there. Responses expire oldest first, so a response can't have expired while an older response is still
+    cached.
     """
     if not database.answers or database.node.id in audit_input.history.metadata.bent_clocks():
         return
@@ -203,7 +205,7 @@ def _differs(decision: Operation, kept: AnswerRow) -> str | None:
 
 
 def _says(kept: Any, told: Any) -> bool:
-    """Whether the cached value contains the one in the history, which has only some members of objects in lists."""
+    """Whether the cached value contains the history's value, which has only some members of objects in lists."""
     if not isinstance(kept, list) or not isinstance(told, list) or len(kept) != len(told):
         return bool(kept == told)
     pairs = zip(kept, told, strict=True)
@@ -240,7 +242,7 @@ def _made_under_keys(audit_input: AuditInput) -> dict[str, list[ReservationRow]]
 
 
 def _check_answers(request: Request, findings: Findings) -> None:
-    """Check that all responses under one key are the same."""
+    """Check that all responses under the same key are equal."""
     for decision in request.decisions[1:]:
         first = request.decisions[0]
         if _answer(decision) != _answer(first):
@@ -258,7 +260,7 @@ def _text(operation: Operation) -> str:
 
 
 def _check_made(audit_input: AuditInput, request: Request, made: list[ReservationRow], findings: Findings) -> None:
-    """Check that an acknowledged effect exists once, and that a refused one doesn't exist."""
+    """Check that an acknowledged effect exists once, and that a refused request had no effect."""
     first = request.attempts[0]
     acknowledged = next((decision for decision in request.decisions if decision.is_ok), None)
     if acknowledged is not None and first.f == "reserve":
@@ -319,7 +321,7 @@ def _check_keys(
 
 
 def _check_repeated_effects(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that nothing was released, stopped, metered or started after its end."""
+    """Check that no reservation or session was released, stopped, metered or started after having ended."""
     for log in audit_input.logs.values():
         for anomaly in log.anomalies:
             if anomaly.kind == "over":

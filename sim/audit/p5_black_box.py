@@ -24,13 +24,13 @@ class Group:
 
     point_id: str
     requests: list[Request] = field(default_factory=list)
-    """In order of their first attempt."""
+    """The group's requests, in order of first attempt."""
     made: dict[str, ReservationRow] = field(default_factory=dict)
-    """The reservations that they made according to the journal, by idempotency key."""
+    """The reservations that the requests made according to the journal, by idempotency key."""
     released: set[str] = field(default_factory=set)
     """Reservations that drivers cancelled, according to the journal."""
     changed: float = inf
-    """The line of the history before which only these requests can have changed these windows."""
+    """The line of the history before which only the group's requests can have changed the group's windows."""
 
     def limit(self, count: int) -> float:
         """Return the line before which at most ``count`` of these requests were made that may have taken effect."""
@@ -55,8 +55,10 @@ class _CausedEvents:
         self.log = log
         self.callers: dict[int, list[Request]] = {}
         self.since: dict[int, int] = {}
-        """By event, a line of the history before which it cannot have happened: it, or an earlier event, had not been
-        requested yet."""
+        """Earliest line of the history at which each event can have happened, by the event's ``seq``.
+
+        Before this line, the event or an earlier event had not been requested yet.
+        """
         self.of_reservation: dict[str, list[Event]] = defaultdict(list)
         line = -1
         for event in log.events:
@@ -151,7 +153,9 @@ def _group(
 
 
 def _take_row(audit_input: AuditInput, events: _CausedEvents, group: Group, row: ReservationRow) -> list[Request]:
-    """Add what the journal says about a reservation; return who may have requested it."""
+    """Add the journal's facts about a reservation to the group; return the requests that may have made the
+    reservation.
+    """
     kept = audit_input.reservations.get(row.id)
     key = None if kept is None else kept.idempotency_key
     makers: list[Request] = []
@@ -188,7 +192,7 @@ class Tried:
     kind: Kind
     start: int
     end: int | None
-    """None: it may have had no effect, or only after the searched part."""
+    """Line of the response. None: the call may have had no effect, or an effect only after the searched part."""
     start_ms: int = 0
     end_ms: int = 0
     reservation_id: str = ""
@@ -199,7 +203,7 @@ class Tried:
 
 
 def calls_of(group: Group, before: float) -> list[Tried]:
-    """Return the calls made before that line. Later responses count as missing."""
+    """Return the calls made before the line ``before``. Later responses count as missing."""
     calls: list[Tried] = []
     reserved: set[str] = set()
     for request in group.requests:
@@ -254,15 +258,18 @@ def _end(request: Request, before: float) -> int | None:
 
 
 _CALLS_MAX = 64
-"""Limit per group, because the search may take exponential time: the first requests that may have taken effect, and as many
-refusals, evenly chosen. A refusal changes nothing, so any of them may be left out."""
+"""Maximum number of calls searched per group, because the search may take exponential time.
+
+The search takes the first requests that may have taken effect, and as many refusals, evenly chosen. A refusal changes
+nothing, so any refusal may be left out.
+"""
 _STEPS_MAX = 5_000
-"""Steps per search, about a microsecond each. After that the result is unknown."""
+"""Maximum steps per search, about a microsecond each. Beyond the maximum, the result is unknown."""
 _STEPS_PER_REQUEST = 8
 """Steps of all searches per request of the run, so that the audit's time grows linearly."""
 _STEPS_LEAST = 50_000
 _SHOWN = 12
-"""Requests shown with a violation."""
+"""Number of requests shown with a violation."""
 
 
 def check_black_box(audit_input: AuditInput, findings: Findings) -> None:
@@ -323,7 +330,7 @@ def _note(searched: int, skipped: Counter[str]) -> str:
 
 
 def _with_masks(calls: list[Tried]) -> list[Call]:
-    """Return the calls for the search, each with the bits of those that it depends on."""
+    """Return the calls for the search, each with a bit mask of the calls that affect its outcome."""
     number = {tried.reservation_id: at for at, tried in enumerate(calls) if tried.kind is Kind.RESERVE}
     found = []
     for at, tried in enumerate(calls):

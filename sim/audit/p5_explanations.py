@@ -41,7 +41,7 @@ def decided_between(metadata: RunMetadata, request: Request, operation: Operatio
 
 
 def objection_by_the_clock(state: PointState, operation: Operation, decided: Span) -> str | None:
-    """Return why a refusal was wrong at that time. ``operation.error`` is one of ``TIMED``."""
+    """Return why a refusal was wrong at the time of the decision, or None. ``operation.error`` must be in ``TIMED``."""
     assert operation.error is not None
     return _REFUSALS[operation.error](state, operation, decided)
 
@@ -98,20 +98,20 @@ TIMED = frozenset(_REFUSALS)
 DESCRIBED = ("price_per_kwh_minor", "maintenance", "fault")
 """Fields that an operator changes."""
 _SHOWN = 3
-"""Windows shown with a violation."""
+"""Number of windows shown with a violation."""
 
 Objection = str | None
 """Why the state contradicts the response; None: it doesn't, or not certainly."""
 
 
 def objection_to_refusal(state: PointState, operation: Operation) -> Objection:
-    """Return why that state doesn't explain a refusal. ``operation.error`` is one of ``EXPLAINED``."""
+    """Return why ``state`` doesn't explain a refusal, or None. ``operation.error`` must be in ``EXPLAINED``."""
     assert operation.error is not None
     return _REFUSAL_CHECKS[operation.error](state, operation)
 
 
 def objection_to_read(state: PointState, operation: Operation) -> Objection:
-    """Return why that state doesn't explain the response to a read."""
+    """Return why ``state`` doesn't explain the response to a read, or None."""
     if (what := operation.asked.get("what")) in _READS:
         return _READS[what](state, operation)
     session_id = operation.told.get("session_id")
@@ -151,7 +151,7 @@ def described(point: PointRow) -> dict[str, object]:
 
 
 def objection_to_grant(state: PointState, operation: Operation) -> Objection:
-    """Return why a reservation or session couldn't be granted in that state (the one before it)."""
+    """Return why a reservation or session couldn't be granted in ``state``, the state before the grant, or None."""
     if state.out_of_service:
         return "the point was out of service"
     told = operation.told
@@ -201,7 +201,9 @@ def _point_unavailable(state: PointState, operation: Operation) -> Objection:
 
 
 def _point_occupied(state: PointState, operation: Operation) -> Objection:
-    """Check that another reservation holds a window, before the caller's own if there is one."""
+    """Check that another reservation holds a window. If the caller has a reservation, the other window must
+    be earlier.
+    """
     mine = state.reservations.get(operation.subject or "")
     for window in state.in_force:
         if mine is None or (window.reservation_id != mine.id and window.start_ms < mine.start_ms):
@@ -266,7 +268,9 @@ def _window_too_long(state: PointState, operation: Operation) -> Objection:
 
 
 def _driver_limit(state: PointState, operation: Operation) -> Objection:
-    """A point's version doesn't tell what the driver held at other points."""
+    """Check only that the terms had such a limit: a point's version doesn't tell what the driver held at
+    other points.
+    """
     limit = state.max_reservations if operation.error == "too-many-reservations" else state.max_reserved_ms
     return None if limit else "the point's terms had no such limit"
 
@@ -365,10 +369,10 @@ def is_made_by(event: Event, operation: Operation) -> bool:
 def objection_to_repeat(
     audit_input: AuditInput, log: PointLog, state: PointState, operation: Operation, request: Request
 ) -> str | None:
-    """Return why an acknowledged operation without an event of its own cannot have found its work done.
+    """Return why an acknowledged operation without an event of its own cannot have found its work already done.
 
-    The node may have done it (a session ends with its window), or another request. A reservation is never found
-    done.
+    The node may have done the work (a session ends with its window), or another request. A reservation is never found
+    already made.
     """
     if operation.f == "reserve":
         return "that version did not make the reservation"

@@ -76,7 +76,7 @@ def _made(audit_input: AuditInput) -> dict[str, list[Event]]:
 def _effects(
     audit_input: AuditInput, request: Request, made: list[Event]
 ) -> Iterator[tuple[Operation, Witness, Event]]:
-    """Yield each event that the request caused, and the state before it."""
+    """Yield each event that the request caused, as the operation, the version before the event, and the event."""
     first = request.attempts[0]
     for event in made:
         if first.f == "reserve" and not request.is_reuse:
@@ -116,7 +116,7 @@ def check_real_time(audit_input: AuditInput, log: PointLog, answers: Sequence[An
 
 
 def _check_answer(log: PointLog, answer: Answer, earliest: Answer | None, findings: Findings) -> None:
-    """Check that no request returned an older state than a response that came before its invocation."""
+    """Check that a request didn't return an older state than a response that came before the request was sent."""
     request = answer.request
     if earliest is None or request.first_index <= earliest.end_index:
         return
@@ -167,7 +167,9 @@ def check_authorization(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _effect(audit_input: AuditInput, request: Request) -> Event | None:
-    """Return the event that did what was requested, whoever requested it."""
+    """Return the event that ended the request's reservation or session on a driver's request, whoever sent
+    the request.
+    """
     first = request.attempts[0]
     log = audit_input.logs.get(first.point or "")
     kind = _ENDS.get(first.f)
@@ -267,7 +269,7 @@ class _Replay:
             self._applied += 1
 
     def _made(self, answer: Answer) -> bool:
-        """Whether the response's witness is the event that it is about."""
+        """Whether the response's witness names the event that the response describes."""
         event = self._log.by_witness.get(answer.witness)
         return event is not None and answer.operation.is_ok and is_made_by(event, answer.operation)
 

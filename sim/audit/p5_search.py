@@ -20,7 +20,7 @@ class Kind(Enum):
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """One call. Its number is its position in the sequence."""
+    """One call in the search. A call's number is its position in the sequence."""
 
     kind: Kind
     start: int
@@ -28,8 +28,11 @@ class Call:
     end: int | None
     """Time of the response; None: there was none, and the call may have had no effect."""
     mask: int
-    """Bits ``1 << number`` of other calls: for a cancellation, the one that made the reservation; else those that reserved an
-    overlapping window."""
+    """Bit mask (``1 << number``) of related calls.
+
+    For a cancellation, the mask has the call that made the reservation. Otherwise the mask has the calls that reserved
+    an overlapping window.
+    """
 
 
 def search(calls: Sequence[Call], steps_max: int) -> tuple[bool | None, int]:
@@ -89,7 +92,7 @@ class _Timeline:
         """Number of calls in the list that have a response."""
         self._count = count = len(calls)
         self._responses = [0 if call.end is None else count + number + 1 for number, call in enumerate(calls)]
-        """By call, the position of its response; 0 if there is none."""
+        """The position of each call's response; 0 for a call without a response."""
         times = [(call.start, number + 1) for number, call in enumerate(calls)]
         times += [(call.end, count + number + 1) for number, call in enumerate(calls) if call.end is not None]
         self._following = [0] * (2 * count + 1)
@@ -102,12 +105,12 @@ class _Timeline:
         self._preceding[0] = last
 
     def first(self) -> int | None:
-        """Return the first call; None if a response comes before it, or nothing is left."""
+        """Return the first call; None if a response comes earlier, or nothing is left."""
         position = self._following[0]
         return position - 1 if 0 < position <= self._count else None
 
     def after(self, number: int) -> int | None:
-        """Return the call after that one; None if a response comes before it, or nothing is left."""
+        """Return the call after call ``number``; None if a response comes earlier, or nothing is left."""
         position = self._following[number + 1]
         return position - 1 if 0 < position <= self._count else None
 

@@ -58,7 +58,7 @@ def _foreign(database: Database, rows: Iterable[ReservationRow | SessionRow]) ->
 
 
 def _check_journal(database: Database, findings: Findings) -> None:
-    """Check that every event is of this node and about one of its points."""
+    """Check that every event in a journal is the node's own, and about a point of the node."""
     name = database.node.id
     findings.checked += len(database.journal)
     prefix = f"{name}."
@@ -84,7 +84,7 @@ def _check_kept(audit_input: AuditInput, database: Database, findings: Findings)
 
 
 def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings: Findings) -> None:
-    """Check that what another node acknowledged is at the owner. If it is nowhere, P2 reports it."""
+    """Check that a booking acknowledged by another node is stored at the owner. P2 reports bookings stored nowhere."""
     subject = operation.told["id"]
     owner = audit_input.databases[owner_of(operation)]
     if subject in owner.reservations or subject in owner.sessions:
@@ -99,8 +99,9 @@ def _check_acknowledged(audit_input: AuditInput, operation: Operation, findings:
 
 
 def _check_views(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that every view has a version that existed, unless forged gossip or the old process of a moved node
-    explains it.
+    """Check that every view has a version that existed.
+
+    Versions that forged gossip or the old process of a moved node may explain are exempt.
     """
     faults = audit_input.history.metadata.faults
     forged = [fault.line for fault in faults if fault.kind == "gossip_forge"]
@@ -141,7 +142,7 @@ def _is_of_the_past(audit_input: AuditInput, view: Operation) -> bool:
 
 
 def _check_view(audit_input: AuditInput, view: Operation, findings: Findings) -> None:
-    """Check that a view has a version that its owner had on disk: nothing else is ever published."""
+    """Check that a view has a version that the point's owner had on disk: no other version is ever published."""
     owner = audit_input.databases[owner_of(view)]
     witness = view.witness
     assert witness is not None

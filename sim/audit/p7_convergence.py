@@ -92,7 +92,9 @@ def _objection(audit_input: AuditInput, view: Operation) -> str | None:
 
 
 def _owners_time_ms(audit_input: AuditInput, point_id: str, time_ns: int) -> float | None:
-    """Return what the clock of a point's owner showed at a moment, going by its response to the next read of that point."""
+    """Return the time on the owner's clock at ``time_ns``, estimated from the response to the next read of
+    the point.
+    """
     metadata = audit_input.history.metadata
     for read in audit_input.history.operations:
         is_later_read = read.time_ns >= time_ns and read.f == "read" and read.point == point_id
@@ -114,7 +116,7 @@ def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epo
 
 
 def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
-    """Whether the owner has changed any of its points a moment ago. Until a node has that change, all its views are stale."""
+    """Whether the owner has changed any point a moment ago. A node's views are all stale until the change arrives."""
     now_ms = _owners_time_ms(audit_input, view.point or "", view.time_ns)
     prefix = f"{owner_of(view)}."
     events = (event for log in audit_input.logs.values() if log.point_id.startswith(prefix) for event in log.events)
@@ -122,7 +124,7 @@ def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
 
 
 def _check_order(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that no view goes back within one process of its node."""
+    """Check that no view returns to an older version within one process of the viewing node."""
     ends = _process_ends(audit_input)
     by_view: dict[tuple[str, str], list[Operation]] = defaultdict(list)
     for view in audit_input.history.views:
@@ -138,7 +140,7 @@ def _check_order(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
-    """Return the lines in which each node's process ends: by a fault, or with the gauges that it reports at its end."""
+    """Return the lines at which each node's processes end, as shown by a fault or by a process's final gauges."""
     metadata = audit_input.history.metadata
     ending = ("crash", "move", "takeover")
     crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ending and fault.node]
@@ -149,12 +151,14 @@ def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
 
 
 class _ForgedGossip:
-    """Decides which views forged gossip may explain. Anti-entropy corrects them, so that they may go back."""
+    """Decides which views forged gossip may explain. Anti-entropy corrects such views, so their versions may
+    go back.
+    """
 
     def __init__(self, audit_input: AuditInput) -> None:
         metadata = audit_input.history.metadata
         self.count = 0
-        """Number of views that it may explain."""
+        """Number of views that forged gossip may explain."""
         self._audit_input = audit_input
         self._bent = metadata.bent_clocks()
         forged = [fault.line for fault in metadata.faults if fault.kind == "gossip_forge"]
@@ -167,7 +171,7 @@ class _ForgedGossip:
                     self._begun_ms.setdefault((name, event.epoch), event.at_ms)
 
     def may_explain(self, view: Operation) -> bool:
-        """Whether the owner may not have had that version yet when the view was read."""
+        """Whether the owner may not have had the view's version yet when the view was read."""
         if self._first_line is None or (view.end_index or 0) < self._first_line:
             return False
         if self._certainly_existed(view):
@@ -176,7 +180,7 @@ class _ForgedGossip:
         return True
 
     def _certainly_existed(self, view: Operation) -> bool:
-        """Whether the owner had written that version well before the view was read."""
+        """Whether the owner had written the view's version well before the view was read."""
         owner = owner_of(view)
         log = self._audit_input.logs.get(view.point or "")
         told_ms = self._audit_input.history.metadata.civil_ms(view.time_ns)

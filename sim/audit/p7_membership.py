@@ -14,7 +14,7 @@ from sim.audit.verdicts import Findings
 from sim.wording import times
 
 _ROUND_S = 11.0
-"""Time per other node in which all of them are pinged once (interval and jitter)."""
+"""Duration of a ping round per other node (interval and jitter). A round pings every other node once."""
 _ANSWER_S = 9.0
 """Longest duration of a ping, directly and through others."""
 _NODES_MAX = 15
@@ -44,7 +44,7 @@ def check_membership(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that every process of a node had its own epoch."""
+    """Check that every process of a node had a separate epoch."""
     lives: dict[str, dict[int, None]] = {}
     for gauge in audit_input.history.metadata.gauges:
         lives.setdefault(gauge.node, {})[gauge.line] = None
@@ -61,7 +61,7 @@ def _check_epochs(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_in_the_end(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that every live node lists every other one as alive, at its epoch."""
+    """Check that every live node lists every other live node as alive, at the current epoch."""
     metadata = audit_input.history.metadata
     told = metadata.members
     if not told:

@@ -16,7 +16,7 @@ from sim.audit.verdicts import Findings
 
 _METRES_PER_RADIAN = 6_371_008.8
 _EDGE = 0.999
-"""Points closer to the edge of the circle may be listed or not."""
+"""Share of the radius within which points must be listed. Points closer to the circle's edge may be listed or not."""
 _COMPANY_SHARE = 0.25
 """Share of a page that the points of the searching node's company get, however many points a competitor invents."""
 
@@ -84,7 +84,7 @@ def _last_lat(events: list[Event]) -> float | None:
 
 
 def _is_in(search: Operation, event: Event) -> bool:
-    """Whether a point in that state belongs into the result."""
+    """Whether a point, as ``event`` describes it, belongs in the search's result."""
     spec = event.data["spec"]
     lat, lon, radius_m = search.asked["circle"]
     place = spec["location"]

@@ -89,10 +89,12 @@ class _Lived:
         journal = database.journal
         self._times_ms = [event.at_ms for event in journal if event.epoch == journal[-1].epoch]
         self._latest_ms = max(self._times_ms, default=0)
-        """Answers for all reservations that aren't overdue, without a pass over the journal for each."""
+        """Time of the latest event. Settles all reservations that aren't overdue, without a pass over the journal for
+        each.
+        """
 
     def through(self, due_ms: int) -> bool:
-        """Whether the node wrote an event soon after that time, and one much later.
+        """Whether the node wrote an event soon after ``due_ms``, and another event much later.
 
         Both are needed, so that a clock that jumped over the time, or a late restart, proves nothing.
         """
@@ -194,7 +196,7 @@ def _check_undecided(audit_input: AuditInput, database: Database, until_ms: int,
 
 
 def _check_late(audit_input: AuditInput, database: Database, healed_ms: int, findings: Findings) -> None:
-    """Check that changes by time after the last fault were made when due, without a request that caused them."""
+    """Check that time-driven changes after the last fault were made when due, without waiting for a request."""
     for event in _after_healing(audit_input, database, healed_ms):
         due_ms = event.data.get("released_ms", event.data.get("end_ms"))
         if event.data.get("reason") not in _BY_TIME or due_ms is None:

@@ -72,7 +72,7 @@ def _wrong_with(row: SessionRow) -> Iterator[tuple[str, str]]:
 
 
 def _power_limit_wh(power_w: int, length_ms: int) -> int:
-    """Return the most energy that may be billed after that time."""
+    """Return the maximum energy that may be billed for ``length_ms`` at ``power_w``."""
     return _tolerated(power_w * length_ms) // _MS_PER_HOUR
 
 
@@ -81,7 +81,7 @@ def _tolerated(nominal: int) -> int:
 
 
 def _check_price(audit_input: AuditInput, row: SessionRow, findings: Findings) -> None:
-    """Check that a session has the price of its reservation."""
+    """Check that a session has the same price as the session's reservation."""
     held = audit_input.reservations.get(row.reservation_id)
     if held is None or price_of(held) == price_of(row) or (held.tariff_id and row.tariff_id):  # see ``_p9_tariffs``
         return
@@ -117,12 +117,12 @@ def _check_readings(audit_input: AuditInput, log: PointLog, findings: Findings) 
 
 
 class _Session(NamedTuple):
-    """What a journal says about a session so far."""
+    """The state of a session so far, while the journal's readings are checked."""
 
     started: Event
     last: Event
     until_ms: int
-    """Until when energy can have flowed by that event."""
+    """Time until which energy can have flowed, as of the event ``last``."""
 
 
 def _wrong_reading(
@@ -157,8 +157,10 @@ def _wrong_reading(
 
 
 def _is_reported(audit_input: AuditInput, event: Event) -> bool:
-    """Whether a request of the run reported the event's reading. Others may report those of sessions that it didn't
-    start, and anybody may at servers that it didn't start.
+    """Whether a request of the run reported the event's reading, or another client may have.
+
+    Other clients may report readings of sessions that the run didn't start, and any reading at servers that the run
+    didn't start.
     """
     name = event.data["session_id"]
     if audit_input.history.metadata.mode == "remote" or not audit_input.askers(name):
@@ -168,7 +170,10 @@ def _is_reported(audit_input: AuditInput, event: Event) -> bool:
 
 
 def _check_sum(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that the acknowledged costs add up to those in the tables, without those that a later reading completed."""
+    """Check that the acknowledged costs add up to the costs in the tables.
+
+    Costs that a later reading completed are left out.
+    """
     settled = {name: event for log in audit_input.logs.values() for name, event in log.settled.items()}
     told = {
         found.told["id"]: found

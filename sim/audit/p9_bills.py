@@ -45,19 +45,22 @@ _SAME_IN_CREDIT = ("session_id", "reservation_id", "point_id", "driver_id", "tar
 _NEGATED_IN_CREDIT = ("energy_wh", "excl_minor", "incl_minor")
 _UNCORRECTED: Json = {"energy_wh": None, "assigned_wh": 0, "driver_id": None, "refund_minor": 0, "is_free": False}
 _RECONNECT_MS = 900_000
-"""After its start, a node waits up to that long for stations before it issues the bills that are due."""
+"""Longest time that a node waits for stations after starting, before issuing the bills that are due."""
 _OVERDUE_MS = 90_000
 _DELAY_S = 5
-"""By how much two reports' delays may differ, and a node's clock from the true time, where it takes the times of arrival."""
+"""Tolerance for times that a node takes from the arrival of reports.
+
+Covers the difference between two reports' delays, and between the node's clock and the true time.
+"""
 _AT_ONCE_S = 60
 """How long a station may take to carry out a driver's stop."""
 
 Problems = Iterator[tuple[str, str]]
-"""Checks that fail, and how."""
+"""Failed checks, as pairs of the check's name and a description."""
 
 
 class _Due(NamedTuple):
-    """What a bill has to say."""
+    """The expected contents of a bill."""
 
     driver_id: str
     tariff_id: str | None
@@ -136,7 +139,9 @@ class _Node:
             )
 
     def _wrong_in_sequence(self, bill: BillRow, before: BillRow | None) -> Problems:
-        """Numbers have no gap; a credit mirrors a bill, and the next number replaces that bill."""
+        """Check that numbers have no gap, that a credit mirrors a bill, and that the next number replaces the credited
+        bill.
+        """
         number = 1 if before is None else before.number + 1
         if (bill.number, bill.id) != (number, f"{self._database.node.id}.b{number}"):
             yield "bill-gap", f"has the number {bill.number} instead of {number}"
@@ -155,7 +160,9 @@ class _Node:
         yield from _wrong_sums(bill)
 
     def _wrong_in_itself(self, bill: BillRow) -> Problems:
-        """Lines and taxes add up; the periods come to the same totals; only a full vehicle pays an idle fee."""
+        """Check that lines and taxes add up, that the periods give the same totals, and that only a full vehicle pays
+        for idling.
+        """
         yield from _wrong_sums(bill)
         periods = [_slice(each) for each in parsed(bill.id, bill.periods)]
         if (energy_wh := sum(each.energy_wh for each in periods)) != bill.energy_wh:
@@ -221,8 +228,10 @@ class _Node:
                 )
 
     def _check_unused(self, held: ReservationRow, bills: list[BillRow]) -> None:
-        """A no-show pays as expired; a cancellation after the start pays the time until then, or else as expired
-        if that is more.
+        """Check the bill of an unused reservation.
+
+        A no-show pays as expired. A cancellation after the start pays for the time until then, or as expired if the
+        amount is higher.
         """
         is_expired = held.reason == "no-show"
         from_ms = held.start_ms
@@ -255,7 +264,9 @@ class _Node:
         return state.was_unusable_since(held.start_ms)
 
     def _check_moves(self) -> None:
-        """A start that has passed moves only if a cancellation at that time would have been free."""
+        """Check that a start in the past was moved only if a cancellation at the time of the move would have
+        been free.
+        """
         for log in self._audit_input.logs_of(self._database) if self._books.tariffs else ():
             for event, before in new_starts(log.events):
                 held = self._database.reservations.get(event.data["reservation_id"])
@@ -346,7 +357,10 @@ class _Node:
             self._report(bill, iter(problems))
 
     def _check_corrections(self, asked: dict[str, Json]) -> None:
-        """Each bill has the corrections of the one before, and those of at most one request, which no other bill has."""
+        """Check that each bill has the corrections of the replaced bill, plus the corrections of at most one request.
+
+        No two bills may use the same request.
+        """
         for bill in (each for each in self._bills.values() if each.kind == "bill"):
             former = self._bills.get(bill.replaces or "")
             if ERASED in (bill.reason or ""):  # the reason is what tells its request

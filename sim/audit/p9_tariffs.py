@@ -1,4 +1,4 @@
-"""P9, continued: each booking has the version of its point's tariff that was in force, or that of its driver's group."""
+"""P9, continued: each booking has the tariff version that was in force for the point, or for the driver's group."""
 
 from collections.abc import Iterator
 
@@ -29,10 +29,13 @@ def check_tariffs(audit_input: AuditInput, published: list[Json], findings: Find
 
 
 def _wrong_bookings(books: Books, log: PointLog, findings: Findings, *, is_bent: bool) -> Iterator[tuple[Event, str]]:
-    """``is_bent``: whether the node's clock jumps, so that a group that was changed later may have an earlier time."""
+    """Yield the events that have the wrong tariff or time zone, each with a message.
+
+    ``is_bent`` says whether the node's clock jumps, so that a group that was changed later may have an earlier time.
+    """
     descriptions: list[Event] = []
     booked: dict[str, tuple[Event, Json, int]] = {}
-    """By reservation: its event, the point's settings that count for it, and their time."""
+    """The booking event, the point's settings that apply, and the time at which the settings apply, by reservation."""
     anew = {event.ver for event, _ in new_starts(log.events)}
     for event, following in zip(log.events, [*log.events[1:], None], strict=True):
         data = event.data

@@ -33,7 +33,7 @@ Json = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class Connection:
-    """The lines of one party about one node."""
+    """The lines of ``parties.jsonl`` about one party's connection to one node."""
 
     party: str
     node: str
@@ -43,7 +43,7 @@ class Connection:
         return f"{self.party} at {self.node}"
 
     def of(self, line_type: str, module: str | None = None) -> list[Json]:
-        """Return the lines of a type; of calls and pulls, those of a module."""
+        """Return the lines of a type. For calls and pulls, ``module`` selects the module."""
         return [line for line in self.lines if line["type"] == line_type and line.get("module") == module]
 
     def last_pull(self, module: str) -> dict[str, Json]:
@@ -61,9 +61,9 @@ class Parties:
 
     connections: list[Connection] = field(default_factory=list)
     drivers: dict[str, str] = field(default_factory=dict)
-    """By the uid of their token."""
+    """The parties' drivers, by the uid of the driver's token."""
     passes: dict[str, PassRow] = field(default_factory=dict)
-    """Of all nodes, by id."""
+    """The passes of all nodes, by id."""
 
     def name_of(self, driver_id: str) -> str:
         """Return the driver behind a pass; any other id as it is."""
@@ -86,7 +86,7 @@ class Parties:
 
 
 def read_parties(folder: Path, databases: dict[str, Database]) -> Parties:
-    """Read the file of a run's folder, if it has one. Raises ``AuditError``."""
+    """Read ``parties.jsonl`` from a run's folder, if the file exists. Raises ``AuditError``."""
     path = folder / FILE
     connections: dict[tuple[str, str], Connection] = {}
     try:

@@ -66,7 +66,7 @@ rules."""
 _OPEN_STEP_MS = 300_000
 """Least extension of a window without an end."""
 _CANCEL_ANYWAY_MS = 300_000
-"""For how long after it was made a reservation can be cancelled, whatever notice the terms require."""
+"""Time after a reservation is made in which cancelling is allowed, whatever notice the terms require."""
 
 
 @dataclass(slots=True)
@@ -87,7 +87,7 @@ class PointState:
     restored_ms: int = 0
     """When the point last was put into service again."""
     ready_ms: int = 0
-    """When its station last became ready for a car again."""
+    """When the point's station last became ready for a car again."""
 
     _no_show_ms: int = 0
     _late_stop_ms: int = 0
@@ -99,9 +99,11 @@ class PointState:
     """How far ahead a window may start."""
     max_reservations: int = 0
     max_reserved_ms: int = 0
-    """What one driver may hold at the node; 0: no limit."""
+    """Limit on the time that one driver may hold at the node, as ``max_reservations`` limits the number; 0:
+    no limit.
+    """
     outlasted_restart: set[str] = field(default_factory=set)
-    """Reservations that were moved after a restart, so that their epoch no longer shows it."""
+    """Reservations that were moved after a restart, so that the reservation's epoch no longer shows the restart."""
 
     @property
     def out_of_service(self) -> bool:
@@ -113,7 +115,9 @@ class PointState:
         return self.out_of_service or self.restored_ms > from_ms
 
     def was_unusable_since(self, from_ms: int) -> bool:
-        """Whether it has been out of service, or its station offline, unavailable or occupied."""
+        """Whether, since ``from_ms``, the point has been out of service, or the station offline, unavailable or
+        occupied.
+        """
         is_ready = self.point is not None and self.point.station_state is None
         return not is_ready or self.ready_ms > from_ms or self.was_out_since(from_ms)
 
@@ -166,7 +170,9 @@ class PointState:
         self.max_reserved_ms = int(terms.get("max_reserved_s", 0)) * 1000
 
     def overdue(self, now_ms: int) -> ReservationRow | None:
-        """Return a reservation in force that should have been released as a no-show. One in use may come before it."""
+        """Return a reservation in force that should have been released as a no-show. A reservation in use may come
+        first.
+        """
         in_order = (self.reservations[window.reservation_id] for window in self.in_force)
         for held in islice((held for held in in_order if held.status != "PENDING"), 2):
             if held.status == "RESERVED":
@@ -217,14 +223,14 @@ def _unknown(state: PointState, event: Event) -> list[Anomaly]:
 
 
 def _change(rows: dict[str, _Row], name: str, event: Event, **members: Any) -> _Row:
-    """Give a row these members and the event's version. Returns it as it was."""
+    """Update a row with ``members`` and the event's version. Return the row as it was before."""
     before = rows[name]
     rows[name] = before._replace(**members, epoch=event.epoch, seq=event.seq)
     return before
 
 
 def _clashes(state: PointState, event: Event, start_ms: int, end_ms: int, name: str) -> list[Anomaly]:
-    """Return an anomaly for every window in force that the new one overlaps."""
+    """Return an anomaly for every window in force that the new window overlaps."""
     return [
         Anomaly(
             "overlap",
@@ -448,7 +454,7 @@ def _attached(state: PointState, event: Event) -> list[Anomaly]:
 
 
 def _recorded(state: PointState, event: Event) -> list[Anomaly]:
-    """A station has charged without a window: the reservation is over, and blocks nothing."""
+    """Apply a charge that a station made without a window: the reservation is already over, and blocks nothing."""
     data = event.data
     made = session_row(event)
     found = (
@@ -604,7 +610,7 @@ _APPLY: dict[str, Callable[[PointState, Event], list[Anomaly]]] = {
 
 @dataclass(slots=True)
 class PointLog:
-    """The events of one point by ``(epoch, seq)``, and the result of replaying them."""
+    """A point's events, sorted by ``(epoch, seq)``, and the result of replaying the events."""
 
     point_id: str
     events: list[Event]
@@ -616,7 +622,7 @@ class PointLog:
     about: dict[str, list[Event]] = field(init=False)
     """Events by session, or by reservation if they are about no session."""
     settled: dict[str, Event] = field(init=False)
-    """By session: the reading after its end that completed its bill."""
+    """The reading after a session's end that completed the bill, by session."""
     _seqs: list[int] = field(init=False)
 
     def __post_init__(self) -> None:
@@ -633,10 +639,10 @@ class PointLog:
         self.anomalies += [Anomaly(*found) for found in retirement_faults(self.events)]
 
     def state_exists(self, witness: Witness) -> str | None:
-        """Return why no durable state ever had that witness; None if one had.
+        """Return why no durable state ever had ``witness``, or None if such a state existed.
 
-        A witness is the epoch of the responding process and the number of events. The last of these events is of
-        that epoch or an older one, and the next one of that epoch or a newer one.
+        A witness is the epoch of the responding process and the number of events. The last of these events must be from
+        the witness's epoch or an older epoch, and the next event from the witness's epoch or a newer epoch.
         """
         epoch, seq = witness
         following = bisect_right(self._seqs, seq)

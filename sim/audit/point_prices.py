@@ -1,4 +1,4 @@
-"""Checks what reservations and sessions of a point cost against the price that it had."""
+"""Checks the prices of a point's reservations and sessions against the point's price at the time."""
 
 from collections.abc import Iterator, Sequence
 from typing import Any
@@ -7,19 +7,20 @@ from sim.audit.rows import Event, ReservationRow, SessionRow
 
 _RESERVED = {"reservation.reserved", "reservation.prepared"}
 Price = tuple[int, str]
-"""Per kWh in the currency's minor unit, and the currency."""
+"""A price per kWh in the currency's minor unit, with the currency."""
 
 
 def price_of(row: ReservationRow | SessionRow) -> tuple[str | int, str]:
-    """Return what a booking pays by, its tariff or else its price per kWh, and the currency."""
+    """Return a booking's pricing basis (the tariff, or else the price per kWh) and the currency."""
     return row.tariff_id or row.price_per_kwh_minor, row.currency
 
 
 def wrong_prices(events: Sequence[Event]) -> Iterator[tuple[Event, str, tuple[str, ...]]]:
-    """Yield the events of a point with a price that isn't the point's, a text, and the reservations concerned.
+    """Yield each event whose price isn't the point's, with a message and the reservations concerned.
 
-    A reservation has the price of the time when it was made, or got a new start. A charge that a station reports later has that of its beginning,
-    and so has the reservation that was made with it. Bookings with a tariff are left to ``_p9_tariffs``.
+    A reservation has the price of the time when the reservation was made, or got a new start. A charge that a station
+    reports later has the price at the charge's beginning, and so has the reservation made with the charge. Bookings
+    with a tariff are left to ``p9_tariffs``.
     """
     prices: list[tuple[int, Price]] = []
     anew = {event.ver for event, _ in new_starts(events)}
@@ -36,7 +37,7 @@ def wrong_prices(events: Sequence[Event]) -> Iterator[tuple[Event, str, tuple[st
 
 
 def new_starts(events: Sequence[Event]) -> Iterator[tuple[Event, Event]]:
-    """Yield the moves that gave a reservation another start, each with the event that had set the old one."""
+    """Yield the moves that changed a reservation's start, each with the event that had set the old start."""
     last: dict[str, Event] = {}
     for event in events:
         if event.type in _RESERVED or event.type in ("reservation.moved", "session.started"):

@@ -72,7 +72,7 @@ _MALFORMED = frozenset(
 )
 """Refusals before the request reached a point. They aren't cached under the key."""
 IN_LINE = "in-line"
-"""What the history has in place of a problem type if a request has made a waiting entry."""
+"""Error code that the history has in place of a problem type if a request has made a waiting entry."""
 _UNDECIDED = PASSING | _MALFORMED
 
 
@@ -104,12 +104,12 @@ class Request:
 
     @property
     def first_index(self) -> int:
-        """The line of the first attempt: it had no effect before."""
+        """The line of the first attempt, before which the request had no effect."""
         return self.attempts[0].index
 
     @property
     def may_have_acted(self) -> bool:
-        """Whether it may have taken effect."""
+        """Whether the request may have taken effect."""
         return self.is_copied or any(attempt.may_have_acted for attempt in self.attempts)
 
 
@@ -156,7 +156,7 @@ class Callers:
         self._makers: dict[str, Request] = {}
         """The request that made each acknowledged reservation."""
         self._plug_ins: dict[tuple[str, str], list[Request]] = defaultdict(list)
-        """By point and driver."""
+        """Requests to start without naming a reservation, by point and driver."""
         for request in requests:
             first = request.attempts[0]
             if request.key is not None:
@@ -172,11 +172,11 @@ class Callers:
                     self._makers.setdefault(attempt.told["id"], request)
 
     def about(self, f: str, subject: str) -> list[Request]:
-        """Return the requests of that kind about a reservation or session."""
+        """Return the requests of kind ``f`` about a reservation or session."""
         return self._by_subject.get((f, subject), [])
 
     def starts_of(self, reservation_id: str, point_id: str, driver_id: str) -> list[Request]:
-        """Return the requests that may have started a session under that reservation."""
+        """Return the requests that may have started a session under a reservation."""
         return [*self.about("start", reservation_id), *self._plug_ins.get((point_id, driver_id), [])]
 
     def of(self, event: Event, reservation: ReservationRow | None) -> list[Request]:
@@ -226,7 +226,7 @@ class Callers:
         return []
 
     def _reading(self, event: Event, *functions: str) -> list[Request]:
-        """Return the requests of these kinds that reported the event's reading."""
+        """Return the requests of the given kinds that reported the event's reading."""
         found = [request for f in functions for request in self.about(f, event.data["session_id"])]
         return [request for request in found if request.attempts[0].asked.get("energy_wh") == reading_wh(event)]
 

@@ -1,4 +1,4 @@
-"""Checks that retiring a point ends all that is booked there, and that nothing else is ended for that reason."""
+"""Checks that retiring a point ends all bookings at the point, and that no other booking ends as ``point-retired``."""
 
 from collections.abc import Iterator
 

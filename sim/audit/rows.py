@@ -16,7 +16,7 @@ Witness = tuple[int, int]
 
 
 class NodeRow(NamedTuple):
-    """The node itself."""
+    """The row that describes the node itself."""
 
     id: str
     schema_version: int
@@ -42,7 +42,7 @@ class PointRow(NamedTuple):
     price_per_kwh_minor: int
     currency: str
     terms: str
-    """JSON."""
+    """The point's terms as JSON."""
     maintenance: bool
     fault: str | None
     file_digest: str | None
@@ -53,7 +53,7 @@ class PointRow(NamedTuple):
     seq: int
     time_zone: str | None = None
     station_state: str | None = None
-    """Not of the ``spec``: it has an event of its own."""
+    """State of the point's station. Not part of the ``spec``: the state has a separate event."""
     tariff_id: str | None = None
     retired_ms: int | None = None
     company: str | None = None
@@ -80,12 +80,15 @@ class ReservationRow(NamedTuple):
     epoch: int
     seq: int
     open_ended: bool | None = None
-    """None in the journal: an older version made it, or it is a trip's stop."""
+    """Whether the reservation has no stated end.
+
+    None in the journal if an older version made the reservation, or if the reservation is a trip's stop.
+    """
     tariff_id: str | None = None
-    """None: the price per kWh is all that it costs."""
+    """The version of the tariff that applies. None: the price per kWh is the only cost."""
     time_zone: str | None = None
     entry_id: str | None = None
-    """The waiting entry that it was booked for."""
+    """The waiting entry that the reservation was booked for."""
 
     @property
     def used_until_ms(self) -> int:
@@ -114,9 +117,9 @@ class SessionRow(NamedTuple):
     epoch: int
     seq: int
     implausible_wh: int | None = None
-    """What the meter reported beyond ``energy_wh``."""
+    """Energy that the meter reported beyond ``energy_wh``."""
     station_id: str | None = None
-    """This and the following: of a session at an OCPP station."""
+    """The OCPP station of the session, if any. This field begins the fields for sessions at stations."""
     transaction_id: str | None = None
     id_tag: str | None = None
     stop_reason: str | None = None
@@ -153,7 +156,7 @@ class TripRow(NamedTuple):
 
 
 class PassRow(NamedTuple):
-    """An outside party's consent to one charge. Its id is the driver of that session."""
+    """An outside party's consent to one charge. The pass's id serves as the session's driver id."""
 
     id: str
     uid: str
@@ -163,7 +166,7 @@ class PassRow(NamedTuple):
 
 
 class EntryRow(NamedTuple):
-    """A waiting entry. It has waited from after the journal's event ``first_ver`` until after ``last_ver``."""
+    """A waiting entry, which waited from after the journal's event ``first_ver`` until after ``last_ver``."""
 
     id: str
     driver_id: str
@@ -237,12 +240,12 @@ class Event(NamedTuple):
 
     @property
     def is_of_trip(self) -> bool:
-        """Whether it is a trip's event, not a point's."""
+        """Whether the event is about a trip, not a point."""
         return self.type.startswith("trip.")
 
     @property
     def is_of_station(self) -> bool:
-        """Whether a charging station reported it, so that nobody requested it."""
+        """Whether a charging station reported the event, so that no request caused the event."""
         match self.type:
             case "session.started" | "session.attached" | "session.recorded":
                 return self.data.get("station_id") is not None
@@ -285,7 +288,7 @@ def point_row(event: Event) -> PointRow:
 
 
 DRIVER_LIMITS = ("max_reservations", "max_reserved_s")
-"""The terms that limit what one driver holds."""
+"""Names of the terms that limit a single driver's reservations."""
 
 
 def canonical_terms(terms: object) -> str:

@@ -1,4 +1,4 @@
-"""The run's metadata in its history: how it was played, faults, memberships, gauges."""
+"""Reads a run's metadata from the history: mode and time scale, faults, memberships, gauges."""
 
 from dataclasses import dataclass, field
 from pathlib import Path
@@ -12,34 +12,34 @@ class Fault(NamedTuple):
     """The beginning or end of a fault."""
 
     line: int
-    """Its place in the history, from 0."""
+    """Index of the fault's line in the history, from 0."""
     time_ns: int
     kind: str
     node: str | None
     state: str | None = None
     """``broken``, ``mending`` or ``mended``."""
     cuts_only_broker: bool = False
-    """Whether it is a partition that leaves all links intact except some to or from the broker."""
+    """Whether the fault is a partition that leaves all links intact except some to or from the broker."""
 
 
 class Members(NamedTuple):
-    """The nodes that a node listed when it was asked."""
+    """One node's membership list at the time of a query."""
 
     time_ns: int
     node: str
     epoch: int
-    """Its own epoch."""
+    """The epoch of the listing node."""
     nodes: dict[str, tuple[str, int]]
     """State and epoch of each other node."""
 
 
 class LateView(NamedTuple):
-    """A view that did not agree with its owner in time after the last fault."""
+    """A view that did not agree with the point's owner in time after the last fault."""
 
     node: str
     point: str
     after_ms: int | None
-    """When it agreed; None: never."""
+    """Time until the view agreed; None: the view never agreed."""
     within_ms: int
 
 
@@ -47,7 +47,7 @@ class Gauge(NamedTuple):
     """The highest value of a limited quantity in one process of a node."""
 
     line: int
-    """Its place in the history, from 0."""
+    """Index of the gauge's line in the history, from 0."""
     node: str
     name: str
     value: float
@@ -56,7 +56,7 @@ class Gauge(NamedTuple):
 
 @dataclass(slots=True)
 class RunMetadata:
-    """How the run was played."""
+    """Settings, faults and final measurements of a run, collected from the history."""
 
     mode: str | None = None
     """``local``, ``remote``, ``virtual`` or ``model``; None: unknown."""
@@ -77,14 +77,14 @@ class RunMetadata:
     clocks_ms: dict[str, int] = field(default_factory=dict)
     """Each node's clock at the end, as far as known."""
     ended: bool = False
-    """Whether the run said that it had ended."""
+    """Whether the history has the record ``end``."""
     copied: dict[str, None] = field(default_factory=dict)
     """Keys of requests that the network duplicated. The response to the copy may have been lost."""
     uncertainty_ns: dict[int | None, int] = field(default_factory=dict)
-    """By worker of the load generator: how far its times may be from those of the main process."""
+    """Maximum difference between a load generator worker's times and the main process's times, by worker."""
     lost_workers: list[int] = field(default_factory=list)
     superseded_acts: list[tuple[int, str, str]] = field(default_factory=list)
-    """What processes did after a standby had taken their lock: time, node and words."""
+    """Actions of processes after a standby had taken over the lock: time, node and description."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
@@ -159,7 +159,9 @@ class RunMetadata:
 
 
 def has_nodes(path: Path) -> bool:
-    """Whether nodes answered the requests of a history. Says yes if it can't be read: its reader knows why."""
+    """Whether nodes answered the requests of a history. True for an unreadable history, whose reader reports
+    the error.
+    """
     return mode_of(path) not in ("model", "ocpp")
 
 

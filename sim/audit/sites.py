@@ -16,7 +16,7 @@ Json = dict[str, Any]
 
 FILE = "power.jsonl"
 NOTICE_S = 300.0
-"""Time in which a node has to react to a station that disobeys, and to a limit that it is told."""
+"""Time in which a node has to react to a disobeying station, and to a newly announced limit."""
 _PHASES = ("L1", "L2", "L3")
 _DAYS = ("mon", "tue", "wed", "thu", "fri", "sat", "sun")
 
@@ -26,7 +26,7 @@ class Fuse(NamedTuple):
 
     circuit: str | None
     phase: str | None
-    """None: all phases together."""
+    """The phase that the limit applies to. None: all phases together."""
     rated_w: float
 
 
@@ -41,18 +41,18 @@ class Draw(NamedTuple):
     conduct: str
     """``obeys``, ``disobeys``, or ``unmanaged`` until a profile is in force."""
     shares: dict[int, float]
-    """By the number of a fuse: its watts per watt of the vehicle."""
+    """Watts on each fuse per watt of the vehicle, by fuse number."""
     reserved_w: float
-    """What the vehicle may take without a grant."""
+    """Power that the vehicle may take without a grant."""
     ampere_w: float
-    """Its power at one ampere."""
+    """The vehicle's power at one ampere."""
     own_limit_a: float = inf
-    """What an installer's profile allowed before the station joined the site."""
+    """Current that an installer's profile allowed before the station joined the site."""
     takes_profiles: bool = False
-    """Whether its station is known to take some form of charging profile."""
+    """Whether the vehicle's station is known to take some form of charging profile."""
 
     def power_w(self, at_s: float) -> float:
-        """Return the power at a time within it."""
+        """Return the power at a time within the draw."""
         if self.first_w == self.last_w:
             return self.first_w
         return float(
@@ -70,7 +70,7 @@ class Site:
     start_s: float
     """The scenario's start, in seconds since 1970."""
     lines: dict[str, list[Json]]
-    """Its lines, by type."""
+    """The site's lines of ``power.jsonl``, by type."""
     fuses: list[Fuse] = field(init=False)
     points: dict[str, Json] = field(init=False)
     """Entries of the definition, by the id without the node."""
@@ -79,9 +79,9 @@ class Site:
     """Times in which the node could talk to all stations."""
     limit_changes_s: list[float] = field(init=False)
     _grid_limits: list[tuple[float, float, float]] = field(init=False)
-    """From when the stations are bound, until when, and the limit."""
+    """The grid operator's limits: the time from which the stations are bound, the end, and the limit."""
     _meter_values: list[tuple[float, float, float]] = field(init=False)
-    """From when and until when grants may rest on a value, and the value."""
+    """The site meter's values: start and end of the time in which grants may rest on a value, and the value."""
 
     def __post_init__(self) -> None:
         definition = self.definition
@@ -110,12 +110,12 @@ class Site:
 
     @property
     def voltage_v(self) -> float:
-        """Between a phase and neutral."""
+        """Voltage between a phase and neutral."""
         return float(self.definition.get("voltage_v", 230))
 
     @property
     def depends_on_clocks(self) -> bool:
-        """Whether its limit changes, so that grants have to end in time."""
+        """Whether the site's limit changes, so that grants have to end in time."""
         changing = ("schedule", "load", "solar", "meter")
         return any(self.definition.get(key) for key in changing) or bool(self.of("grid_limit"))
 
@@ -124,7 +124,7 @@ class Site:
         return list(self.points[_slug(point)].get("phases", _PHASES))
 
     def shares_of(self, point: str, pins: int | None = None) -> dict[int, float]:
-        """Return, by the number of a fuse, its watts per watt of a vehicle that draws on so many pins."""
+        """Return the watts on each fuse per watt of a vehicle that draws on ``pins`` pins, by fuse number."""
         parents = {each["name"]: each.get("parent") for each in self.definition.get("circuits", ())}
         path = [self.points[_slug(point)].get("circuit")]
         phases = self.phases_of(point)[:pins]
@@ -137,7 +137,7 @@ class Site:
         }
 
     def limits_w(self, at_s: float) -> list[float]:
-        """Return what the points may take through each fuse."""
+        """Return the power that the points may take through each fuse."""
         return [fuse.rated_w if fuse.circuit is not None else self._left_w(fuse, at_s) for fuse in self.fuses]
 
     def _draws(self, charge: Json) -> Iterator[Draw]:
@@ -174,7 +174,7 @@ class Site:
         return phase_w if phase is not None else min(inf if limit_w is None else float(limit_w), 3 * phase_w)
 
     def _left_w(self, fuse: Fuse, at_s: float) -> float:
-        """Return what is left of the grid connection after its lower limits and the building."""
+        """Return the grid connection's power that is left for the points, after lower limits and the building."""
         local = datetime.fromtimestamp(self.start_s + at_s, self._zone)
         minute = local.weekday() * 1_440 + local.hour * 60 + local.minute
         lower = [each for each in self.definition.get("schedule", ()) if _is_in_force(each, minute)]
@@ -198,7 +198,10 @@ class Site:
         return next((due_s for due_s, until_s in spans if due_s <= until_s), inf)
 
     def _lives_of_meter_values(self) -> Iterator[tuple[float, float, float]]:
-        """A value counts until its maximum age, or until the node has had the time to act on a later one."""
+        """Yield each meter value with its period of validity.
+
+        A value counts until its maximum age, or until the node has had the time to act on a later value.
+        """
         replaced_s = inf
         for line in reversed(self.of("meter")):
             stale_s = line["at_s"] + self.definition["meter"].get("max_age_s", 600)

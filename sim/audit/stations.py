@@ -1,4 +1,4 @@
-"""Reads ``stations.json``: what the charging stations of a run measured themselves, whatever they told their nodes."""
+"""Reads ``stations.json``: the charging stations' own measurements, regardless of their reports to the nodes."""
 
 from pathlib import Path
 from typing import Any, NamedTuple
@@ -12,37 +12,41 @@ FILE = "stations.json"
 
 
 class Transaction(NamedTuple):
-    """A transaction as it really was."""
+    """A transaction as the station really measured it."""
 
     station: str
     id: str
-    """The id that station and node use. In OCPP 1.6 the station doesn't know it if the response to its start was lost."""
+    """The id that station and node use. In OCPP 1.6 the station doesn't know the id if the start's response
+    was lost.
+    """
     point: str
     card: str
     visitor: str | None
     """The driver whose vehicle was plugged in."""
     start_ms: int
     start_wh: int
-    """The register of the meter."""
+    """The meter's register at the start."""
     end_ms: int | None
     end_wh: int | None
     reason: str | None
     is_forgotten: bool
-    """Whether the station lost its memory before it had reported everything."""
+    """Whether the station lost its memory before having reported everything."""
     is_start_zero: bool = False
     """Whether the firmware reported 0 in place of ``start_wh``."""
     stop: str = "sent"
-    """``withheld``: the firmware never sent it. ``uncertain``: it hung up after it, and a fault may have lost it; or only
-    a later reading without a transaction shows the end.
+    """Fate of the stop message: ``sent``, ``withheld`` or ``uncertain``.
+
+    ``withheld``: the firmware never sent the stop. ``uncertain``: the firmware hung up after sending the stop, and a
+    fault may have lost the message; or only a later reading without a transaction shows the end.
     """
     sampled_wh: int = 0
-    """In both cases, the energy that its other messages show."""
+    """Energy that the station's other messages show, if the stop is ``withheld`` or ``uncertain``."""
     free_at: Witness | None = None
     """Version of the point when the node had known for three minutes that the car was gone."""
     unasked_from: Witness | None = None
     """Version of the point at the beginning of the last ten minutes in which energy flowed, and the node asked for no stop."""
     stops_before: int = 0
-    """How often it had asked until then."""
+    """Number of times that the node had asked for a stop before ``unasked_from``."""
     connector: int | None = None
     is_confirmed: bool | None = None
     """Whether the node answered the message about its end. None: the file doesn't say."""
@@ -57,16 +61,18 @@ class Transaction(NamedTuple):
     behind_ms: int = 0
     """How much earlier than these times the station has reported the start: its clock was still to be set."""
     hidden_wh: int = 0
-    """What the vehicle took from the first sample to the last, if the register doesn't show that."""
+    """Energy that the vehicle took from the first sample to the last, if the register doesn't show the energy."""
 
     @property
     def energy_wh(self) -> int:
-        """What the meter counted."""
+        """Energy that the meter counted."""
         return 0 if self.end_wh is None else self.end_wh - self.start_wh
 
     @property
     def due_wh(self) -> tuple[int, ...]:
-        """What may be billed, in ascending order: what the meter counted or, without a stop, what the station reported."""
+        """The energies that may be billed, ascending: the meter's count or, without a stop, the station's reported
+        energy.
+        """
         without_stop = {"withheld": (self.sampled_wh,), "uncertain": (self.sampled_wh, self.energy_wh)}
         return without_stop.get(self.stop, (self.energy_wh,))
 
@@ -77,13 +83,16 @@ class Stations(NamedTuple):
     cards: dict[str, str]
     """Drivers by card, as the operator registered them."""
     undelivered: dict[str, int]
-    """Messages about transactions that a station could not deliver by the end of the run."""
+    """Number of messages about transactions that each station could not deliver by the end of the run."""
     transactions: list[Transaction]
     unwarned: tuple[tuple[str, str], ...] = ()
     """Station and text of unreadable messages and rejected reservations about which its node showed no warning."""
 
     def driver_of(self, transaction: Transaction) -> str | None:
-        """Return who has to pay: the card's driver. An app's identifier is the node's; its driver has plugged in."""
+        """Return the driver who has to pay: the card's driver, or else the driver who plugged in.
+
+        A start by app uses an identifier of the node's, which is no registered card.
+        """
         return self.cards.get(transaction.card, transaction.visitor)
 
 

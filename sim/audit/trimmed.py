@@ -9,7 +9,7 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.verdicts import Findings, PromiseResult
 
 NOT_CHECKED = "not checked against the journal of"
-"""Begins the note of a promise that was checked only in part."""
+"""Prefix of the note of a promise that was checked only in part."""
 _WITHOUT_REPLAY = {
     "P2": "ver-gap head-differs epoch-fell acknowledged-nothing reservation-lost cancel-lost session-lost "
     "session-differs stop-lost archive-incomplete archived-twice",
@@ -25,7 +25,7 @@ _REPLAYING = {"P1", "P3", "P4", *_WITHOUT_REPLAY}
 
 
 class TrimmedFindings(Findings):
-    """Leaves out what can't be judged at nodes whose first events are missing, and says so."""
+    """Findings that omit, with a note, the violations that can't be judged at nodes whose first events are missing."""
 
     def __init__(self, promise: str, audit_input: AuditInput) -> None:
         super().__init__(promise)
@@ -52,7 +52,10 @@ class TrimmedFindings(Findings):
 
 
 def check_archives(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that the archive has each removed row once. Of deployed nodes, the folder has what somebody has copied to it."""
+    """Check that the archive has each removed row exactly once.
+
+    For deployed nodes, the archive folder holds only the files that somebody has copied there.
+    """
     is_remote = audit_input.history.metadata.mode == "remote"
     for name, database in audit_input.databases.items():
         for text in database.archive.repeated:

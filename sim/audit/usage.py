@@ -1,4 +1,6 @@
-"""What a session has used, from its events alone: its curve, and when it was idle or paused (docs/reference/pricing_rules.md)."""
+"""Derives a session's usage from events alone: energy curve, idle and paused times
+(docs/reference/pricing_rules.md).
+"""
 
 from collections.abc import Iterator, Sequence
 from itertools import pairwise
@@ -15,12 +17,15 @@ _TRACKS = (
     ("cleared", "awaited", "parked"),
     ("timed", "skipped"),
 )
-"""States of the vehicle, of its site, of the station's link, of the bay and of its clock. Each lasts until the next of its track."""
+"""Independent groups of states: of the vehicle, the site, the station's link, the bay and the clock.
+
+Each state lasts until the next state of the same track.
+"""
 _SHORTEST_MS = 60_000
 _NOISE_WH = 20
 _STANDBY_W = 100
 _CHARGED_WH = 100
-"""A vehicle that has taken more than this was not asleep."""
+"""Energy above which a vehicle counts as having charged, and not as asleep."""
 _AC_MAX_W = 44_000
 _MS_PER_HOUR = 3_600_000
 
@@ -28,20 +33,20 @@ Curve = list[tuple[int, int]]
 
 
 class Stage(NamedTuple):
-    """A session after one of its events."""
+    """Snapshot of a session after an event."""
 
     event: Event
     row: SessionRow
     points: Curve
     states: list[tuple[int, str]]
     reserved_ms: int | None
-    """Since when its point was held for it."""
+    """Time from which the point was held for the session."""
     lag_ms: int = 0
-    """How far its station's clock is behind."""
+    """How far the station's clock is behind."""
 
     @property
     def bay(self) -> tuple[int, str]:
-        """Since when the bay has which state."""
+        """The bay's latest state, as the time at which the state began and the state's name."""
         return [(0, "cleared"), *(each for each in self.states if each[1] in _TRACKS[3])][-1]
 
     def usage(self) -> Usage:
@@ -65,7 +70,7 @@ class Stage(NamedTuple):
         return Usage(start_ms, end_ms, curve, idle, paused, reserved, currents)
 
     def until_last_reading(self) -> "Stage":
-        """Return it as a bill sees it: a charge that may still run doesn't pay for the wait."""
+        """Return the stage as a bill sees the session: a charge that may still run doesn't pay for the wait."""
         return self._replace(event=self.event._replace(at_ms=self.row.metered_ms or 0), lag_ms=0)
 
     def _end_ms(self) -> int:
@@ -89,7 +94,7 @@ class Stage(NamedTuple):
         return [(row.started_ms, 0), *sorted(by_time.items())]
 
     def _stops(self, curve: Curve, end_ms: int) -> tuple[list[Interval], list[Interval]]:
-        """Return when it was idle, and when paused."""
+        """Return the session's idle intervals and paused intervals."""
         row = self.row
         said_idle, said_paused, limited, offline = (
             self._times_of(state, end_ms) for state in ("idle", "paused", "limited", "offline")
@@ -118,7 +123,9 @@ class Stage(NamedTuple):
         return merged((max(from_ms, self.row.started_ms), min(until_ms, end_ms)) for from_ms, until_ms in times)
 
     def _quiet(self, curve: Curve, claimed: Sequence[Interval]) -> list[Interval]:
-        """Return the times, as far as they are within the session and its meter doesn't contradict them."""
+        """Return the parts of the ``claimed`` intervals that lie within the session and that the meter doesn't
+        contradict.
+        """
         times = merged((max(from_ms, curve[0][0]), min(until_ms, curve[-1][0])) for from_ms, until_ms in claimed)
         quiet: list[Interval] = []
         for time in times:
@@ -145,7 +152,7 @@ def _without(intervals: list[Interval], gaps: Sequence[Interval]) -> list[Interv
 
 
 def stages_of(log: PointLog, session_id: str) -> Iterator[Stage]:
-    """Yield a session as it was after each of its events."""
+    """Yield a snapshot of a session after each of the session's events."""
     state = PointState(log.point_id)
     reserved_ms = None
     lag_ms = 0

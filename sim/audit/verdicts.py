@@ -8,7 +8,10 @@ from sim.audit.history import Operation
 from sim.audit.rows import Event, Row
 
 VIOLATIONS_KEPT = 100
-"""Violations listed per promise; further ones are counted. A broken node makes one per request."""
+"""Maximum number of violations listed per promise.
+
+Further violations are only counted: a broken node makes one violation per request.
+"""
 
 
 class Verdict(StrEnum):
@@ -21,11 +24,11 @@ class Verdict(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """One broken promise, with the least evidence that shows it."""
+    """A violation of a promise, with the least evidence needed to show the violation."""
 
     promise: str
     check: str
-    """The check that found it, such as ``overlap-in-journal``."""
+    """Name of the check that found the violation, such as ``overlap-in-journal``."""
     point: str | None
     message: str
     operations: tuple[Operation, ...] = ()
@@ -47,9 +50,11 @@ class PromiseResult:
     violation_count: int = 0
     """Number of all violations; ``violations`` has the first ones."""
     note: str | None = None
-    """What was not checked, and why."""
+    """Explanation of what was not checked, and why."""
     double_bookings: int = 0
-    """Of P1: windows that were granted over another one. Each is several violations, as P1 has three sources."""
+    """Number of windows granted over another window (P1 only). Each causes several violations, as P1 has
+    three sources.
+    """
 
 
 class Findings:
@@ -74,7 +79,7 @@ class Findings:
         rows: Iterable[Row] = (),
         facts: Iterable[str] = (),
     ) -> None:
-        """Add a violation with the operations, events and rows that show it."""
+        """Add a violation, with operations, events and rows as evidence."""
         self.violation_count += 1
         if len(self.violations) < VIOLATIONS_KEPT:
             evidence = tuple(operations), tuple(events), tuple(rows), tuple(facts)

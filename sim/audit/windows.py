@@ -14,7 +14,7 @@ class Window(NamedTuple):
 
 
 class Windows:
-    """Windows sorted by start. They may overlap, so that an overlap can be detected."""
+    """A collection of windows, sorted by start. Windows may overlap, so that an overlap can be detected."""
 
     def __init__(self) -> None:
         self._ordered: list[Window] = []
@@ -28,7 +28,7 @@ class Windows:
         return len(self._ordered)
 
     def put(self, start_ms: int, end_ms: int, reservation_id: str) -> None:
-        """Add a window; it replaces an earlier one of the reservation."""
+        """Add a reservation's window, replacing the reservation's earlier window."""
         self.remove(reservation_id)
         window = Window(start_ms, end_ms, reservation_id)
         self._by_id[reservation_id] = window
@@ -36,16 +36,16 @@ class Windows:
         insort(self._ordered, window)
 
     def remove(self, reservation_id: str) -> None:
-        """Remove a reservation's window, if it has one."""
+        """Remove a reservation's window, if present."""
         window = self._by_id.pop(reservation_id, None)
         if window is not None:
             del self._ordered[bisect_left(self._ordered, window)]
 
     def overlapping(self, start_ms: int, end_ms: int, *, but: str | None = None) -> list[Window]:
-        """Return the windows that overlap ``[start_ms, end_ms)``, except that reservation's own.
+        """Return the windows that overlap ``[start_ms, end_ms)``, except the window of the reservation ``but``.
 
-        Only windows that start before ``end_ms`` can, and none that starts more than the longest window's length
-        before ``start_ms``.
+        Only windows that start before ``end_ms``, and at most the longest window's length before ``start_ms``, can
+        overlap.
         """
         found: list[Window] = []
         at = bisect_left(self._ordered, (end_ms,))

@@ -34,10 +34,12 @@ class _Register:
     log: PointLog
     writers: dict[Witness, Request]
     written: dict[int, Witness]
-    """By the request's first line."""
+    """The version that each request wrote, by the request's first line."""
 
     def write(self, request: Request, event: Event) -> bool:
-        """Note that the request wrote the event's version, unless another one did."""
+        """Record the request as the writer of the event's version. Return False if another request is the writer
+        already.
+        """
         if self.writers.setdefault(event.witness, request) is not request:
             return False
         self.written.setdefault(request.first_index, event.witness)
@@ -45,10 +47,11 @@ class _Register:
 
 
 def elle_lines(audit_input: AuditInput) -> Iterator[str]:
-    """Yield EDN operation maps for Elle's ``rw-register``: a point is a register, its versions are the values.
+    """Yield EDN operation maps for Elle's ``rw-register``: a point is a register, and the point's versions are the
+    values.
 
-    A request that changed the point wrote the version of its event; every other response read the version that it names. All
-    attempts of a request are one operation.
+    A request that changed the point wrote the version of the request's event. Every other response read the version
+    named in the response. All attempts of a request are one operation.
     """
     registers = _registers(audit_input)
     lines = [line for request in audit_input.requests for line in _request_lines(registers, request)]
@@ -61,7 +64,9 @@ def elle_lines(audit_input: AuditInput) -> Iterator[str]:
 
 
 def _registers(audit_input: AuditInput) -> dict[str, _Register]:
-    """Return who wrote which version: first the acknowledged requests, then those without a response."""
+    """Return each point's register, with versions assigned first to acknowledged requests, then to unanswered
+    requests.
+    """
     registers = {point_id: _Register(log, {}, {}) for point_id, log in audit_input.logs.items()}
     unknown: set[int] = set()
     for request in audit_input.requests:
@@ -122,12 +127,16 @@ def _request_lines(registers: dict[str, _Register], request: Request) -> Iterato
 
 
 def _process(operation: Operation) -> int:
-    """Return its process; for a worker's a new one, because by the clocks it may overlap with the vehicle's next request."""
+    """Return the process number under which an operation is exported.
+
+    A worker's operation gets a new number, because by the clocks the operation may overlap with the vehicle's next
+    request.
+    """
     return operation.process if operation.worker is None else operation.index
 
 
 def _version(log: PointLog, witness: Witness | None) -> Witness | None:
-    """Return the version that a witness names: that of its last event."""
+    """Return the version of the last event in the state that a witness names."""
     if witness is None or log.state_exists(witness) is not None:
         return witness
     return log.event_at(witness[1]).witness
@@ -150,7 +159,7 @@ def _text(text: str) -> str:
 
 
 def porcupine_lines(audit_input: AuditInput) -> Iterator[str]:
-    """Yield one JSON object per request, in the order of their first attempts."""
+    """Yield one JSON object per request, in the order of first attempts."""
     operations = audit_input.history.operations
     last = max((operation.end_index or operation.index for operation in operations), default=0)
     for request in audit_input.requests:
@@ -159,7 +168,7 @@ def porcupine_lines(audit_input: AuditInput) -> Iterator[str]:
 
 
 def _operation(request: Request, last: int) -> dict[str, Any]:
-    """Return a request with all its attempts as one operation."""
+    """Return one Porcupine operation that covers all attempts of a request."""
     first = request.attempts[0]
     told = request.decisions[0] if request.decisions else request.attempts[-1]
     unknown = not request.decisions and request.may_have_acted
@@ -180,11 +189,11 @@ FORMATS: dict[str, Callable[[AuditInput], Iterator[str]]] = {"elle": elle_lines,
 
 
 _BEGINNINGS = (b"{:index 0, ", b'{"ClientId":')
-"""Of the first line in each format."""
+"""Prefix of the first line in each export format."""
 
 
 def is_export(path: Path) -> bool:
-    """Whether the file is an export, which another one may replace. So is an empty one: a run without requests."""
+    """Whether the file is an export, which a new export may replace. An empty file counts: a run without requests."""
     with path.open("rb") as file:
         start = file.read(max(map(len, _BEGINNINGS)))
     return not start or start.startswith(_BEGINNINGS)
