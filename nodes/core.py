@@ -1,4 +1,4 @@
-"""What every feature of a node builds on: its points and their store, the cluster, and the dispatcher."""
+"""The core that every feature of a node builds on: the points and their store, the cluster, and the dispatcher."""
 
 import asyncio
 import logging
@@ -66,8 +66,11 @@ _ACTORS_KINDS = (
     ReadReservation,
     CallApi,
 )
-"""The requests that go straight to a point's actor. The features that answer the other commands pass them on to it.
-A ``CallApi`` is for other nodes, so here it finds no point."""
+"""The kinds of request that go straight to a point's actor.
+
+The other commands are answered by features, which pass them on to the actor. A ``CallApi`` is meant for other nodes, so
+on this node it finds no point.
+"""
 
 
 def route_core_requests(
@@ -82,7 +85,7 @@ def route_core_requests(
 
 
 class Core:
-    """A node without its features. ``nodes.node.Node`` adds these, and has the life cycle.
+    """A node without its features. ``nodes.node.Node`` adds the features and the life cycle.
 
     Features and routes see a node as this class, so they can't reach a feature that they weren't given.
     """
@@ -105,7 +108,10 @@ class Core:
         lease: Lease | None,
         key_limits: KeyLimits | None,
     ) -> None:
-        """Open the store, and recover the points and what ``loaders`` read. ``Node`` explains the other arguments."""
+        """Open the store, and recover the points and the state that ``loaders`` read.
+
+        See ``Node`` for the other arguments.
+        """
         self.config = config
         self.url = url
         self.clock = clock
@@ -115,19 +121,22 @@ class Core:
         self.random_bytes = random_bytes
         self.started_ms = clock.now_ms()
         self.failed: asyncio.Future[StoreError] = asyncio.get_running_loop().create_future()
-        """Done, with the error, when the store has failed and the node must stop."""
+        """Future that completes, with the error, when the store has failed and the node must stop."""
 
         self.events = events = NodeEvents()
         self.roaming = Roaming()
         self.condition_sources: list[ConditionSource] = []
-        """A feature that finds problems which operators must hear of adds itself."""
+        """Sources of problems that operators must be told about. A feature that detects such problems adds itself."""
         self.metric_sources: list[Callable[[], Iterable[Metric]]] = []
         self.count_standbys: Hook[[], int | None] = Hook(lambda: None)
-        """Returns how many other processes could take over; None: this one runs without ``--standby``."""
+        """Returns the number of standby processes, or None if this process runs without ``--standby``."""
         self.network_search: Hook[[], Searcher | None] = Hook(lambda: None)
-        """Returns what must search in place of ``search``, because other nodes hold points that this one lacks."""
+        """Returns the searcher to use in place of ``search`` when other nodes hold points that this node lacks."""
         self.is_area_loaded: Hook[[], bool | None] = Hook(lambda: None)
-        """Whether it is decided which points this node holds; None: the network is small, so it holds all."""
+        """Whether it is decided which points this node holds.
+
+        None if the network is so small that the node holds all.
+        """
 
         faults = None if buggify is never else buggify  # a live node does not even call it
         self.actor = NodeActor(
@@ -146,7 +155,7 @@ class Core:
         self._observe()
 
     def _build_cluster(self, peers: Peers, key_limits: KeyLimits | None, faults: Buggify | None) -> None:
-        """Create what this node knows of the others, and what tells them of it."""
+        """Create the cluster components, which track the other nodes and tell them about this node."""
         config = self.config
         node_id = config.node_id
         limits = config.limits
@@ -199,7 +208,7 @@ class Core:
         )
 
     def _build_requests(self, faults: Buggify | None) -> None:
-        """Create what answers requests, and what streams events to readers."""
+        """Create the components that answer requests and stream events to readers."""
         config = self.config
         limits = config.limits
         clock = self.clock
@@ -260,7 +269,7 @@ class Core:
 
     @property
     def forked(self) -> str | None:
-        """The evidence that the node's database is an outdated copy; None: there is none."""
+        """The evidence that the node's database is an outdated copy, or None if there is no such evidence."""
         return self.rollback_detector.forked
 
     def handle(self, request: Request, *, forwarded_by: str | None = None) -> Coroutine[Any, Any, Answer]:
@@ -268,7 +277,7 @@ class Core:
         return self.dispatcher.handle(request, forwarded_by=forwarded_by)
 
     async def catch_errors(self, handling: Awaitable[Answer]) -> Answer:
-        """Return the awaited answer, or the one that stands for an error: see ``Dispatcher.catch_errors``."""
+        """Return the awaited answer, or the error response if awaiting raises: see ``Dispatcher.catch_errors``."""
         return await self.dispatcher.catch_errors(handling)
 
     def check_history(self) -> None:
@@ -276,13 +285,13 @@ class Core:
         self.dispatcher.check_history()
 
     async def list_points(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
-        """Return a page of the points of all nodes. What it says of own ones is durable."""
+        """Return a page of the points of all nodes. The state shown for this node's own points is durable."""
         self.check_history()
         search = self.network_search() or self.search
         return await search.page(filters, after, limit, is_timed=is_timed)
 
     def known_point(self, point_id: str) -> Answer | None:
-        """Return another node's point as this one's view has it; None when it has nothing, or the point is an own one."""
+        """Return another node's point from this node's view. None if the view lacks the point, or this node owns it."""
         item = None if owner_of(point_id) == self.id else self.point_index.foreign(point_id)
         return None if item is None else Answer(200, orjson.dumps(item), item["witness"])
 

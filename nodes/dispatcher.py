@@ -1,4 +1,4 @@
-"""Where each request goes: to the handler that is registered for its kind, or to the node that owns its point."""
+"""Routes each request to the handler that is registered for its kind, or to the node that owns its point."""
 
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass, field
@@ -45,19 +45,24 @@ Q = TypeVar("Q")
 
 Handler = Callable[[Request], Awaitable[Answer]]
 Guard = Callable[[Request, str | None], Awaitable[None] | None]
-"""Gets a request and the node that has forwarded it, and raises ``RequestError`` to refuse it. A guard that has to wait returns
-what to await; the others return None, which costs a request less."""
+"""A check that runs before a handler, and raises ``RequestError`` to refuse the request.
+
+The arguments are the request and the node that forwarded it. A guard that has to wait returns an awaitable. Other
+guards return None, which is cheaper.
+"""
 Follower = Callable[[Request], Awaitable[None] | None]
-"""Gets a request that has succeeded, and may return what its response must wait for."""
+"""A callback that runs after a request has succeeded. It may return an awaitable, which delays the response."""
 
 KINDS: tuple[type, ...] = get_args(Action)
 _OWN_KINDS = (Ping, ReadConfirmedPosition)
-"""The dispatcher answers these itself, because they are answered also when the node's data is outdated."""
+"""The kinds of request that the dispatcher answers itself, because they are answered even if the node's data is
+outdated.
+"""
 
 
 @dataclass(slots=True)
 class Route:
-    """What is registered for one kind of request. It has either a ``handler`` or a ``node_query``."""
+    """The callbacks registered for one kind of request. A route has either a ``handler`` or a ``node_query``."""
 
     redirect: Callable[[Request], Request] | None = None
     guards: list[Guard] = field(default_factory=list)
@@ -67,7 +72,7 @@ class Route:
 
     @property
     def is_handled(self) -> bool:
-        """Whether something answers this kind."""
+        """Whether a handler or a node query is registered for this kind of request."""
         return self.handler is not None or self.node_query is not None
 
 
@@ -91,18 +96,24 @@ class Dispatcher:
         peers: Peers,
         buggify: Buggify | None,
     ) -> None:
-        """``peers`` forward requests to other nodes."""
+        """Create a dispatcher with empty routes. ``peers`` is used to forward requests to other nodes."""
         self.routes = {kind: Route() for kind in KINDS}
         self.relay: Hook[[Request, str, str | None], Awaitable[Answer] | None] = Hook(lambda *_: None)
-        """Gets a request, its owner and its sender. Returns what sends it there in another way than as it is, if anything."""
+        """Hook that can replace the plain forwarding of a request.
+
+        The arguments are the request, its owner and its sender. Returns an awaitable that delivers the request in
+        another way, or None to forward the request unchanged.
+        """
         self.after_forwarding: list[Callable[[Request, Answer], Awaitable[None]]] = []
-        """Awaited with each request that another node has answered, before the caller gets the answer."""
+        """Callbacks that are awaited with each request that another node has answered, before the caller gets the
+        answer.
+        """
         self.on_sent: Observers[[Request, str]] = Observers()
-        """Called with a request and its owner, when it was forwarded as it is and has succeeded."""
+        """Called with a request and its owner after the request was forwarded unchanged and has succeeded."""
         self.on_changed_elsewhere: Observers[[str, object]] = Observers()
         """Called with the owner and the driver of a forwarded change that has succeeded."""
         self.on_limited_token: Observers[[]] = Observers()
-        """Called before a request is answered whose token is limited to some nodes, as a company's are."""
+        """Called before answering a request whose token is limited to some nodes, as a company's token is."""
         self._node_id = config.node_id
         self._limits = config.limits
         self._metering = config.metering
@@ -119,30 +130,39 @@ class Dispatcher:
     # Registration
 
     def route(self, kinds: Iterable[type], handler: Handler) -> None:
-        """Let a handler answer these kinds, after their guards. Raises ``RuntimeError`` if one has a handler already."""
+        """Register the handler of these kinds of request. The handler runs after the guards.
+
+        Raises ``RuntimeError`` if a kind already has a handler.
+        """
         for kind in kinds:
             self._unhandled(kind).handler = handler
 
     def route_node_query(self, kind: type[Q], handler: Callable[[Q, str | None], Awaitable[Answer]]) -> None:
-        """As ``route``, for a question to the node as a whole. No guard runs: the handler gets the sender, and checks it."""
+        """Register the handler of a query to the node as a whole.
+
+        Unlike with ``route``, no guard runs: the handler gets the sender and must check the sender itself.
+        """
         self._unhandled(kind).node_query = handler
 
     def guard(self, kinds: Iterable[type], guard: Guard) -> None:
-        """Let a guard check these kinds at their owner.
+        """Register a guard that checks these kinds of request at the node that owns their point.
 
-        Guards run in the order of their registration. So the core refuses a stranger before a feature tells them anything,
+        Guards run in the order of their registration. So the core refuses a stranger before a feature reveals anything,
         such as that a driver is blocked.
         """
         for kind in kinds:
             self.routes[kind].guards.append(guard)
 
     def follow(self, kinds: Iterable[type], follower: Follower) -> None:
-        """Call a follower when a request of these kinds has succeeded here."""
+        """Register a follower, which is called when a request of these kinds has succeeded on this node."""
         for kind in kinds:
             self.routes[kind].followers.append(follower)
 
     def redirect(self, kind: type, redirect: Callable[[Request], Request]) -> None:
-        """Let a function change clients' requests of a kind before their owner is looked up. Only one may."""
+        """Register a function that rewrites clients' requests of a kind before their owner is looked up.
+
+        A kind can have only one such function.
+        """
         route = self.routes[kind]
         if route.redirect is not None:
             raise RuntimeError(f"{kind.__name__} is redirected twice")
@@ -168,8 +188,8 @@ class Dispatcher:
     async def handle(self, request: Request, *, forwarded_by: str | None = None) -> Answer:
         """Answer a request, here or at the node that owns its point.
 
-        Raises ``RequestError`` or ``StoreError`` when it cannot be taken. ``forwarded_by`` is the node that forwarded it:
-        it is not forwarded again.
+        Raises ``RequestError`` or ``StoreError`` when the request cannot be accepted. ``forwarded_by`` is the node that
+        forwarded the request. A forwarded request is not forwarded again.
         """
         # 1. A process that a later one has replaced answers nothing.
         self._fencing.check()
@@ -215,18 +235,21 @@ class Dispatcher:
         return answer
 
     async def ask(self, request: Request) -> Answer:
-        """Answer a request of this node's own; an error is returned as the answer that a client would get."""
+        """Answer a request that this node makes itself.
+
+        An error is returned as the response that a client would get.
+        """
         return await self.catch_errors(self.handle(request))
 
     async def catch_errors(self, handling: Awaitable[Answer]) -> Answer:
-        """Return the awaited answer, or the one that stands for the error raised instead (see ``error_answer``)."""
+        """Return the awaited answer, or the error response if awaiting raises (see ``error_answer``)."""
         try:
             return await handling
         except RecargaError as error:
             return self.error_answer(error)
 
     def error_answer(self, error: RecargaError) -> Answer:
-        """Return the answer that stands for an error. A store that fails stops the node, unless only a read has."""
+        """Convert an error to a response. A store error also stops the node, unless only a read has failed."""
         if isinstance(error, StoreError) and not isinstance(error, StoreUnreadable):
             self._node_actor.journal.fail(error)
         return error_answer(error)
@@ -238,11 +261,16 @@ class Dispatcher:
             raise Forked(self._node_id, self._rollback_detector.forked)
 
     def _inherited_route(self, action: Action) -> Route:
-        """Return the route of a program's subclass of a kind, so that it has the same guards."""
+        """Return the route for a subclass that a program has derived from a kind of request, so the same guards
+        apply.
+        """
         return next(self.routes[kind] for kind in type(action).__mro__ if kind in self.routes)
 
     def _admitted(self, request: Request, caller: Caller) -> Request:
-        """Return a caller's request as this node executes it. Raises ``TokenForOtherNodes`` or ``EnergyForbidden``."""
+        """Check the caller's rights, and return the request with an idempotency key that is specific to the caller.
+
+        Raises ``TokenForOtherNodes`` or ``EnergyForbidden``.
+        """
         principal = caller.principal
         if not isinstance(request.action, PublicQuery):
             principal.check_node(self._node_id)
@@ -256,7 +284,7 @@ class Dispatcher:
         return replaced(request, key=caller.key(request.key))  # two callers may choose the same key
 
     async def _forward(self, request: Request, owner: str, forwarded_by: str | None) -> Answer:
-        """Have the owner of the point answer."""
+        """Forward a request to the node that owns its point, and return that node's answer."""
         if (relaying := self.relay(request, owner, forwarded_by)) is not None:
             answer = await relaying
         elif forwarded_by is not None:
@@ -274,7 +302,10 @@ class Dispatcher:
         return answer
 
     async def send(self, request: Request, owner: str) -> Answer:
-        """Send a request to another node, and take note of its state in the answer. Raises ``RequestError``."""
+        """Send a request to another node, and record the epoch or fork that the answer reveals.
+
+        Raises ``RequestError``.
+        """
         if self._node_actor.draining:
             raise Draining("the node is stopping", retry_after_s=5)
         known = self._view.nodes.get(owner)
@@ -302,10 +333,10 @@ class Dispatcher:
 
 
 def without_needless_token(request: Request, owner: str) -> Request:
-    """Return a request as it may go to another node. Raises ``TokenForOtherNodes``.
+    """Return a request in the form in which it may be sent to another node. Raises ``TokenForOtherNodes``.
 
-    Whoever runs a node can use every token that it receives. So a caller's token goes only to a node that it is for, and
-    what is public is read with this node's own.
+    Whoever runs a node can use every token that the node receives. So a caller's token goes only to a node for which
+    the token is valid, and public data is read with this node's own token.
     """
     if request.caller is None:
         return request
@@ -316,7 +347,10 @@ def without_needless_token(request: Request, owner: str) -> Request:
 
 
 def _is_confidential(request: Request) -> bool:
-    """Whether a request holds a credential that some nodes must not get, so that none of them may say where it goes."""
+    """Whether a request holds a credential that some nodes must not get.
+
+    Other nodes must then have no say in the address to which the request is sent.
+    """
     if request.caller is not None:
         return request.caller.principal.nodes is not None
     return bool(getattr(request.action, "has_secret", False))

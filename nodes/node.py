@@ -47,7 +47,7 @@ LOADERS = (
     *MailFeature.loaders,
     *AlertsFeature.loaders,
 )
-"""What the features load when the store is opened."""
+"""The functions that read the features' state when the store is opened."""
 
 
 class Node(Core):
@@ -105,15 +105,19 @@ class Node(Core):
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
-        ``bus`` connects to the broker; None: there is none, and nodes learn of each other by probes alone. ``peers`` send
-        requests to other nodes; they reach this one at ``url``. ``buggify`` injects faults, in simulations only.
-        ``transactions`` carry out reservations instead of those of the configured strategy. ``random_bytes`` is the source of
-        secrets; only simulations replace it. ``has_threads``: whether a site's scheduler may run in a thread.
-        ``lease``: that of a process with standbys, started. The node answers and sends only while it is valid, and releases it.
-        ``key_limits``: of a node with keys; they tell which peers are other companies'.
-        ``mailer`` sends mail to drivers; None: they get none.
-        ``web`` reaches outside parties; None: it can't. They reach this node at ``public_url``; None: at ``url``.
-        Links in mails lead to that address, too.
+        - ``bus`` connects to the broker. None: there is no broker, and nodes learn of each other by probes alone.
+        - ``peers`` sends requests to other nodes. Other nodes reach this node at ``url``.
+        - ``buggify`` injects faults, in simulations only.
+        - ``transactions`` carry out reservations in place of the configured strategy.
+        - ``random_bytes`` is the source of secrets. Only simulations replace it.
+        - ``has_threads`` says whether a site's scheduler may run in a thread.
+        - ``lease`` is the lease of a process with standbys, and must have been started. The node answers and sends only
+          while the lease is valid, and releases the lease when it stops.
+        - ``key_limits`` is given to a node with keys, and tells which peers belong to other companies.
+        - ``mailer`` sends mail to drivers. None: drivers get no mail.
+        - ``web`` sends requests to outside parties. None: the node can't reach outside parties.
+        - ``public_url`` is the address at which outside parties reach this node, and to which links in mails lead.
+          None: ``url`` is used.
         """
         super().__init__(
             config,
@@ -130,7 +134,7 @@ class Node(Core):
             key_limits=key_limits,
         )
         self.features: list[Feature] = []
-        """In the order of their start. Each depends only on those before it."""
+        """The features, in the order in which they start. A feature depends only on earlier features."""
         add = self._add
         self.sites = sites = add(SitesFeature(self))
         self.tariffs = tariffs = add(TariffsFeature(self, sites))
@@ -159,8 +163,9 @@ class Node(Core):
         return feature
 
     async def import_tariffs(self, entries: CatalogEntries) -> None:
-        """Make the versions that a points file asks for, before its points are imported. Raises ``DocumentError``. Does nothing
-        when the node is forked.
+        """Create the tariff versions that a points file asks for.
+
+        Call this before the file's points are imported. Raises ``DocumentError``. Does nothing when the node is forked.
         """
         if (entries.tariffs or entries.groups) and self.forked is None:
             entries.import_into(self.tariffs, self.id, self.drivers.erasure_of)
@@ -193,9 +198,10 @@ class Node(Core):
         self.membership.prober.start()
 
     async def stop(self) -> None:
-        """Stop in order: the features, requests, the journal, event streams, probes, the broker, connections, the store.
+        """Stop in order: the features, requests, the journal, event streams, probes, the broker, connections, the
+        store.
 
-        A standby that waits takes over as soon as the journal is flushed. Then nobody is told that the node leaves.
+        A waiting standby takes over as soon as the journal is flushed. In that case the node sends no farewell.
         """
         self._halt()
         lease = self.lease
