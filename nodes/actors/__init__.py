@@ -1,1 +1,1 @@
-"""Actors: one with a bounded mailbox for each charging point, and one for the node that owns the points."""
+"""Actors: each charging point has an actor with a bounded mailbox, and the node's actor owns the point actors."""

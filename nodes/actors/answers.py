@@ -46,13 +46,16 @@ POINT_COMMANDS = (CreatePoint, ChangePoint, ReportFault, ClearFault, ReportStati
 """Commands whose response is the point itself."""
 
 _AFFECTED_MAX = 100
-"""Most reservations in the response to a change that takes a point out of service. ``GET /v1/reservations`` lists all."""
+"""Maximum number of reservations in the response to a change that takes a point out of service.
+
+``GET /v1/reservations`` lists all of them.
+"""
 _PATHS = {Point: "/v1/points/", Reservation: "/v1/reservations/", Session: "/v1/sessions/"}
 _CREATING = (Reserve, CreatePoint, ReserveNow, ReserveAny, PrepareStop, StartReservation, PlugIn)
 
 
 def subject_id(action: Action) -> str | None:
-    """Return the reservation or session that a request is about, if it is about one."""
+    """Return the id of the reservation or session that a request refers to, or None if it refers to neither."""
     if isinstance(action, Reserve):  # the most frequent; each class that doesn't match takes time
         return None
     if isinstance(action, (Cancel, CommitStop, StartReservation, ReadReservation, MoveReservation, Relocate)):
@@ -65,9 +68,10 @@ def subject_id(action: Action) -> str | None:
 def success_answer(
     command: Command, subject: Subject, witness: Witness, now_ms: int, *, changed: bool, point: Point | None = None
 ) -> Answer:
-    """Return the response to an accepted command: its subject in its present state. 201 if the command created it.
+    """Return the response to an accepted command: the subject's present state, with 201 if the command created it.
 
-    ``point`` is the subject's. One that was taken out of service is returned with the reservations that this affects.
+    ``point`` is the point that the subject belongs to. A point that was taken out of service is returned with the
+    affected reservations.
     """
     if isinstance(command, ReportTransaction):  # the node's own, for each meter value: nobody reads the session
         return Answer(200, b"{}", witness)
@@ -82,7 +86,7 @@ def success_answer(
 
 
 def _gaps_after(command: Command, point: Point, now_ms: int) -> list[str]:
-    """Return the gaps of a point's tariff if the command has set that, or the point's power."""
+    """Return warnings about gaps in a point's tariff, if the command has set the point's tariff or power."""
     is_changed = isinstance(command, ChangePoint) and (command.tariff, command.max_power_w) != (None, None)
     if point.spec.tariff_id is None or not (is_changed or isinstance(command, CreatePoint)):
         return []
@@ -90,7 +94,7 @@ def _gaps_after(command: Command, point: Point, now_ms: int) -> list[str]:
 
 
 def retired_answer(point: Point, cancelled: Iterable[Reservation], witness: Witness, now_ms: int) -> Answer:
-    """Return the response to the retirement of a point, with the first of the reservations that this has cancelled."""
+    """Return the response to the retirement of a point, with up to ``_AFFECTED_MAX`` of the cancelled reservations."""
     affected = [reservation_json(each) for each in islice(cancelled, _AFFECTED_MAX)]
     return Answer(200, json_bytes(point_json(point, now_ms) | {"affected_reservations": affected}), witness)
 
@@ -100,8 +104,8 @@ def refused_answer(
 ) -> Answer:
     """Return the response to a refused command.
 
-    ``ended`` is the command's subject, if that has ended. Cancelling a cancelled reservation and stopping a stopped session
-    succeed: the caller has what it wanted.
+    ``ended`` is the command's reservation or session, if it has ended. Cancelling a cancelled reservation and stopping
+    a stopped session succeed, because the state that the caller wanted has been reached.
     """
     if ended is None or not _may_touch(command, ended):
         return refusal_answer(refusal, witness)
@@ -132,7 +136,7 @@ def _may_touch(command: Command, ended: Reservation | Session) -> bool:
 def query_answer(
     query: Query, point: Point, subject: Reservation | Session | None, witness: Witness, now_ms: int
 ) -> Answer:
-    """Return the response to a query. ``subject`` is the reservation or session that it reads."""
+    """Return the response to a query. ``subject`` is the reservation or session that the query reads."""
     if isinstance(query, ReadCalendar):
         return Answer(200, orjson.dumps(windows_json(point, query.from_ms, query.until_ms, query.limit)), witness)
     driver_id = query.driver_id if isinstance(query, (ReadReservation, ReadSession)) else None
@@ -146,14 +150,14 @@ def query_answer(
 
 
 def repeated_answer(cached: CachedResponse, fingerprint: str) -> Answer:
-    """Return the response to a repeated idempotency key: the cached one, or a problem if the request was another one."""
+    """Return the cached response to a repeated idempotency key, or an error if the key was used for another request."""
     if cached.fingerprint == fingerprint:
         return cached.answer
     return key_reused_answer()
 
 
 def key_reused_answer() -> Answer:
-    """Return the problem that the key belongs to another request."""
+    """Return the error response for an idempotency key that was used for another request."""
     return problem(KEY_REUSED, "this key was used for another request; a new request needs a new key")
 
 

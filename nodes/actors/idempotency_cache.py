@@ -9,7 +9,7 @@ from nodes.ports import Buggify
 from nodes.responses.answer import CachedResponse
 
 _LEFT_MAX = 4_096
-"""Recently evicted keys to remember: more than are evicted while a request waits in a mailbox."""
+"""Number of recently evicted keys to remember: more than are evicted while a request waits in a mailbox."""
 
 
 @statically_frozen
@@ -69,18 +69,18 @@ class IdempotencyCache:
         return now_ms < cached.created_ms + self._retention_ms
 
     def may_be_stored(self, key: str, now_ms: int) -> bool:
-        """Whether the store may hold a response under the key that memory does not."""
+        """Whether the store may hold a response under the key that is not in memory."""
         if key in self._recent:
             return False
         hashed = hash(key)
         return now_ms < self._blind_until_ms or hashed in self._known or hashed in self._known_before
 
     def may_be_evicted(self, key: str, since: int) -> bool:
-        """Whether the key's response may have been evicted after ``evicted`` was ``since``."""
+        """Whether the key's response may have been evicted since the counter ``evicted`` had the value ``since``."""
         return self._evicted.get(key, 0) > since or since < self.evicted - len(self._evicted)
 
     def remember(self, cached: CachedResponse, segment: int, now_ms: int) -> None:
-        """Add a response that the journal will write. Evicts the oldest durable ones when there are too many."""
+        """Add a response that the journal will write. Evicts the oldest durable responses when there are too many."""
         recent = self._recent
         recent.pop(cached.key, None)
         recent[cached.key] = CacheEntry(cached, segment)

@@ -1,4 +1,4 @@
-"""A bounded mailbox, the envelope of a request in it, its deadline, and the backpressure that pauses it."""
+"""A bounded mailbox, with envelopes for requests, their deadlines, and the backpressure that pauses the mailbox."""
 
 import asyncio
 from collections import deque
@@ -18,12 +18,12 @@ from nodes.responses.answer import Answer, CachedResponse, Timing
 
 @dataclass(slots=True)
 class Envelope:
-    """A request in a point's mailbox, with the future of its answer and what the store was read for beforehand."""
+    """A request in a point's mailbox, with the future of its answer and the data read from the store beforehand."""
 
     request: Request
     reply: asyncio.Future[Answer]
     deadline_s: float
-    """In process time."""
+    """The request's deadline, on the process's monotonic clock."""
     stored: CachedResponse | None = None
     """The response that the store holds under the idempotency key."""
     evicted: int = 0
@@ -33,9 +33,12 @@ class Envelope:
     read_ended: bool = False
     """Whether ``ended`` was read from the store, because the subject was not in force."""
     assumed: Point | None = None
-    """A state to decide on instead of the point's own. Only the laboratory's node without serialisation sets it."""
+    """A point state to decide on in place of the actual state.
+
+    Set only by the laboratory's node without serialisation.
+    """
     started: bool = False
-    """Whether the actor has begun to execute it. If the reply is done before that, the command has no effect."""
+    """Whether the actor has begun to execute the request. If the reply is done earlier, the command has no effect."""
     taken_s: float = 0.0
     """Stopwatch time at which the actor began, if the request is timed."""
     decided_s: float = 0.0
@@ -55,14 +58,17 @@ class Envelope:
 
 
 class RetryLookup(Exception):
-    """The store was read for a request, but the point has changed since: read again."""
+    """Signals that the store must be read again for a request, because the point has changed since the last read."""
 
 
 M = TypeVar("M")
 
 
 class Backpressure(Protocol):
-    """Something that the handler needs and that can be full, such as the journal. Messages wait in the mailbox meanwhile."""
+    """A resource that the handler needs and that can be full, such as the journal.
+
+    Messages wait in the mailbox while the resource is full.
+    """
 
     @property
     def has_room(self) -> bool:
@@ -120,7 +126,10 @@ class Mailbox(Generic[M]):
         return messages
 
     def _drain(self) -> None:
-        """Handle the next messages. While this is scheduled, ``_scheduled`` keeps ``offer`` from scheduling it again."""
+        """Handle the next messages.
+
+        While a call is scheduled, ``_scheduled`` keeps ``offer`` from scheduling another.
+        """
         messages = self._messages
         backpressure = self._backpressure
         for _ in range(min(self._burst, len(messages))):
@@ -135,7 +144,7 @@ class Mailbox(Generic[M]):
 
 
 class PointLock:
-    """A point's row lock, for ``strategies.RowLock``: while it is held, the point's mailbox waits."""
+    """A point's row lock, for ``strategies.RowLock``. The point's mailbox is paused while the lock is held."""
 
     def __init__(self, backpressure: Backpressure, call_soon: Callable[[Callable[[], None]], object]) -> None:
         self.is_held = False
@@ -193,18 +202,18 @@ class InjectedBackpressure:
 
 
 class Deadlines:
-    """Expires the envelopes that are still here at their deadline. There are at most ``requests_max``.
+    """Expires the envelopes that are still waiting at their deadline. At most ``requests_max`` envelopes wait.
 
-    They share one timer: nearly all are answered in time, so a timer each would only be cancelled.
+    The envelopes share one timer: nearly all requests are answered in time, so separate timers would only be cancelled.
     """
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
         self._waiting: dict[object, Envelope] = {}
-        """By their reply."""
+        """The watched envelopes, keyed by their reply future."""
         self._timer: Timer | None = None
         self._timer_s = inf
-        """When the timer fires: at the earliest deadline, or before it."""
+        """Time at which the timer fires: the earliest deadline, or earlier."""
 
     def add(self, envelope: Envelope) -> None:
         """Begin to watch a deadline."""
@@ -213,7 +222,7 @@ class Deadlines:
             self._arm(envelope.deadline_s)
 
     def remove(self, envelope: Envelope) -> None:
-        """Stop watching it. The timer stays, for the requests that follow."""
+        """Stop watching an envelope's deadline. The timer stays set, for later requests."""
         del self._waiting[envelope.reply]
 
     def _arm(self, due_s: float) -> None:

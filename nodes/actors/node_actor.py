@@ -1,4 +1,4 @@
-"""The node's own actor: it owns the point actors, the journal, the idempotency cache and the timers."""
+"""The node's actor, which owns the point actors, the journal, the idempotency cache and the timers."""
 
 import asyncio
 from collections.abc import Callable, Generator, Sequence
@@ -34,7 +34,10 @@ from nodes.util.hooks import Hook, Observers
 
 _DRAIN_POLL_S = 0.01
 _READS_MAX = 4
-"""How often the store is read for one request. Another read is needed only if the point changed within milliseconds."""
+"""Maximum number of attempts to read the store for one request.
+
+Another read is needed only if the point changed within milliseconds.
+"""
 
 
 class NodeActor:
@@ -53,10 +56,11 @@ class NodeActor:
         buggify: Buggify | None = None,
         transactions: MakeTransactions | None = None,
     ) -> None:
-        """Open the store and recover points and keys, and what the features' ``loaders`` read. Raises ``StoreError``.
+        """Open the store, and recover the points, the idempotency keys and the state that the ``loaders`` read.
 
-        ``on_durable`` is called with events once they are on disk, ``on_time`` with the id of a point whose timer has
-        fired. ``transactions`` replace the concurrency control of the configured strategy.
+        Raises ``StoreError``. ``on_durable`` is called with events once they are on disk. ``on_time`` is called with
+        the id of a point whose timer has fired. ``transactions`` replace the concurrency control of the configured
+        strategy.
         """
         self.config = config
         self.actors: dict[str, PointActor] = {}
@@ -80,7 +84,7 @@ class NodeActor:
         self.is_station_offline: Hook[[str], bool] = Hook(lambda _point_id: False)
         """Whether a point has a charging station at which nothing can be started now."""
         self.why_station_not_ready: Hook[[Point], str | None] = Hook(lambda _point: None)
-        """Returns why nothing can be started at a point's charging station although it is connected, if so."""
+        """Returns the reason why a point's charging station can't start a charge although it is connected, or None."""
         self._clock = clock
         self._deadlines = Deadlines(clock)
         self._store = store
@@ -137,11 +141,11 @@ class NodeActor:
 
     @property
     def epoch(self) -> int:
-        """The epoch of this process: every start has a higher one."""
+        """The epoch of this process. Every start of the node raises the epoch."""
         return self.journal.epoch
 
     def recovered(self, loader: Callable[[Start], T]) -> T:
-        """Return what one of the loaders has read when the store was opened."""
+        """Return the state that a loader read when the store was opened."""
         return cast("T", self._loaded[loader])
 
     def points(self) -> list[Point]:
@@ -217,9 +221,9 @@ class NodeActor:
             self.in_flight -= 1
 
     async def stored_answer(self, request: Request) -> Answer | None:
-        """Return the response to a repeated key, for a request that no single mailbox executes.
+        """Return the cached response to a repeated idempotency key, for a request that no single mailbox executes.
 
-        After None, the key stays unused until the caller's next ``await``.
+        If the result is None, the key is unused, and stays unused until the caller's next ``await``.
         """
         cache = self.idempotency_cache
         while (key := request.key) is not None:
@@ -236,7 +240,10 @@ class NodeActor:
         return None
 
     async def store_answer(self, request: Request, answer: Answer) -> Answer:
-        """Store the response to such a request, in one transaction with what it has written. Returns it when that is durable."""
+        """Cache the response to a request that no single mailbox executes, and return the response once it is durable.
+
+        The response is stored in one transaction with the request's writes.
+        """
         if request.key is not None and self.journal.failure is None:
             now_ms = self._clock.now_ms()
             cached = CachedResponse(request.key, request.fingerprint, answer, now_ms)
@@ -246,7 +253,10 @@ class NodeActor:
 
     @contextmanager
     def count_request(self) -> Generator[None, None, None]:
-        """Count a request as in flight within the context. Raises ``RequestError`` or ``StoreError`` if none is accepted."""
+        """Count a request as in flight within the context.
+
+        Raises ``RequestError`` or ``StoreError`` if the node accepts no more requests.
+        """
         self._check_capacity()
         self.in_flight += 1
         try:
@@ -295,7 +305,7 @@ class NodeActor:
         return actor
 
     def _share_with(self, point: Point) -> None:
-        """Give a point what the rules of all points read."""
+        """Give a point references to the node-wide state that the rules of all points read."""
         point.tariffs = self.tariffs
         point.holdings = self._holdings
         point.line = self.line
@@ -305,13 +315,13 @@ class NodeActor:
         self._points[point.id] = point
 
     def _may_be_stored(self, key: str) -> bool:
-        """Whether the store may hold a response under the key that memory does not."""
+        """Whether the store may hold a response under the key that is not in memory."""
         return self.idempotency_cache.may_be_stored(key, self._clock.now_ms()) or (
             self._buggify is not None and self._buggify("answers.look_up")
         )
 
     async def _read_ended(self, envelope: Envelope, actor: PointActor, identifier: str) -> None:
-        """Read the reservation or session that the request is about, which is over."""
+        """Read the ended reservation or session that the request refers to into ``envelope.ended``."""
         envelope.read_ended = True
         envelope.ended = actor.just_ended(identifier)  # the store may not have its end yet
         if envelope.ended is None:

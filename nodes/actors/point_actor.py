@@ -57,13 +57,13 @@ from nodes.store.journal import Journal
 
 _TICK = Tick()
 _FREEING = (ReservationReleased, ReservationMoved, SessionStopped, PointChanged, StationStateChanged)
-"""Events after which a waiting entry may fit."""
+"""Events after which an entry of the waiting line may fit into the point's calendar."""
 _BOOKING = (ReservationReserved, ReservationConfirmed, ReservationMoved)
 
 
 @dataclass(frozen=True, slots=True)
 class ActorContext:
-    """What the point actors of a node share."""
+    """The services and callbacks that all point actors of a node share."""
 
     clock: Clock
     journal: Journal
@@ -81,23 +81,23 @@ class ActorContext:
     is_offline: Callable[[str], bool] = lambda _point_id: False
     """Whether a point has a charging station at which nothing can be started now."""
     why_not_ready: Callable[[Point], str | None] = lambda _point: None
-    """Returns why nothing can be started at a point's charging station although it is connected, if so."""
+    """Returns the reason why a point's charging station can't start a charge although it is connected, or None."""
     on_start_repeated: Callable[[Point], None] = lambda _point: None
     """Called when a driver starts the session that a point already has."""
     on_over: Callable[[Point, Reservation | Session, bool], None] = lambda _point, _booking, _has_just_ended: None
-    """Called within the transaction in which a booking ends, or a session changes that is over."""
+    """Called within the transaction in which a reservation or session ends, or in which an ended session changes."""
     on_booked: Callable[[Point, Reservation], None] = lambda _point, _reservation: None
-    """Called within the transaction in which a reservation gets its window, if entries wait at the node."""
+    """Called within the transaction in which a reservation gets its window, if the node's waiting line has entries."""
     on_relocating: Callable[[Reservation, ReservationReleased], None] = lambda _reservation, _event: None
     """Called within the transaction in which a reservation is cancelled so that its driver gets another point."""
 
 
 class PointActor:
-    """Serialises everything that happens to one point. It is synchronous: nothing in here awaits.
+    """Serialises all commands, queries and timers of one point. The actor is synchronous: no method awaits.
 
     Memory is ahead of the disk: an event is applied at once and becomes durable with its journal segment. So a reply is
-    sent when the last change that it reports is durable. That holds for queries and refusals too, or a crash could take
-    back what a caller has seen.
+    sent only when the last change that the reply reports is durable. The same holds for queries and refusals, or a
+    crash could undo a state that a caller has seen.
     """
 
     __slots__ = ("_context", "_ended", "_line_ms", "_timer_ms", "lock", "mailbox", "point", "segment")
@@ -117,9 +117,9 @@ class PointActor:
         self._context = context
         self._ended: dict[str, tuple[int, Reservation | Session]] = {}
         self._line_ms: int | None = None
-        """When the line must be served again; 0: at once. None: not before the point changes."""
+        """Time at which the waiting line must be served again. 0: at once. None: not before the point changes."""
         self._timer_ms: int | None = None
-        """When time alone next changes the point; None: never."""
+        """Time of the point's next change that needs no request, or None if no such change is pending."""
         self._set_timer(point_time_ms(point, context.clock.now_ms()))
 
     @property
@@ -128,11 +128,14 @@ class PointActor:
         return (self.point.epoch, self.point.seq)
 
     def wake(self) -> None:
-        """Apply what is due by now. If the mailbox is full, the next command in it does the same."""
+        """Queue a tick, which applies the changes that are due.
+
+        If the mailbox is full, its next command applies them.
+        """
         self.mailbox.offer(_TICK)
 
     def reprice(self) -> None:
-        """Make the point due: it has the tariff and site in force, and has served the line, before its next request."""
+        """Make the point adopt the tariff and site in force, and serve the waiting line, before its next request."""
         self._timer_ms = 0
         self.wake()
 
@@ -142,7 +145,7 @@ class PointActor:
         return self._timer_ms == 0
 
     def is_due(self, now_ms: int) -> bool:
-        """Whether the point has yet to apply something that is due by that time."""
+        """Whether the point has a timed change that is due by ``now_ms`` and has not been applied yet."""
         return self._timer_ms is not None and self._timer_ms <= now_ms
 
     def in_force(self, identifier: str) -> Reservation | Session | None:
@@ -153,12 +156,17 @@ class PointActor:
         return self.point.reservations.get(identifier) or self.point.open_sessions.get(identifier)
 
     def just_ended(self, identifier: str) -> Reservation | Session | None:
-        """Return a reservation or session whose end may not be durable yet, so that the store may still show it in force."""
+        """Return a reservation or session whose end may not be durable yet, so the store may still show it as in
+        force.
+        """
         ended = self._ended.get(identifier)
         return None if ended is None else ended[1]
 
     def forget_ended(self) -> None:
-        """Read from the store from now on what has ended durably: an erasure changes it there."""
+        """Drop the bookings whose end is durable from memory, because an erasure changes them in the store.
+
+        Later requests read these bookings from the store.
+        """
         self._remember_ended([])
 
     def abandon(self, error: StoreError) -> None:
@@ -198,7 +206,7 @@ class PointActor:
             raise
 
     def _catch_up(self, now_ms: int) -> None:
-        """Apply what is due by now, one event after the other: each may make another one due."""
+        """Apply the timed changes that are due by now, in turn, because each change may make another change due."""
         while True:
             due = decide(self.point, _TICK, now_ms)
             if isinstance(due, Refusal) or not due:
@@ -206,7 +214,7 @@ class PointActor:
             self._change(due, now_ms, None)
 
     def _serve_line(self, now_ms: int) -> None:
-        """Book the oldest entries that fit."""
+        """Book the oldest entries of the waiting line that fit into the point's calendar."""
         retries_ms = []
         for booking in bookings(self.point, now_ms) if self.point.line.entries else ():
             if isinstance(booking, LookAgain):
@@ -216,7 +224,7 @@ class PointActor:
         self._line_ms = min(retries_ms, default=None)
 
     def _answer(self, envelope: Envelope, now_ms: int) -> None:
-        """Carry out a request, or repeat the cached response to it, and leave the reply to the journal."""
+        """Execute a request, or repeat its cached response. The journal sends the reply once it is durable."""
         context = self._context
         request = envelope.request
         reply = envelope.reply
@@ -252,7 +260,9 @@ class PointActor:
         context.journal.reply_when_durable(segment, reply, answer)
 
     def _cached_response(self, envelope: Envelope, key: str, now_ms: int) -> tuple[int, CachedResponse] | None:
-        """Return the cached response under this key, and the segment that must be durable before it is repeated."""
+        """Return the journal segment that must be durable before the key's cached response is repeated, and the
+        response.
+        """
         cache = self._context.idempotency_cache
         if (entry := cache.find(key, now_ms)) is not None:
             return entry.segment, entry.cached
@@ -304,7 +314,7 @@ class PointActor:
         return None if reason is None else problem(STATION_NOT_READY, reason, witness=self.witness)
 
     def _unchanged(self, command: Command) -> Subject | None:
-        """Return what a command is about that changed nothing."""
+        """Return the reservation or session to respond with after a command that changed nothing."""
         if isinstance(command, (CommitStop, MoveReservation)):
             return self.point.reservations[command.reservation_id]
         if isinstance(command, (BeginTransaction, ReportTransaction)):
@@ -312,7 +322,10 @@ class PointActor:
         return self.point.session
 
     def _subject(self, envelope: Envelope) -> Reservation | Session | None:
-        """Return the reservation or session that a request is about; if it has ended, as the store was read beforehand."""
+        """Return the reservation or session that a request refers to.
+
+        An ended one comes from the earlier store read.
+        """
         identifier = subject_id(envelope.request.action)
         if identifier is None:
             return None
@@ -322,7 +335,7 @@ class PointActor:
         return subject
 
     def _change(self, events: Sequence[Event], now_ms: int, key: str | None) -> Subject | None:
-        """Apply the events, and journal them with the records that they changed. Returns the subject of the last one."""
+        """Apply the events, and journal them with the changed records. Returns the subject of the last event."""
         if not events:
             return None
         point = self.point
@@ -355,7 +368,7 @@ class PointActor:
         return subject
 
     def _tell_site(self, events: Sequence[Event], ended: list[Reservation | Session]) -> None:
-        """Count the days that ended reservations have used, and put the drivers of relocated ones in line."""
+        """Count the days that ended reservations have used, and put the drivers of relocated reservations in line."""
         reservations = {booking.id: booking for booking in ended if isinstance(booking, Reservation)}
         site = self.point.tariffs.site_of(self.point.id)
         if site is not None and site.max_days_per_week:
@@ -366,7 +379,7 @@ class PointActor:
                 self._context.on_relocating(reservations[event.reservation_id], event)
 
     def _tell_line(self, events: Sequence[Event]) -> None:
-        """End the entries that the events have made needless, and note whether they have freed time."""
+        """End the waiting entries that the events have made needless, and note whether the events have freed time."""
         for event in events:
             if isinstance(event, _FREEING):
                 self._line_ms = 0
@@ -374,7 +387,9 @@ class PointActor:
                 self._context.on_booked(self.point, held)
 
     def _remember_ended(self, ending: list[Reservation | Session]) -> None:
-        """Keep ended subjects until their end is durable; drop those whose end is by now."""
+        """Keep ended reservations and sessions in memory until their end is durable, and drop older entries that
+        are.
+        """
         while self._ended:
             oldest, (segment, _) = next(iter(self._ended.items()))
             if not self._context.journal.is_durable(segment):

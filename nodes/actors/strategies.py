@@ -1,7 +1,7 @@
 """Concurrency control without the mailbox, for comparison: a row lock, and optimistic versions.
 
-Both do what a node without points in memory would do: read the point's rows, decide, write, commit. Only commands that
-reserve a window go this way; the mailbox serialises the rest.
+Both strategies work like a node that keeps no points in memory: read the point's rows, decide, write, commit. Only
+commands that reserve a window use a strategy. The mailbox serialises all other commands.
 """
 
 from collections.abc import Callable
@@ -31,7 +31,7 @@ MakeTransactions = Callable[[Store, Journal, Limits], Transactions]
 
 
 class RowLock:
-    """``SELECT … FOR UPDATE SKIP LOCKED``: a request that finds the row locked is refused at once.
+    """Pessimistic locking, like ``SELECT … FOR UPDATE SKIP LOCKED``: a request for a locked row is refused at once.
 
     The lock is held from the read until the commit is on disk, as in a transaction.
     """
@@ -57,9 +57,9 @@ class RowLock:
 
 
 class Optimistic:
-    """``UPDATE … WHERE version = …``: a request whose version is outdated reads again.
+    """Optimistic locking, like ``UPDATE … WHERE version = …``: a request whose version is outdated reads again.
 
-    A write during another request's commit waits for that commit, as a database would, and then has an outdated version.
+    A write during another request's commit waits for that commit, as in a database, and then has an outdated version.
     After ``optimistic_tries`` reads the request is refused.
     """
 

@@ -1,4 +1,6 @@
-"""Timers of all points on one timer of the clock, which is set only while something is due."""
+"""The timers of all points, multiplexed on one timer of the clock, which is set only while a point's timer is
+pending.
+"""
 
 import heapq
 from collections.abc import Callable
@@ -10,8 +12,10 @@ _OFF_MS = 1_000
 
 
 class PointTimers:
-    """At most one timer per point, in a heap. Setting it again replaces it in O(log n): the old entry stays in the heap and is
-    skipped when it comes up.
+    """A heap of timers, at most one per point.
+
+    Setting a point's timer again replaces the timer in O(log n): the old entry stays in the heap and is skipped when it
+    reaches the top.
     """
 
     def __init__(
@@ -45,7 +49,7 @@ class PointTimers:
         self._arm()
 
     def stop(self) -> None:
-        """Cancel all timers, and ignore those that are set from now on."""
+        """Cancel all timers, and ignore later calls of ``set``."""
         self._stopped = True
         self._due_ms.clear()
         self._heap.clear()
@@ -65,7 +69,10 @@ class PointTimers:
         self._timer = self._clock.call_at_ms(due_ms, self._wake_due)
 
     def _off(self, due_ms: int, buggify: Buggify) -> int:
-        """Fault injection: return a time close to ``due_ms``. Never early twice, or a timer would never get there."""
+        """Fault injection: return a time close to ``due_ms``.
+
+        A timer never fires early twice, or it would never reach its due time.
+        """
         if due_ms - self._clock.now_ms() > _OFF_MS and buggify("alarms.early"):
             return due_ms - _OFF_MS
         return due_ms + _OFF_MS if buggify("alarms.late") else due_ms
