@@ -1,4 +1,7 @@
-"""Errors that end a run in virtual time, each a finding about the code that ran, and the texts that locate them."""
+"""Errors that end a run in virtual time, and helpers that describe where they arose.
+
+Each error is a finding about the code that ran.
+"""
 
 import asyncio
 import traceback
@@ -43,7 +46,7 @@ def _short_path(filename: str) -> str:
 
 
 class Deadlock(LaboratoryError):
-    """No event is scheduled any more and a task still waits. The text lists the waiting tasks."""
+    """A task still waits although no event is scheduled any more. The message lists the waiting tasks."""
 
 
 class Livelock(LaboratoryError):
@@ -55,8 +58,9 @@ class RealIOError(LaboratoryError):
 
 
 class UnhandledError(LaboratoryError):
-    """Code in virtual time raised an exception that nothing handled. ``place`` locates it: ``file:line in
-    function``.
+    """Code in virtual time raised an exception that nothing handled.
+
+    ``place`` is where the exception was raised, as ``file:line in function``.
     """
 
     def __init__(self, text: str, place: str) -> None:
@@ -65,6 +69,6 @@ class UnhandledError(LaboratoryError):
 
     @classmethod
     def of(cls, text: str, error: BaseException | None) -> "UnhandledError":
-        """Wrap an exception, or, where asyncio reports an error without one, only its message."""
+        """Wrap an exception. If asyncio reports an error without an exception, wrap only the message."""
         where = raise_location(error)
         return cls(text if error is None else f"{text}: {type(error).__name__}: {error} ({where})", where)

@@ -30,21 +30,21 @@ from sim.engine.trace import Trace
 from sim.errors import LaboratoryError
 
 _new = object.__new__
-"""Creates handles, whose attributes are then set in place: a call of ``__init__`` would double their cost."""
+"""Creates a handle without calling ``__init__``, which would double the cost. The caller sets the attributes."""
 _GATHER_BOOKKEEPING = getattr(asyncio.tasks, "_discard_awaited_by", None)
 """A callback that ``asyncio.gather`` has in Python 3.14, for ``asyncio.print_call_graph``. In the ready queue it would
 change the trace hash and take a draw of ``shuffle``, so that a seed would run differently than on earlier versions."""
 
 
 class LightHandle(asyncio.Handle):
-    """A ready callback. One is created per callback, so it omits what ``asyncio.Handle`` does for debug mode."""
+    """Handle of a ready callback. Every callback needs a handle, so the debug work of ``asyncio.Handle`` is omitted."""
 
     __slots__ = ()
     _repr = _source_traceback = None
 
 
 class LightTimerHandle(asyncio.TimerHandle):
-    """A callback with a due time, also without the work for debug mode."""
+    """Handle of a callback with a due time. Omits the debug work of ``asyncio.TimerHandle``."""
 
     __slots__ = ()
     _repr = _source_traceback = None
@@ -106,11 +106,11 @@ async def _run_for(event: Event, coroutine: Coroutine[Any, Any, object]) -> None
 
 
 _CALLBACKS_PER_INSTANT_MAX = 1_000_000
-"""Callbacks at one instant of virtual time; more are reported as a livelock."""
+"""Maximum number of callbacks at one instant of virtual time. More are reported as a livelock."""
 
 
 class VirtualLoop(RealIOGuard):
-    """The event loop. With ``shuffle`` the next ready callback is drawn at random; without, they run in FIFO order."""
+    """The event loop in virtual time. Ready callbacks run in FIFO order, or in random order with ``shuffle``."""
 
     def __init__(self, environment: Environment, *, shuffle: Random | None = None, trace: Trace | None = None) -> None:
         self.environment = environment
@@ -120,7 +120,7 @@ class VirtualLoop(RealIOGuard):
         self._shuffle = shuffle
         self._ready: deque[asyncio.Handle] = deque()
         self._checks_processes = False
-        """Whether any process was ever paused or killed. Until then callbacks need not be checked for it."""
+        """Whether any process was ever paused or killed. Until then, a callback's process need not be checked."""
         self._last_advance_s = -1.0
         """The virtual time up to which the clock has advanced, to detect a livelock."""
         self._unhandled: list[dict[str, Any]] = []
@@ -200,7 +200,7 @@ class VirtualLoop(RealIOGuard):
         self.schedule_call(delay_s, function, arguments)
 
     def schedule_call(self, delay_s: float, function: Callable[[Unpack[Ts]], object], arguments: tuple[*Ts]) -> None:
-        """Do the same with arguments that the caller has as a tuple: unpacking them takes as long as the rest."""
+        """Like ``schedule``, but with the arguments as a tuple: unpacking them would take as long as the rest."""
         environment = self.environment
         call: Any = _new(ScheduledCall)
         call.function = function
@@ -220,10 +220,10 @@ class VirtualLoop(RealIOGuard):
         return task
 
     def start_task(self, coro: Coroutine[Any, Any, T], *, context: Context | None = None) -> "asyncio.Task[T]":
-        """Like ``create_task``, but run the coroutine up to its first wait now, which saves a callback.
+        """Like ``create_task``, but run the coroutine at once up to its first wait, which saves a callback.
 
-        It starts in a callback, like any task, while another callback runs (tasks can't be nested), before the loop runs,
-        and in random order, which shall reach late starts too.
+        In three cases the coroutine starts in a later callback, like any task: while another callback runs (tasks can't
+        be nested), before the loop runs, and with ``shuffle``, whose random order must cover late starts too.
         """
         if self._shuffle is not None or self._is_in_callback or not self._is_running:
             return self.create_task(coro, context=context)
@@ -297,7 +297,7 @@ class VirtualLoop(RealIOGuard):
         process.die()
 
     def call_exception_handler(self, context: dict[str, Any]) -> None:
-        """Record an unhandled exception, which ends the run. Those of killed processes are ignored."""
+        """Record an unhandled exception, which ends the run. Exceptions of killed processes are ignored."""
         process = CURRENT_PROCESS.get()
         if process is None or not process.is_dead:
             self._unhandled.append(context)
@@ -305,7 +305,7 @@ class VirtualLoop(RealIOGuard):
     default_exception_handler = call_exception_handler
 
     get_debug = False.__bool__
-    """Returns False: there is no debug mode. asyncio asks for every future, and a method would take longer."""
+    """Returns False: there is no debug mode. asyncio calls this for every future, and a method would take longer."""
 
     def is_running(self) -> bool:
         """Whether ``run_until_complete`` is active."""
@@ -322,7 +322,7 @@ class VirtualLoop(RealIOGuard):
         self.environment._queue.clear()
 
     def _register(self, task: "asyncio.Task[Any]", context: Context | None) -> None:
-        """Add a task to the process that creates it, which ends it when it is killed."""
+        """Add a task to the simulated process that creates it, so that killing the process ends the task."""
         process = CURRENT_PROCESS.get() if context is None else context.get(CURRENT_PROCESS)
         if process is not None:
             process.add(task)
@@ -340,9 +340,9 @@ class VirtualLoop(RealIOGuard):
             raise self._unhandled_error("an exception was not handled", error) from error
 
     def _run_events(self, main: "asyncio.Future[Any]") -> None:
-        """Advance virtual time from event to event, and run the callbacks that each makes ready, until ``main`` is done.
+        """Advance virtual time from event to event, and run the callbacks that become ready, until ``main`` is done.
 
-        Everything that an event needs is in a local variable: a run has more events than requests.
+        This is a hot path, so it uses local variables: a run has more events than requests.
         """
         environment = self.environment
         ready = self._ready
@@ -389,7 +389,7 @@ class VirtualLoop(RealIOGuard):
                 self._run_ready()
 
     def _run_ready(self) -> None:
-        """Run the ready callbacks, and those that become ready meanwhile, until none is left."""
+        """Run ready callbacks until none is left, including callbacks that become ready meanwhile."""
         ready = self._ready
         trace = self.trace
         shuffle = self._shuffle

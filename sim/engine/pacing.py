@@ -69,13 +69,13 @@ class VirtualBridge:
 
 
 class TasklessBridge(VirtualBridge):
-    """Bridge in virtual time for the fleet's requests, which only await futures: it runs them without a task each.
+    """Bridge in virtual time that runs coroutines without tasks, for the fleet's requests, which only await futures.
 
-    So they can't be cancelled, or use ``asyncio.timeout``. Node code always runs in tasks.
+    Without a task, a coroutine can't be cancelled or use ``asyncio.timeout``. Node code always runs in tasks.
     """
 
     def event_of(self, coroutine: Coroutine[Any, Any, Any]) -> Event:
-        """Run a coroutine, up to its first wait now; return a SimPy event that gets its result."""
+        """Run a coroutine at once, up to its first wait. Return a SimPy event that gets the coroutine's result."""
         event = _CoroutineEvent(self._loop.environment)
         event.coroutine = coroutine
         event.resume(None)
@@ -83,7 +83,7 @@ class TasklessBridge(VirtualBridge):
 
 
 class _CoroutineEvent(Event):
-    """The result or exception of a coroutine."""
+    """A SimPy event that drives a coroutine, and gets the coroutine's result or exception."""
 
     coroutine: Coroutine[Any, Any, Any]
 
@@ -101,7 +101,7 @@ class _CoroutineEvent(Event):
 
 
 _STEPS_PER_TURN = 50
-"""Overdue SimPy events processed before asyncio runs again: a few milliseconds of work."""
+"""Maximum number of overdue SimPy events processed before asyncio runs again: a few milliseconds of work."""
 
 
 class Pacer:
@@ -115,12 +115,12 @@ class Pacer:
         self.start_ns = start_ns
         self._tasks: dict[asyncio.Task[Any], Event] = {}
         self._awaited: dict[Event, asyncio.Future[Any]] = {}
-        """What each coroutine without a task waits for."""
+        """The future that each coroutine without a task awaits, keyed by the coroutine's event."""
         self._running: tuple[Event, asyncio.Future[None]] | None = None
-        """While ``run`` waits: its event and its future."""
+        """The event that ends ``run`` and the future that ``run`` awaits. None while ``run`` is not waiting."""
         self._timer: asyncio.Handle | None = None
         self._timer_ns = 0
-        """When the timer's SimPy event is due; 0: at once."""
+        """Time at which the timer's SimPy event is due, in nanoseconds since the start. 0: at once."""
 
     def now_s(self) -> float:
         """Return the simulated time that corresponds to the wall clock now."""
@@ -143,17 +143,19 @@ class Pacer:
         return event
 
     def event_without_task(self, coroutine: Coroutine[Any, Any, Any]) -> Event:
-        """Like ``event_of``, but run the coroutine up to its first wait now, which spares two turns of the loop.
+        """Like ``event_of``, but run the coroutine at once up to its first wait, which saves two turns of the loop.
 
-        It may only await futures, and can't use ``asyncio.timeout``. For SimPy processes only.
+        The coroutine may only await futures, and can't use ``asyncio.timeout``. Only SimPy processes may call this
+        method.
         """
         event = self.environment.event()
         self._advance(coroutine, event)
         return event
 
     async def run(self, until: Event) -> None:
-        """Process SimPy events when they are due, until ``until`` has been processed. Raises what a SimPy process
-        raised.
+        """Process SimPy events when they are due, until the event ``until`` has been processed.
+
+        An exception of a SimPy process is raised here.
         """
         ended = asyncio.get_running_loop().create_future()
         self._running = until, ended
@@ -174,10 +176,10 @@ class Pacer:
             self._awaited.popitem()[1].cancel()
 
     def _turn(self) -> None:
-        """Process the events that are due, and set the timer for the next one.
+        """Process the events that are due, and set the timer for the next event.
 
-        It is a callback of the timer and of finished coroutines: waking a task would cost each request two more turns of
-        the loop.
+        The timer and finished coroutines call this method directly: waking a task would cost each request two more
+        turns of the loop.
         """
         if self._running is None or self._running[1].done():
             return
@@ -201,7 +203,7 @@ class Pacer:
             ended.set_exception(RuntimeError("deadlock: no SimPy event is scheduled and no coroutine is running"))
 
     def _set_timer(self, due_ns: int) -> None:
-        """Have ``_turn`` called at that time, unless it will be earlier."""
+        """Schedule ``_turn`` for ``due_ns``, unless an earlier call is already scheduled."""
         if self._timer is not None:
             if self._timer_ns <= due_ns:
                 return
@@ -256,6 +258,9 @@ class Pacer:
         self.environment.schedule(event, delay=max(0.0, self.now_s() - self.environment._now))
 
     def _turn_unless_overdue(self) -> None:
-        """Overdue events continue in the loop's next turn, after the responses that have come."""
+        """Process due events now, unless events are overdue.
+
+        Overdue events continue in the loop's next turn, after the responses that have arrived.
+        """
         if self._timer is None or self._timer_ns:
             self._turn()

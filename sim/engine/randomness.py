@@ -1,6 +1,7 @@
 """Random number streams keyed by name and identity, so that the order of calls does not matter.
 
-Another vehicle changes no draw of the existing ones, and another draw in one component changes none in the others.
+Adding a vehicle changes no draw of the other vehicles, and adding a draw to one component changes no draw of the other
+components.
 """
 
 from random import Random

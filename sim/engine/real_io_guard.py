@@ -60,7 +60,7 @@ _FORBIDDEN_AUDIT_EVENTS = frozenset(
 """CPython's audit events that are forbidden in virtual time (https://docs.python.org/3/library/audit_events.html)."""
 
 _GUARDED_THREAD: int | None = None
-"""The thread in which virtual time passes. Others, such as those of a notebook, go on as usual."""
+"""Id of the thread that runs in virtual time. Other threads, such as a notebook's, are not guarded."""
 _IS_INSTALLED = False
 _sleep = time.sleep
 _start_thread = threading.Thread.start
@@ -91,8 +91,9 @@ def _forbidden_method(name: str) -> Callable[..., NoReturn]:
 
 
 class RealIOGuard(asyncio.AbstractEventLoop):
-    """The part of an event loop's interface that virtual time forbids. ``run_in_executor`` calls the function in
-    this thread.
+    """Base class that implements the event loop methods which virtual time forbids.
+
+    The methods raise ``RealIOError``, except that ``run_in_executor`` calls the function in the loop's own thread.
     """
 
     @contextmanager

@@ -47,8 +47,10 @@ class SimulatedProcess:
             self._prune_at = max(_PRUNE_MIN, 2 * len(self.tasks))
 
     def die(self) -> None:
-        """Kill the process. Its coroutines are closed now, because the garbage collector would otherwise do it at a
-        moment that differs between runs. What they schedule while they are closed never runs.
+        """Kill the process, and close its coroutines.
+
+        The coroutines are closed now, because the garbage collector would otherwise close them at a moment that differs
+        between runs. Callbacks that the coroutines schedule while closing never run.
         """
         self.is_dead = True
         self.deferred.clear()

@@ -14,13 +14,13 @@ from types import FunctionType, MethodType
 from typing import Any
 
 _BATCH = 256
-"""Numbers that are buffered and hashed in one call. So few stay in the processor's fastest cache."""
+"""How many numbers are buffered and hashed in one call. A batch this small stays in the processor's fastest cache."""
 _TEXT = -1e12
 """Marks the place of a text among the numbers. No virtual time is as low."""
 _CALLBACK_BASE = 1e12
-"""Offset of callbacks' numbers. No virtual time reaches it, so that the two cannot be confused."""
+"""Offset added to callbacks' numbers. No virtual time is as high, so a callback can't be confused with a time."""
 _CHOICE_FACTOR = 1e6
-"""Factor of a scheduling choice, above the highest number of a name."""
+"""Factor by which a scheduling choice is multiplied. It is above the highest number of a callback's name."""
 _FUNCTIONS = frozenset({FunctionType, MethodType})
 
 
@@ -43,7 +43,7 @@ class Trace:
             self._flush_numbers()
 
     def callback(self, callback: Callable[..., object], choice: int) -> None:
-        """Record that a callback runs, chosen as number ``choice`` of the ready ones."""
+        """Record that a callback runs. ``choice`` is the index at which it was chosen from the ready callbacks."""
         called: Any = callback
         try:
             name = called.__qualname__ if type(called) in _FUNCTIONS else called.__self__.get_coro().__qualname__
