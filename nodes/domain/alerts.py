@@ -1,4 +1,4 @@
-"""Alerts, and the webhook messages that wait for their receivers."""
+"""Alerts, and the webhook messages that are queued for delivery."""
 
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
@@ -9,8 +9,11 @@ from nodes.domain.fields import IN_MEMORY, Millis, Value
 
 
 class AlertKind(StrEnum):
-    """What is wrong. The subject is a station, a point, a station and a point, in this order, and else a node. That of an
-    archive on a disk of its own is `NODE/archive`.
+    """The kind of problem that an alert reports.
+
+    The subject of `station_offline` and `unbilled_energy` is a station. The subject of `fault` and
+    `power_limit_ignored` is a point. Unless a kind says otherwise, the subject is a node. For an archive on a separate
+    disk, the subject is `NODE/archive`.
     """
 
     STATION_OFFLINE = "station_offline"
@@ -22,31 +25,40 @@ class AlertKind(StrEnum):
     ARCHIVE_UNWRITABLE = "archive_unwritable"
     CLOCK_JUMPED = "clock_jumped"
     UNPRICED_ENERGY = "unpriced_energy"
-    """Its subject is the version of a tariff."""
+    """Energy has no price. The subject is the version of a tariff."""
     BILLING_FAILED = "billing_failed"
-    """Its subject is a session or a reservation."""
+    """Billing has failed. The subject is a session or a reservation."""
     DOUBTFUL_BILL = "doubtful_bill"
-    """Its subject is a session, a bill or a station. `fault` says what is wrong."""
+    """A bill is in doubt. The subject is a session, a bill or a station. `fault` says what is wrong."""
     STOP_MISSING = "stop_missing"
-    """Its subject is a session, or a station that has many."""
+    """A station hasn't reported a stop. The subject is a session, or a station that has many such sessions."""
     SITE_PROBLEM = "site_problem"
-    """Its subject is a point of a site that doesn't charge, or whose limit can't be set or verified. `fault` names the cure."""
+    """A point of a site doesn't charge, or its limit can't be set or verified.
+
+    The subject is the point. `fault` names the remedy.
+    """
     MAIL_FAILING = "mail_failing"
-    """`fault` says why the mail server has accepted nothing."""
+    """The mail server has accepted no mail. `fault` says why."""
     RIVAL_CLAIM = "rival_claim"
-    """Another company's node says that this process must not serve. Of this kind and the following, that node is the subject."""
+    """Another company's node says that this process must not serve.
+
+    That node is the subject of this kind and of the next four kinds.
+    """
     BILL_DISPUTED = "bill_disputed"
     CARD_CLAIMED_TWICE = "card_claimed_twice"
     MONTH_AHEAD = "month_ahead"
     TOTALS_DIFFER = "totals_differ"
     PARTY_FAILING = "party_failing"
-    """Its subject is an outside party at which the calls of one module have failed for an hour. `fault` says why."""
+    """The calls of one module at an outside party have failed for an hour.
+
+    The subject is the party. `fault` says why.
+    """
     BROKER_FAILING = "broker_failing"
     """The MQTT broker refuses something, or has been unreachable for minutes. `fault` names the cause and the remedy."""
 
 
 DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING)
-"""The kinds that last until an operator has dealt with them."""
+"""The kinds of alert that stay open until an operator has dealt with them."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -69,7 +81,7 @@ class AlertDetails:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Alert:
-    """A problem of one subject, from when it is noticed until it is over."""
+    """A problem of one subject, from the time when the problem is noticed until it is over."""
 
     id: str
     kind: AlertKind
@@ -77,22 +89,22 @@ class Alert:
     since_ms: Millis
     details: AlertDetails
     told: tuple[str, ...] = ()
-    """The receivers for which its opening was queued."""
+    """The receivers for which a message about the alert's opening was queued."""
     closed_ms: Millis | None = None
-    """Since when the problem is gone. If it is back soon, it is the same alert."""
+    """Time at which the problem disappeared. If the problem returns soon, the same alert continues."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WebhookMessage:
-    """A message that its receiver hasn't confirmed. Every attempt sends the same id and body."""
+    """A webhook message that its receiver hasn't confirmed yet. Every attempt sends the same id and body."""
 
     id: str
     number: int
-    """Orders the waiting messages."""
+    """Sequence number that orders the queued messages."""
     receiver: str
-    """A digest of its address, because that may contain a secret."""
+    """A digest of the receiver's address, because the address may contain a secret."""
     created_ms: Millis
     body: str
     is_deleted: Annotated[bool, IN_MEMORY] = False
@@ -100,7 +112,7 @@ class WebhookMessage:
 
 
 class Condition(NamedTuple):
-    """A problem that exists."""
+    """A problem that currently exists, as a feature reports it."""
 
     kind: AlertKind
     subject: str

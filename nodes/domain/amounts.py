@@ -2,7 +2,7 @@
 
 CURRENCY_PATTERN = r"^[A-Z]{3}$"
 NO_CURRENCY = "XXX"
-"""ISO 4217's code for none: of a simulated point whose price nobody has given."""
+"""ISO 4217's code for "no currency". Used for a simulated point that was given no price."""
 _NO_MINOR_UNIT = frozenset("BIF CLP DJF GNF ISK JPY KMF KRW PYG RWF UGX UYI VND VUV XAF XOF XPF".split())  # noqa: SIM905 - one line
 _THREE_DIGITS = frozenset("BHD IQD JOD KWD LYD OMR TND".split())  # noqa: SIM905
 
@@ -17,7 +17,7 @@ MS_PER_HOUR = 3_600_000
 
 
 def cost_minor(energy_wh: int, price_per_kwh_minor: int) -> int:
-    """Return the price of that energy in the currency's minor unit, rounded half up. Both arguments are >= 0."""
+    """Return the price of ``energy_wh`` in the currency's minor unit, rounded half up. Both arguments are >= 0."""
     assert energy_wh >= 0
     assert price_per_kwh_minor >= 0
     return (energy_wh * price_per_kwh_minor + 500) // 1000
@@ -32,14 +32,15 @@ Mains voltage, and with it the power, may be 10 % above nominal (EN 50160), a me
 
 
 def energy_limit_wh(power_w: int, duration_ms: int) -> int:
-    """Return the most energy that the power delivers in that time, in whole watt-hours, rounded down."""
+    """Return the maximum energy that ``power_w`` delivers in ``duration_ms``, in whole watt-hours, rounded down."""
     assert power_w >= 0
     return power_w * max(0, duration_ms) // MS_PER_HOUR
 
 
 def plausible_energy_wh(power_w: int, duration_ms: int, capacity_wh: int | None) -> int:
-    """Return the most energy that a meter may show after that time, with the tolerance. ``capacity_wh``: the battery's
-    free capacity, if it is known.
+    """Return the maximum energy that a meter may show after ``duration_ms``, including the tolerance.
+
+    ``capacity_wh`` is the battery's free capacity, if known.
     """
     limit_wh = energy_limit_wh(power_w, duration_ms)
     if capacity_wh is not None:

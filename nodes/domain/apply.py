@@ -1,4 +1,4 @@
-"""Applies events to a point. This is the only place that knows what an event changes; it makes no decisions."""
+"""Applies events to a point. Only this module knows the effect of an event. The module makes no decisions."""
 
 from typing import Any
 
@@ -38,10 +38,10 @@ def apply(point: Point, event: Event, at_ms: int) -> Subject:
 
 
 def apply_event(point: Point, event: Event, at_ms: int, key: str | None = None) -> tuple[Any, ...]:
-    """Apply an event to the point, and return the records that it has changed, its subject first. The store writes these.
+    """Apply an event to the point, and return the changed records for the store to write, the event's subject first.
 
-    An ended reservation or session is returned once and no longer part of the point. ``key`` is the idempotency key of the
-    request that caused the event.
+    An ended reservation or session is returned once, and is then no longer part of the point. ``key`` is the
+    idempotency key of the request that caused the event.
     """
     point.seq += 1
     point.updated_ms = at_ms
@@ -234,7 +234,10 @@ def _stated(point: Point, event: SessionNeedsStated | SessionStateChanged | Sess
 
 
 def _clock_noted(session: Session, event: SessionClockNoted) -> None:
-    """The states of a site have the node's times, so they stay."""
+    """Record the lag of a station's clock, and shift the session's times if the clock was set.
+
+    States of the site are not shifted, because their times come from the node's clock.
+    """
     session.lag_ms = event.lag_ms
     session.is_lag_steady = event.is_lag_steady
     by_ms = event.moved_ms
@@ -315,7 +318,7 @@ def _new_session(
 
 
 def _empty_reservation(point: Point, event: SessionRecorded, key: str | None) -> Reservation:
-    """Return the reservation of a session that was recorded afterwards. It never held a window."""
+    """Return the reservation of a session that was recorded afterwards. This reservation never held a window."""
     return Reservation(
         id=event.reservation_id,
         point_id=point.id,

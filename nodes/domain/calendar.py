@@ -14,7 +14,9 @@ from typing import NamedTuple
 
 
 class Window(NamedTuple):
-    """A half-open span of time: it holds ``start_ms`` and not ``end_ms`` (milliseconds since the Unix epoch, UTC)."""
+    """A half-open span of time that includes ``start_ms`` but not ``end_ms`` (milliseconds since the Unix epoch,
+    UTC).
+    """
 
     start_ms: int
     end_ms: int
@@ -25,7 +27,7 @@ class Window(NamedTuple):
         return self.end_ms - self.start_ms
 
     def overlaps(self, other: "Window") -> bool:
-        """Whether both share an instant. Windows that only touch (one ends where the other starts) do not."""
+        """Whether the two windows share an instant. Windows that only touch, end to start, do not overlap."""
         return self.start_ms < other.end_ms and other.start_ms < self.end_ms
 
 
@@ -199,8 +201,10 @@ class Calendar:
             self._first = None if node is None else node.entry
 
     def _append(self, leaf: _Node, gap_ms: int) -> None:
-        """Add a window after all others, as most are. It changes what every node on the way knows. That is simple to say in
-        advance, and then only heights are left to repair.
+        """Add a window after all other windows, which is the common case.
+
+        The summary of every tree node on the way changes. The new values are known in advance, so only the heights are
+        left to repair.
         """
         path = []
         node = self._root
@@ -225,7 +229,8 @@ class Calendar:
     def _repair(self, path: list[_Node]) -> None:
         """Rebalance and summarise the nodes of a path, from its end to the root, or until nothing changes any more.
 
-        An heir was the first of its subtree, so that its removal changes every node up to the one it moved to.
+        Stopping early is safe after ``remove``: the heir (the in-order successor) was the first entry of its subtree,
+        so removing the heir changes every node up to the node that the heir moved to.
         """
         while path:
             node = path.pop()
@@ -248,7 +253,11 @@ class Calendar:
 
 
 def _fit(node: _Node | None, from_ms: int, length_ms: int) -> tuple[int, bool]:
-    """Search a subtree. ``(t, True)``: a gap starts at t, before an entry of this subtree; ``(t, False)``: go on from t."""
+    """Search a subtree for a gap of ``length_ms`` that starts at ``from_ms`` or later.
+
+    Returns ``(t, True)`` if such a gap starts at t, before an entry of this subtree. Returns ``(t, False)`` if the
+    search must continue from t.
+    """
     if node is None or node.last_ms <= from_ms:
         return from_ms, False
     if from_ms + length_ms <= node.first_ms:
@@ -306,8 +315,9 @@ def _rotate_right(node: _Node) -> _Node:
 
 
 def _summarise(node: _Node) -> bool:
-    """Recompute what the node knows of its subtree from its two children; return whether it changed. On the hot path: no
-    calls, no tuples.
+    """Recompute a node's summary of its subtree from the two children, and return whether the summary changed.
+
+    This is a hot path, so it uses no calls and no tuples.
     """
     left = node.left
     right = node.right

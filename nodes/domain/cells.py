@@ -1,7 +1,7 @@
-"""Cells of the map, and areas made of them.
+"""Cells of the map, and areas made of cells.
 
-Cell 1 is the world. The halves of cell ``n`` are ``2n`` (west or south) and ``2n + 1``, split by longitude and latitude in
-turn, as in a geohash.
+Cell 1 is the world. The halves of cell ``n`` are ``2n`` (west or south) and ``2n + 1``, split by longitude and latitude
+in turn, as in a geohash.
 """
 
 import math
@@ -30,12 +30,12 @@ class Box(NamedTuple):
 
 
 class Sample(NamedTuple):
-    """Where a node's points are, roughly."""
+    """A summary of roughly where a node's points are."""
 
     points: int
-    """Number of its points that have a location."""
+    """Number of the node's points that have a location."""
     cells: tuple[int, ...]
-    """The smallest cells of some of them."""
+    """The smallest cells that contain some of these points."""
 
     @property
     def hash(self) -> int:
@@ -52,7 +52,7 @@ def cell_at(lat: float, lon: float) -> int:
 
 
 def _spread(share: float) -> int:
-    """Return a position on an axis, with a zero before each bit."""
+    """Convert a share of an axis (0 to 1) to an integer position with a zero before each bit, for interleaving."""
     position = min(int(share * 2**_AXIS_BITS), 2**_AXIS_BITS - 1)
     return int(f"{position:b}", 4)  # in base 4, each binary digit takes two bits
 
@@ -73,7 +73,7 @@ def box_of(cell: int) -> Box:
 
 
 def nearest_places(cell: int, lat: float, lon: float) -> list[tuple[float, float]]:
-    """Return places in a cell, one of which is the nearest to a place on the sphere."""
+    """Return the candidates for the place in a cell that is nearest to ``(lat, lon)`` on the sphere."""
     south, west, north, east = box_of(cell)
     if west <= lon <= east:
         return [(min(max(lat, south), north), lon)]
@@ -89,13 +89,13 @@ def nearest_places(cell: int, lat: float, lon: float) -> list[tuple[float, float
 
 @dataclass(frozen=True, slots=True)
 class Area:
-    """A part of the map. Make it with ``of``, so that equal areas have equal cells."""
+    """A part of the map, as a set of cells. Create areas with ``of``, so that equal areas have equal cells."""
 
     cells: frozenset[int]
 
     @staticmethod
     def of(cells: Iterable[int]) -> "Area":
-        """Return the area of some cells: without those within others, and with two halves as their whole."""
+        """Return the area that some cells cover. Cells within other cells are dropped, and two halves are merged."""
         kept: set[int] = set()
         for cell in sorted(cells):  # larger cells come first
             enclosing = (cell >> splits for splits in range(cell.bit_length()))
@@ -116,11 +116,11 @@ class Area:
         return False
 
     def has(self, lat: float | None, lon: float | None) -> bool:
-        """Whether a point at a place is in the area. One without a place is only in the whole world."""
+        """Whether a point at these coordinates is in the area. A point without coordinates is only in ``WORLD``."""
         return self is WORLD or (lat is not None and lon is not None and self.covers(cell_at(lat, lon)))
 
     def __and__(self, other: "Area") -> "Area":
-        """Return what is in both."""
+        """Return the intersection of the two areas."""
         return Area.of([*filter(other.covers, self.cells), *filter(self.covers, other.cells)])
 
 

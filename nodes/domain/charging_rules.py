@@ -40,8 +40,9 @@ from nodes.domain.reservation_rules import (
 from nodes.domain.session import Session, SessionStatus
 
 CLOSING_READING_MS = 86_400_000
-"""How long after a session's end its closing reading still completes the bill: a day, because a charger that was offline
-sends it when it is connected again.
+"""How long after a session's end a closing reading still completes the bill.
+
+The limit is a day, because a charger that was offline sends the reading when it reconnects.
 """
 
 
@@ -56,7 +57,7 @@ def start_reservation(point: Point, command: StartReservation, now_ms: int) -> S
 
 
 def plug_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Refusal:
-    """Start a session: under the driver's own reservation if that can start now, else as a walk-in."""
+    """Start a session: under the driver's own reservation if the reservation can start now, else as a walk-in."""
     first = point.first()
     if first is not None and first.driver_id == command.driver_id:
         if first.status is ReservationStatus.ACTIVE:
@@ -67,7 +68,7 @@ def plug_in(point: Point, command: PlugIn, now_ms: int) -> Sequence[Event] | Ref
 
 
 def state_needs(point: Point, command: StateNeeds, now_ms: int) -> Sequence[Event] | Refusal:
-    """Replace the stated departure and energy of the active session. A departure that has passed may stay."""
+    """Replace the stated departure and energy of the active session. An unchanged departure may be in the past."""
     session = point.session
     if session is None or not _is_about(command, session):
         return UnknownSession(command.session_id)
@@ -80,7 +81,7 @@ def state_needs(point: Point, command: StateNeeds, now_ms: int) -> Sequence[Even
 
 
 def meter(point: Point, command: Meter, now_ms: int) -> Sequence[Event] | Refusal:
-    """Record a meter reading. Those of a station's session come from the station only."""
+    """Record a meter reading. For a station's session the command is ignored: only the station reports readings."""
     session = point.session
     if session is None or not _is_about(command, session):
         return _settle(point, command, now_ms)
@@ -109,7 +110,7 @@ def stop(point: Point, command: Stop, now_ms: int) -> Sequence[Event] | Refusal:
 
 
 def _settle(point: Point, command: Meter | Stop, now_ms: int) -> Sequence[Event] | Refusal:
-    """Complete the bill of the session that ended last, if this is its closing reading."""
+    """Complete the bill of the session that ended last, if the command carries that session's closing reading."""
     session = point.ended_session
     if session is None or session.ended_ms is None or not _is_about(command, session):
         return UnknownSession(command.session_id)
@@ -127,9 +128,10 @@ def _settle(point: Point, command: Meter | Stop, now_ms: int) -> Sequence[Event]
 
 
 def with_reading(session: Session, reading_wh: int, until_ms: int) -> Session | MeterWentBack:
-    """Return the session with that reading. What it cannot have taken by ``until_ms`` is recorded, but not billed.
+    """Return a copy of the session with a new meter reading.
 
-    A reading lower than an implausible one replaces it: otherwise one wrong value would block all later ones.
+    Energy that the session cannot have taken by ``until_ms`` is recorded, but not billed. A lower reading may replace
+    an implausible reading: otherwise one wrong value would block all later readings.
     """
     last_wh = session.reading_wh
     if session.is_awaited:  # only its station can say that a car has come
@@ -148,7 +150,7 @@ def with_reading(session: Session, reading_wh: int, until_ms: int) -> Session | 
 
 
 def stopped(session: Session, energy_wh: int, end_ms: int, reason: str) -> SessionStopped:
-    """Return the event that ends a session and bills that energy."""
+    """Return the event that ends a session and bills ``energy_wh``."""
     return SessionStopped(
         session_id=session.id,
         reservation_id=session.reservation_id,
@@ -202,8 +204,10 @@ def _start(
 
 
 def _started_already(point: Point, reservation: Reservation, driver_id: str | None) -> Sequence[Event] | Refusal:
-    """Accept a repeated start, whose response is the session, unless that is another driver's: a card of the same group
-    may use a reservation, and a second card may take over a session.
+    """Accept a repeated start, whose response is the running session, unless the session is another driver's.
+
+    The drivers can differ because a card of the same group may use a reservation, and a second card may take over a
+    session.
     """
     if point.session is not None and driver_id not in (None, point.session.driver_id):
         return PointOccupied(reservation.end_ms, reservation.open_ended)

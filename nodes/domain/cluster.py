@@ -7,23 +7,25 @@ class NodeState(StrEnum):
     """The state of a node in the membership."""
 
     UNKNOWN = "UNKNOWN"
-    """No contact yet: it is known from the configuration or from gossip."""
+    """The node is known from the configuration or from gossip, but there has been no contact yet."""
     ALIVE = "ALIVE"
     FORKED = "FORKED"
-    """Its database is an outdated copy, such as a restored backup, so its data is not used. Every node determines this
-    itself, by comparing versions; a claim by another node is ignored."""
+    """The node's database is an outdated copy, such as a restored backup, so the node's data is not used.
+
+    Every node determines this state itself, by comparing versions. A claim by another node is ignored.
+    """
     SUSPECT = "SUSPECT"
-    """It did not respond, or the broker lost its connection. It has some time to refute this."""
+    """The node did not respond, or the broker lost its connection. The node has some time to refute the suspicion."""
     DEAD = "DEAD"
-    """That time has passed. It is still pinged now and then."""
+    """The node did not refute the suspicion in time. The node is still pinged now and then."""
     LEFT = "LEFT"
-    """It left in order."""
+    """The node left the cluster in an orderly shutdown."""
     REMOVED = "REMOVED"
-    """An operator removed it after it had died or left: it is listed no more, until it comes back."""
+    """An operator removed the node after it had died or left. The node is not listed until it comes back."""
 
 
 class Refused(StrEnum):
-    """What a broker refuses."""
+    """The kind of operation that a broker refuses."""
 
     LOGIN = "login"
     SUBSCRIPTION = "subscription"

@@ -9,11 +9,13 @@ from nodes.domain.point import PointSpec, StationState
 from nodes.domain.session import ChargeState
 
 LATER = Layout(since=3)
-"""Marks a field that was added later. While it is None, the fingerprint of a request is without it, because stored
-responses have the fingerprints of older versions.
+"""Marks a field that was added later.
+
+While the field is None, it is left out of a request's fingerprint, because stored responses have the fingerprints of
+older versions.
 """
 _NEED = Layout(since=8)
-"""The same for what a driver may state: when they leave, and the energy that they want of the whole session."""
+"""Like ``LATER``, for the needs that a driver may state: the departure, and the energy wanted of the whole session."""
 
 
 @statically_frozen
@@ -29,7 +31,7 @@ class ChangePoint:
 
     name: str | None = None
     price_per_kwh_minor: int | None = None
-    """Applies to reservations made from now on."""
+    """The new price, which applies to reservations made from now on."""
     terms: tuple[tuple[str, int], ...] = ()
     """Terms to change, by name, in seconds."""
     maintenance: bool | None = None
@@ -37,16 +39,20 @@ class ChangePoint:
     """The complete description, from a points file. The other fields take precedence."""
     time_zone: Annotated[str | None, LATER] = None
     tariff: Annotated[str | None, Layout(since=9)] = None
-    """See ``PointSpec.tariff``; empty: None."""
+    """The new tariff: see ``PointSpec.tariff``. An empty string resets the tariff to None."""
     location: Annotated[tuple[tuple[str, float | str | None], ...] | None, Layout(since=10)] = None
     """Fields of the location to change, by name."""
     max_power_w: Annotated[int | None, Layout(since=10)] = None
     connector: Annotated[str | None, Layout(since=10)] = None
-    """This and the label: empty for none. Another connector is without the former label."""
+    """The new connector.
+
+    An empty string clears the connector, and likewise ``connector_label``. Changing the connector drops the former
+    label.
+    """
     connector_label: Annotated[str | None, Layout(since=10)] = None
     currency: Annotated[str | None, Layout(since=10)] = None
     retired: Annotated[bool | None, Layout(since=10)] = None
-    """True ends its session and reservations; False puts a retired point into service again."""
+    """True retires the point, which ends its session and reservations. False puts a retired point back into service."""
 
 
 @statically_frozen
@@ -87,9 +93,9 @@ class ReserveNow:
 
 @statically_frozen
 class ReserveAny:
-    """Reserve at any point of a site, or at one point; and perhaps wait if nothing is free. ``duration_s`` is never shortened.
+    """Reserve at any point of a site, or at one given point, and optionally wait in line if nothing is free.
 
-    The node chooses a point, whose mailbox then decides the same command.
+    ``duration_s`` is never shortened. The node chooses a point, whose actor then decides the same command.
     """
 
     driver_id: str
@@ -130,7 +136,7 @@ class Relocate:
 
 @statically_frozen
 class MoveReservation:
-    """Give a reservation another window on its point. A time that is None stays as it is."""
+    """Give a reservation another window on its point. A start or end that is None stays unchanged."""
 
     reservation_id: str
     start_ms: int | None = None
@@ -144,7 +150,7 @@ class PrepareStop:
 
     trip_id: str
     stop: int
-    """Which stop of the trip, from 0."""
+    """Index of the stop in the trip, from 0."""
     driver_id: str
     start_ms: int
     end_ms: int
@@ -162,7 +168,7 @@ class CommitStop:
 
 @statically_frozen
 class AbortStop:
-    """Release what was prepared for a stop: the trip was aborted, or uses another point."""
+    """Release the window that was prepared for a stop, because the trip was aborted or uses another point."""
 
     trip_id: str
     stop: int
@@ -188,18 +194,20 @@ class PlugIn:
 
     driver_id: str
     end_ms: int | None = None
-    """End of a walk-in's window. Without it and ``duration_s``, the window lasts as long as the car charges and nobody
-    else has reserved."""
+    """End of a walk-in's window.
+
+    Without ``end_ms`` and ``duration_s``, the window lasts as long as the car charges and nobody else has reserved.
+    """
     max_energy_wh: int | None = None
     duration_s: Annotated[int | None, LATER] = None
-    """Instead of ``end_ms``: length of a walk-in's window, or less, as in ``ReserveNow``."""
+    """Length of a walk-in's window, as an alternative to ``end_ms``. May be shortened, as in ``ReserveNow``."""
     departure_ms: Annotated[int | None, _NEED] = None
     wanted_wh: Annotated[int | None, _NEED] = None
 
 
 @statically_frozen
 class StateNeeds:
-    """Replace what the driver of an active session has stated. None: not stated."""
+    """Replace the departure and the wanted energy of an active session. None means not stated."""
 
     session_id: str
     departure_ms: int | None = None
@@ -229,8 +237,9 @@ class Stop:
 
 @statically_frozen
 class BeginTransaction:
-    """Record that a station has begun a transaction. It charges already, so this is never refused: without a free window,
-    the session has none.
+    """Record that a station has begun a transaction.
+
+    The station is already charging, so the command is never refused. If no window is free, the session gets no window.
     """
 
     station_id: str
@@ -238,23 +247,32 @@ class BeginTransaction:
     driver_id: str
     id_tag: str | None
     began_ms: int
-    """When it began, by the station's clock; hours ago if the station was offline."""
+    """Start of the transaction by the station's clock. May be hours ago if the station was offline."""
     meter_start_wh: int | None
-    """The register of the station's meter, which may begin at any value; None: the first reading says it."""
+    """The meter's register at the start, which may have any value. None: the first reading gives the value."""
     is_permitted: bool
-    """Whether the card may charge here. If not, the point isn't reserved for it; what the station delivers is billed."""
+    """Whether the card may charge here.
+
+    If not, the point isn't reserved for the card, but the energy is still billed.
+    """
     group: tuple[str, ...] = ()
-    """Other drivers whose reservations it may use: those with cards of the same parent."""
+    """Other drivers whose reservations the card may use, because their cards have the same parent."""
     price: tuple[int, str] | None = None
-    """What the point cost per kWh when it began, in the minor unit of the currency; None: its present price."""
+    """The point's price per kWh, in minor units, and its currency when the transaction began.
+
+    None: the present price.
+    """
     replaces_card: bool = False
-    """Whether this card takes the transaction over from one that hasn't charged, or from none."""
+    """Whether this card takes over a transaction that had no card, or whose card hasn't charged."""
     start_key: str | None = None
     """See ``Session.start_key``."""
     reuses_id: bool = False
-    """Whether it is another transaction than the closed one that had this id."""
+    """Whether this is a new transaction that reuses the id of a closed transaction."""
     tariff_id: str | None = None
-    """With ``price`` and ``time_zone``: the driver's tariff when it began, if the point had one."""
+    """The driver's tariff when the transaction began, if the point had a tariff.
+
+    Goes with ``price`` and ``time_zone``.
+    """
     time_zone: str | None = None
 
 
@@ -265,39 +283,44 @@ class ReportTransaction:
     station_id: str
     transaction_id: str
     readings: tuple[tuple[int, int], ...] = ()
-    """Times and registers in Wh."""
+    """The readings, as pairs of a time and the meter's register in Wh."""
     ended_ms: int | None = None
-    """When it ended; None: it goes on."""
+    """End of the transaction, or None if the transaction continues."""
     reason: str | None = None
-    """OCPP's reason, with ``ended_ms``."""
+    """OCPP's reason for the end. Given together with ``ended_ms``."""
     stop_wh: int | None = None
-    """The register that the station gives for the end. It may be among the readings; the others are samples."""
+    """The register that the station reports for the end.
+
+    It may also be in ``readings``; the other readings are samples.
+    """
 
 
 @statically_frozen
 class ReportChargeState:
-    """Record a state of a session. It counts only under a tariff, and is never refused."""
+    """Record a session's ``ChargeState``. The state counts only under a tariff. The command is never refused."""
 
     session_id: str
     state: ChargeState
     at_ms: int | None = None
-    """Since when; None: now."""
+    """Time at which the state began. None: now."""
     is_by_limit: bool = False
-    """Of a pause: whether the station offers no power, which may be the site's doing."""
+    """Whether a pause comes from the station offering no power, which the site's limit may have caused."""
     is_silent: bool = False
-    """Whether it holds since the session's last report, if that is later than ``at_ms``."""
+    """Whether the state begins at the session's last report, if that report is later than ``at_ms``."""
 
 
 @statically_frozen
 class NoteClock:
-    """Record what a station's reports show of its clock, for a session that is open at that station."""
+    """Record the lag or jump of a station's clock that its reports reveal, for a session that is open at the
+    station.
+    """
 
     event: SessionClockNoted
 
 
 @statically_frozen
 class DropSession:
-    """End a session that the station didn't begin: it refused, or can't be reached. No energy was delivered."""
+    """End a session that the station didn't begin, because it refused or is unreachable. No energy was delivered."""
 
     session_id: str
 

@@ -1,7 +1,10 @@
-"""Decides a command: ``decide(point, command, now_ms) -> events | refusal``. Does not change the point.
+"""Decides a command: ``decide(point, command, now_ms) -> events
 
-Rules for windows are in ``reservation_rules``, for trip stops in ``trip_stop_rules``, for sessions in
-``charging_rules``, for the operator's changes in ``point_rules``; those for faults and the passing of time are here.
+refusal``. Does not change the point.
+
+Rules for windows are in ``reservation_rules``, for trip stops in ``trips.stop_rules``, for sessions in
+``charging_rules``, and for the operator's changes in ``point_rules``. Rules for faults and the passing of time are
+here.
 """
 
 from collections.abc import Sequence
@@ -63,14 +66,17 @@ _OF_USAGE = frozenset(
 )
 """Commands that may change what a session costs."""
 _LIMITED = frozenset((Reserve, ReserveNow, MoveReservation, PrepareStop, PlugIn))
-"""Commands by which a driver gets time. A station's report is none: it charges already."""
+"""Commands by which a driver gets time at a point, and to which limits apply.
+
+A station's report is not among them, because the station is already charging.
+"""
 
 
 def decide(point: Point, command: Command, now_ms: int) -> Decision:
-    """Return the decision about a command at that time.
+    """Decide a command at ``now_ms``, and return its events or its refusal.
 
-    ``now_ms`` comes from ``point_time_ms``. The caller has applied everything due by then (``Tick``, until it yields
-    no event).
+    ``now_ms`` comes from ``point_time_ms``. The caller has applied everything due by then (``Tick``, until it yields no
+    event).
     """
     assert now_ms >= point.updated_ms, f"time ran backwards for {point.id}: {now_ms} < {point.updated_ms}"
     if point.seq == 0 and not isinstance(command, CreatePoint):
@@ -123,9 +129,9 @@ def _by_rule(point: Point, command: Command, now_ms: int) -> Decision:
 
 
 def point_time_ms(point: Point, clock_ms: int) -> int:
-    """Return the point's time: the clock's, or that of its last event if the clock has gone back.
+    """Return the point's time: the clock's time, or the time of the point's last event if the clock has gone back.
 
-    A point's time never goes back, so that a window released at one time is not reserved again from an earlier one.
+    A point's time never goes back, so that a released window is not reserved again from a time before its release.
     """
     return max(clock_ms, point.updated_ms)
 
@@ -143,7 +149,10 @@ def _one(outcome: Event | Refusal) -> Decision:
 
 
 def _clock_noted(point: Point, command: NoteClock) -> Decision:
-    """A session that has ended leaves the memory when the next one ends, maybe while this command waited."""
+    """Return the command's clock event, or no event if the session is no longer in memory.
+
+    An ended session leaves memory when the next session ends, which may happen while this command waits.
+    """
     in_memory = filter(None, (point.session, point.ended_session, *point.open_sessions.values()))
     return [command.event] if any(session.id == command.event.session_id for session in in_memory) else []
 
@@ -200,9 +209,10 @@ def _report_fault(point: Point, command: ReportFault, now_ms: int) -> Decision:
 
 
 def _tick(point: Point, now_ms: int) -> Decision:
-    """Return the change that is due for the earliest window. No later one can be due: windows are disjoint.
+    """Return the change that is due for the earliest window. No later window can be due: windows are disjoint.
 
-    A window in doubt is left alone, however late: only the trip's decision ends it, or P3 would be broken.
+    A window in doubt is left alone, however late. Only the trip's decision may end such a window, or promise P3 would
+    be broken.
     """
     first = point.first()
     if first is None:

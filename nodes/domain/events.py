@@ -1,5 +1,7 @@
-"""Events of a charging point, as the journal holds them. A released type and its fields never change; a field that is
-added has a default, which it gets in older journals.
+"""Events of a charging point, as the journal holds them.
+
+A released event type and its fields never change. An added field has a default, which applies when older journals are
+read.
 """
 
 from typing import ClassVar, get_args
@@ -20,7 +22,7 @@ class PointCreated:
 
 @statically_frozen
 class PointChanged:
-    """The operator's settings changed. The event holds all of them."""
+    """The operator's settings changed. The event holds all settings, changed or not."""
 
     type: ClassVar[str] = "point.changed"
     spec: PointSpec
@@ -53,10 +55,13 @@ class ReservationReserved:
     departure_ms: int | None = None
     wanted_wh: int | None = None
     tariff_id: str | None = None
-    """With ``time_zone``, here and in other events: what the booking is priced by, if more than the price per kWh."""
+    """The tariff version that prices the booking, if the price per kWh alone doesn't.
+
+    Goes with ``time_zone``, here and in other events.
+    """
     time_zone: str | None = None
     entry_id: str | None = None
-    """The waiting entry that it is booked for."""
+    """The waiting entry for which the reservation was booked."""
     is_any_point: bool | None = None
     asked_connector: str | None = None
     replaces: str | None = None
@@ -104,7 +109,7 @@ class ReservationReleased:
     to_site_id: str | None = None
     """The site at which the driver gets a waiting entry for the same time, if the reservation is relocated."""
     to_point_id: str | None = None
-    """The point that this entry waits for, if an operator has chosen one."""
+    """The point that the new waiting entry waits for, if an operator has chosen a point."""
 
 
 @statically_frozen
@@ -118,7 +123,7 @@ class ReservationExtended:
 
 @statically_frozen
 class ReservationMoved:
-    """The driver changed the window to ``[start_ms, end_ms)``. The other fields are the reservation's from now on."""
+    """The driver changed the window to ``[start_ms, end_ms)``. The other fields hold the reservation's new values."""
 
     type: ClassVar[str] = "reservation.moved"
     reservation_id: str
@@ -135,7 +140,7 @@ class ReservationMoved:
 
 @statically_frozen
 class SessionStarted:
-    """A session started at ``start_ms``; the reservation's window starts no later than that."""
+    """A session started at ``start_ms``. The reservation's window starts no later than the session."""
 
     type: ClassVar[str] = "session.started"
     session_id: str
@@ -147,7 +152,7 @@ class SessionStarted:
     price_per_kwh_minor: int
     currency: str
     station_id: str | None = None
-    """This and the following: of a station's transaction."""
+    """The charging station. This field and the following fields describe a station's transaction."""
     transaction_id: str | None = None
     id_tag: str | None = None
     meter_start_wh: int | None = None
@@ -156,16 +161,19 @@ class SessionStarted:
     start_key: str | None = None
     departure_ms: int | None = None
     wanted_wh: int | None = None
-    """This and the departure: as stated with the start. None: as its driver stated with the reservation."""
+    """The energy wanted, as stated at the start.
+
+    None here or in ``departure_ms``: the value that the driver stated with the reservation applies.
+    """
     tariff_id: str | None = None
     time_zone: str | None = None
     awaits_car: bool = False
-    """Whether it was started through the API, at a station that is ready and has no car."""
+    """Whether the session was started through the API, at a station that is ready and has no car."""
 
 
 @statically_frozen
 class SessionNeedsStated:
-    """The driver changed when they mean to leave, or the energy that they want."""
+    """The driver changed the planned departure or the wanted energy."""
 
     type: ClassVar[str] = "session.needs_stated"
     session_id: str
@@ -175,8 +183,10 @@ class SessionNeedsStated:
 
 @statically_frozen
 class SessionAttached:
-    """The station has begun the transaction of a session that was started through the API; or its beginning was reported after
-    what followed.
+    """A station's transaction was linked to an existing session.
+
+    Either the session was started through the API and the station has now begun its transaction, or the transaction's
+    start was reported after its later messages.
     """
 
     type: ClassVar[str] = "session.attached"
@@ -189,14 +199,16 @@ class SessionAttached:
     driver_id: str
     start_key: str | None = None
     tariff_id: str | None = None
-    """With the price: set if the session's tariff changes, because its driver has become known."""
+    """The session's new tariff, set with the price if the tariff changes because the driver has become known."""
     price_per_kwh_minor: int | None = None
 
 
 @statically_frozen
 class SessionRecorded:
-    """A station charged although the point wasn't free for that driver. The session is recorded with a reservation that
-    blocks no time, and is over for the point; the station's readings complete its bill.
+    """A station charged although the point wasn't free for that driver.
+
+    The session is recorded with a reservation that blocks no time. The point treats the session as ended, and the
+    station's readings complete the bill.
     """
 
     type: ClassVar[str] = "session.recorded"
@@ -204,7 +216,7 @@ class SessionRecorded:
     reservation_id: str
     driver_id: str
     start_ms: int
-    """When it was recorded: the empty window of its reservation."""
+    """Time at which the session was recorded, which is also the start and end of its reservation's empty window."""
     began_ms: int
     max_power_w: int
     price_per_kwh_minor: int
@@ -230,21 +242,21 @@ class SessionMetered:
     cost_minor: int = 0
     """The cost so far."""
     implausible_wh: int | None = None
-    """What the meter reported beyond ``energy_wh``."""
+    """Implausible energy that the meter reported beyond ``energy_wh``."""
     meter_stop_wh: int | None = None
     """The register of a station's meter."""
     meter_peak_wh: int | None = None
     curve: tuple[tuple[int, int], ...] = ()
-    """Times and energies that replace the session's curve from the first of them on."""
+    """Pairs of time and energy that replace the session's curve from the first pair's time on."""
     idle_since_ms: int | None = None
     idle_fee_from_ms: int | None = None
-    """These three: of a session under a tariff."""
+    """Start of the idle fee. Like ``curve`` and ``idle_since_ms``, set only for a session under a tariff."""
     tariff_id: str | None = None
 
 
 @statically_frozen
 class SessionStateChanged:
-    """The vehicle, the site or the station's link of a session under a tariff has had that state since ``at_ms``."""
+    """The vehicle, the site or the station's link of a session under a tariff entered ``state`` at ``at_ms``."""
 
     type: ClassVar[str] = "session.state"
     session_id: str
@@ -269,9 +281,12 @@ class SessionClockNoted:
     moved_ms: int = 0
     """By how much the session's start, curve and states move, because the clock was set forward."""
     until_ms: int = 0
-    """What the clock would show otherwise. A later state has its time from the clock as it is now, and stays."""
+    """The time that the clock would show had it not been set.
+
+    Later states have their times from the corrected clock, and don't move.
+    """
     skipped_ms: int = 0
-    """How much time after ``until_ms`` may not have passed, and is a pause."""
+    """Length of the time after ``until_ms`` that may not have passed, and that counts as a pause."""
 
 
 @statically_frozen
@@ -293,7 +308,7 @@ class SessionStopped:
     meter_stop_wh: int | None = None
     meter_peak_wh: int | None = None
     stop_reason: str | None = None
-    """The station's reason, if it has reported the end."""
+    """The station's reason for the stop, if the station has reported the end."""
     stopped_ms: int | None = None
     """When the session ended, if that was before ``end_ms``: the station reported it later."""
     curve: tuple[tuple[int, int], ...] = ()

@@ -1,7 +1,7 @@
 """Metadata of record fields: unit, range, example, column and JSON member.
 
-A record is a dataclass. Each of its fields is declared once, there; everything that repeats its fields derives from
-``members``: the rows that the store writes and reads, its JSON (``nodes.responses.record_json``), and the
+A record is a dataclass, and each field is declared only there. Everything that repeats the fields derives from
+``members``: the rows that the store writes and reads, the record's JSON (``nodes.responses.record_json``), and the
 pydantic models of the API, of gossip, of points files and of clients (``nodes.responses.record_models``).
 """
 
@@ -24,7 +24,7 @@ from nodes.domain.ids import (
 MS_MAX = 253_402_300_799_999
 """The last millisecond of the year 9999, which is as far as RFC 3339 goes."""
 ENERGY_WH_MAX = 100_000_000
-"""More than any vehicle takes in one charge: 100 MWh."""
+"""Upper bound for energies: 100 MWh, which is more than any vehicle takes in one charge."""
 MAX_NAME_CHARS = 200
 MAX_ADDRESS_CHARS = 300
 MAX_POWER_W = 5_000_000  # the Megawatt Charging System ends at 3.75 MW
@@ -36,17 +36,17 @@ class Value:
     """The values that a field accepts. Use as metadata of ``Annotated``."""
 
     description: str | None = None
-    """With the unit."""
+    """Description of the field, including its unit."""
     example: Any = None
     minimum: int = 0
     maximum: float = inf
     unit: str = ""
-    """Follows the range in messages, after a space."""
+    """The unit that error messages append to the range, with a leading space."""
     pattern: str | None = None
     min_chars: int = 0
     max_chars: int | None = None
     is_64_bit: bool = False
-    """Without effect: the types of columns are in ``nodes.store.models``."""
+    """Has no effect: the types of columns are in ``nodes.store.models``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,21 +54,24 @@ class Layout:
     """How a field is stored and shown, if that differs from the default. Use as metadata of ``Annotated``."""
 
     is_public: bool = True
-    """Whether JSON shows it."""
+    """Whether the field appears in JSON."""
     is_column: bool = True
-    """Whether the store keeps it."""
+    """Whether the store keeps the field."""
     is_nullable: bool = False
-    """Whether its default, a structured value, is stored as null."""
+    """Whether the field's default, a structured value, is stored as null."""
     is_flat: bool = False
-    """Whether the fields of its value, itself a record, are columns of their own."""
+    """Whether the field's value is a record whose fields are stored as separate columns."""
     after: str | None = None
-    """The field that it follows in JSON. The journal keeps the order in which fields are declared."""
+    """Name of the field that this field follows in JSON. The journal keeps the order in which fields are declared."""
     column: str | None = None
-    """Its column's name, where that is another."""
+    """Name of the field's column, if it differs from the field's name."""
     since: int = 1
-    """The schema version that added it. Older nodes don't send a later field, and fingerprints omit it while it is None."""
+    """The schema version that added the field.
+
+    Older nodes don't send a later field, and fingerprints omit such a field while it is None.
+    """
     is_sparse: bool = False
-    """Whether JSON leaves it out while it is 0, so that digests of older versions still match."""
+    """Whether JSON omits the field while its value is 0, so that digests of older versions still match."""
 
 
 FLAT = Layout(is_flat=True)
@@ -82,16 +85,16 @@ class Member:
 
     name: str
     type: Any
-    """Without ``None`` and metadata."""
+    """The field's type, without ``None`` and metadata."""
     is_optional: bool
     default: Any
-    """``MISSING`` when there is none."""
+    """The field's default, or ``MISSING`` if there is no default."""
     value: Value
     layout: Layout
 
     @property
     def column(self) -> str:
-        """The name of its column."""
+        """The name of the field's column."""
         return self.layout.column or self.name
 
 
@@ -106,8 +109,11 @@ Counter = Annotated[int, INTERNAL]
 """The epoch or sequence number of a version; JSON shows both as ``witness``."""
 TIME_ZONE_PATTERN = r"^[A-Z][A-Za-z0-9_+-]{0,31}(/[A-Za-z0-9_+-]{1,31}){0,2}$"
 TimeZone = Annotated[str, Value("IANA time zone", "America/Recife", pattern=TIME_ZONE_PATTERN)]
-"""Whether this machine knows the zone is checked where one is entered (``nodes.util.time_zones``), not in records: a
-database must open on machines with another version of the time zone database."""
+"""An IANA time zone name.
+
+Whether this machine knows the zone is checked on input (``nodes.util.time_zones``), not in records: a database must
+open on machines with another version of the time zone database.
+"""
 Currency = Annotated[str, Value("ISO 4217", "BRL", pattern=CURRENCY_PATTERN)]
 Name = Annotated[str, Value(min_chars=1, max_chars=MAX_NAME_CHARS)]
 NodeId = Annotated[str, Value(example="server1", pattern=NODE_ID_PATTERN)]
@@ -152,10 +158,10 @@ def _member(name: str, hint: Any, default: Any) -> Member:
 
 
 def without_later(record: Any) -> dict[str, Any]:
-    """Return a record's fields by name, without those of a later schema that are ``None``.
+    """Return a record's fields by name, omitting fields of a later schema that are ``None``.
 
-    The result equals that of an older version of the program, so that fingerprints and digests which it stored still
-    match.
+    An older version of the program gets the same result, so the fingerprints and digests that the older version stored
+    still match.
     """
     later = {member.name for member in members(record.__class__) if member.layout.since > 1}
     values = {field.name: getattr(record, field.name) for field in fields(record)}

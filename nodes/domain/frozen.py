@@ -40,7 +40,10 @@ def replaced(record: T, **changes: Any) -> T:
 
 @cache
 def _getter(kind: Any) -> tuple[tuple[str, ...] | None, Callable[[Any], tuple[Any, ...]]]:
-    """Return the names of a record's arguments, or None if they can be given by position, and a function that reads them."""
+    """Return the names of a record's arguments, and a function that reads their values from a record.
+
+    The names are None if the arguments can be passed by position.
+    """
     names = tuple(each.name for each in fields(kind) if each.init)
     if len(names) < 2:  # ``attrgetter`` makes no tuple of one value
         return names, lambda record: tuple(getattr(record, name) for name in names)

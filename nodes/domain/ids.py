@@ -71,7 +71,7 @@ def is_entry_id(text: str) -> bool:
 
 
 def point_id(node: str, slug: str) -> str:
-    """Return the id of the point that the node calls by that slug."""
+    """Return a point's id, made of its node's id and its slug."""
     return f"{node}.{slug}"
 
 
@@ -111,6 +111,6 @@ def epoch_of_trip(trip: str) -> int:
 
 
 def slug_from(name: str) -> str:
-    """Make a slug from a human name: lower case without accents; what is no letter or digit becomes a dash; cut at 64."""
+    """Make a slug from a name: lower case, no accents, dashes for all but letters and digits, at most 64 characters."""
     letters = (char for char in unicodedata.normalize("NFKD", name) if not unicodedata.combining(char))
     return _NOT_SLUG.sub("-", "".join(letters).lower()).strip("-")[:64].rstrip("-") or "ponto"

@@ -17,14 +17,20 @@ Language = Literal["en", "pt"]
 _LABELS = r"[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+"
 _ATOM = r"[A-Za-z0-9#$&'*+/=^_`{|}~-]+"
 ADDRESS_PATTERN = rf"{_ATOM}(?:\.{_ATOM})*@{_LABELS}"
-"""One address in ASCII. Without ``%`` and ``!``, which some servers route by, and ``?``, which could encode a header."""
+"""Pattern of one mail address in ASCII.
+
+Excludes ``%`` and ``!``, which some servers route by, and ``?``, which could encode a header.
+"""
 ADDRESS_CHARS_MAX = 254
 """Longest address that SMTP allows."""
 STAFF_NUMBER_CHARS_MAX = 40
-"""Long enough for a UUID."""
+"""Maximum length of a staff number: long enough for a UUID."""
 _IDLE_FEE_NOTICE_MS = 600_000
 GATHER_MS = 2_000
-"""How long bad news waits. In this time another point may take a booking over, and the rest of a series may follow."""
+"""Delay of a mail with bad news.
+
+Meanwhile another point may take over the booking, and the rest of a series may follow.
+"""
 NEWS_AGE_MS_MAX = 3 * 86_400_000
 """How long after its end a booking can cause a mail. The rows of sent mails must be kept for longer than this."""
 _LATE_NEWS_MS = 3_600_000
@@ -34,13 +40,13 @@ _OUT_OF_SERVICE_NOTICE_MS = 3 * 86_400_000
 _ARRIVAL_NOTICE_MS = 600_000
 """How long before a reservation a car that overstays, or a station that is offline, causes a mail."""
 _STATION_GRACE_MS = 120_000
-"""How long a station may be offline or unavailable without a mail, as it is while it restarts."""
+"""How long a station may be offline or unavailable, as during a restart, before a mail is sent."""
 _UNPLUG_GRACE_MS = 30_000
 """How long a car may stay plugged in after its session without a mail."""
 
 
 class MailKind(StrEnum):
-    """What a mail is about."""
+    """The occasion of a mail."""
 
     BOOKED = "booked"
     NO_SHOW = "no-show"
@@ -61,19 +67,19 @@ KINDS_BY_REASON = {
     "point-unavailable": MailKind.LOST,
     "site-deleted": MailKind.LOST,
 }
-"""The reasons for which a driver is told that a reservation or a waiting entry was cancelled."""
+"""The kind of mail for each cancellation reason of a reservation or waiting entry. Other reasons cause no mail."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Contact:
-    """Where and how a driver gets mail."""
+    """A driver's mail address and mail preferences."""
 
     id: str
-    """The driver's."""
+    """The driver's id."""
     email: str = ""
     language: str = "en"
     muted: tuple[str, ...] = ()
-    """Values of ``MailKind``."""
+    """The kinds of mail that the driver has turned off, as values of ``MailKind``."""
     last_error: str | None = None
     created_ms: Millis
     staff_number: Annotated[str, Layout(since=19)] = ""
@@ -87,7 +93,7 @@ class SentMail:
     """A mail that the server has accepted, or has refused for good."""
 
     id: str
-    """``Mail.key``."""
+    """The mail's ``Mail.key``."""
     driver_id: str
     booking_id: str
     sent_ms: Millis
@@ -97,7 +103,7 @@ class SentMail:
 
 
 class Mail(NamedTuple):
-    """A mail that is true from ``due_ms`` on, unless its booking or its point changes."""
+    """A mail that is due from ``due_ms`` on, unless its booking or its point changes first."""
 
     kind: MailKind
     booking: Reservation | Session | WaitingEntry
@@ -105,20 +111,22 @@ class Mail(NamedTuple):
 
     @property
     def topic(self) -> str:
-        """What the mail says. That is its kind, except that a driver who has lost a point may still wait for another."""
+        """The mail's topic: its kind, or ``first-in-line`` if the driver has lost a point and still waits for
+        another.
+        """
         is_waiting = isinstance(self.booking, WaitingEntry) and self.booking.status is EntryStatus.WAITING
         return "first-in-line" if is_waiting else self.kind.value
 
     @property
     def key(self) -> str:
-        """The same whenever a mail has this topic and this booking."""
+        """Key that identifies the mail. Mails with the same booking and topic have the same key."""
         return f"{self.booking.id}/{self.topic}"
 
 
 def news_of(booking: Reservation | WaitingEntry, now_ms: int) -> Mail | None:
-    """Return the mail about a booking that has ended against its driver's will, or about an entry that seeks another point.
+    """Return the mail about a booking that has ended against its driver's will, or an entry that seeks another point.
 
-    A reservation that an entry replaces must not be passed, because that entry has the news.
+    Don't pass a reservation that a waiting entry replaces: the mail about the entry carries the news.
     """
     if isinstance(booking, WaitingEntry) and booking.status is EntryStatus.WAITING:
         return None if booking.replaces is None else Mail(MailKind.LOST, booking, booking.created_ms + GATHER_MS)
@@ -147,7 +155,7 @@ def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
 
 
 def _point_down_ms(point: Point, reservation: Reservation) -> int:
-    """Return when a driver is warned that the point which they have named doesn't work."""
+    """Return the time at which to warn a driver that their chosen point is not working."""
     if point.out_of_service is not None:
         return reservation.start_ms - _OUT_OF_SERVICE_NOTICE_MS
     down_since_ms = max(point.station_changed_ms, point.restored_ms)
@@ -155,7 +163,9 @@ def _point_down_ms(point: Point, reservation: Reservation) -> int:
 
 
 def _mails_of_next_reservation(point: Point, now_ms: int) -> Iterator[Mail]:
-    """Yield the reminder to start charging or, if another driver's car prevents that, the mail that says so."""
+    """Yield the reminder to start charging or, if another driver's car blocks the point, the mail about the
+    blockage.
+    """
     first = point.first()  # windows are disjoint, so no later one starts before this one has ended
     release_ms = None if first is None else point.unused_until_ms(first)
     if first is None or release_ms is None or now_ms >= release_ms:

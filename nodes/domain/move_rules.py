@@ -23,7 +23,7 @@ from nodes.domain.tariffs.rules import Offer, offer
 
 
 def move(point: Point, command: MoveReservation, now_ms: int) -> Sequence[Event] | Refusal:
-    """Give a reservation another window, if the terms allow it and it overlaps no other. Idempotent."""
+    """Give a reservation another window, if the terms allow the window and it overlaps no other. Idempotent."""
     held = reservation_of(point, command.reservation_id, command.driver_id)
     if held is None:
         return UnknownReservation(command.reservation_id)
@@ -70,14 +70,17 @@ def too_late(point: Point, held: Reservation, start_ms: int, end_ms: int, now_ms
 
 
 def price_after(point: Point, held: Reservation, start_ms: int) -> Offer:
-    """Return what a moved reservation is priced by: with a new start as a new one, so that no price is kept for ever."""
+    """Return the price and tariff of a moved reservation.
+
+    A reservation with a new start is priced like a new reservation, so that no price is kept for ever.
+    """
     if start_ms == held.start_ms:
         return Offer(held.price_per_kwh_minor, held.currency, held.tariff_id, held.time_zone)
     return offer(point.tariffs, point.spec, held.driver_id, start_ms)
 
 
 def _restricted(point: Point, held: Reservation, start_ms: int, end_ms: int) -> PointRestricted | None:
-    """Return the refusal of other time at a point that has been kept for a group since the driver reserved it."""
+    """Return the refusal of a move to other time, if the point is now restricted to groups that exclude the driver."""
     takes_other_time = start_ms < held.start_ms or end_ms > held.end_ms
     return PointRestricted() if takes_other_time and not point.tariffs.admits(point.id, held.driver_id) else None
 
@@ -91,7 +94,7 @@ def _wrong_length(point: Point, held: Reservation, start_ms: int, end_ms: int, n
 
 
 def _taken(point: Point, held: Reservation, start_ms: int, end_ms: int, now_ms: int) -> WindowTaken | None:
-    """Return the refusal of a window that overlaps another, with the next free one if the reservation may move there."""
+    """Return the refusal of an overlapping window, with the next free window if the reservation may move there."""
     taken = next(_others(point, held, start_ms), None)
     if taken is None or taken.start_ms >= end_ms:
         return None

@@ -9,19 +9,19 @@ from typing import Annotated
 from nodes.domain.fields import IN_MEMORY, Layout, Millis
 
 VERSIONS = ("2.3.0", "2.2.1")
-"""The preferred one first."""
+"""The supported OCPI versions, the preferred version first."""
 HUB = "HUB"
 EMSP = "EMSP"
 ANY_CLIENT = "*"
-"""Among a hub's clients: every provider that has no agreement of its own, present or ended."""
+"""Wildcard among a hub's clients: stands for every provider without an agreement of its own, present or ended."""
 _LATER = Layout(is_nullable=True, since=20)
 _URL = re.compile(r"(?ai)(https?)://([a-z0-9.-]+|\[[0-9a-f:]+\])(?::([0-9]{1,5}))?(?:/[!-\"$-\[\]-~]*)?")
-"""Without a user, a fragment and a backslash, which parsers disagree about."""
+"""Pattern of an HTTP URL. Excludes a user, a fragment and a backslash, which parsers disagree about."""
 _PORTS = {"http": 80, "https": 443}
 
 
 def origin_of(url: str) -> str | None:
-    """Return a URL's scheme, host and port, in one spelling; None: it is no URL of HTTP."""
+    """Return a URL's scheme, host and port in normalised form, or None if the text is not an HTTP URL."""
     if (match := _URL.fullmatch(url)) is None:
         return None
     scheme = match[1].lower()
@@ -31,11 +31,11 @@ def origin_of(url: str) -> str | None:
 
 
 class PartyState(StrEnum):
-    """How far a party is connected."""
+    """The state of the connection with a party."""
 
     INVITED = "invited"
     JOINING = "joining"
-    """The node is registering there. This is never stored."""
+    """This node is registering with the party. This state is never stored."""
     CONNECTED = "connected"
     ENDED = "ended"
     """The operator has ended the agreement. The party still gets its sessions and CDRs."""
@@ -45,29 +45,32 @@ class PartyState(StrEnum):
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Party:
-    """An outside platform. Its terms and books are those of the ``Partner`` with the same id."""
+    """An outside platform that is connected by OCPI. The ``Partner`` with the same id holds its terms and books."""
 
     id: str
     state: PartyState = PartyState.INVITED
     origins: tuple[str, ...] = ()
-    """The only ones that the node calls."""
+    """The only URL origins at which the node calls the party."""
     digests: tuple[str, ...] = ()
-    """Of the credentials tokens with which it may call. After a renewal there are two, until it has used the last."""
+    """Digests of the credentials tokens with which the party may call this node.
+
+    After a renewal there are two digests, until the party has used the newer token.
+    """
     secret: str = ""
-    """The credentials token with which it is called."""
+    """The credentials token with which this node calls the party."""
     version: str = VERSIONS[-1]
     endpoints: tuple[tuple[str, str], ...] = ()
-    """Modules, each with the URL at which it is called."""
+    """The party's modules, as pairs of a module and its URL."""
     roles: tuple[tuple[str, str], ...] = ()
-    """Roles, each with a party's id, such as ``DE-NOR``."""
+    """The party's roles, as pairs of a role and a party id such as ``DE-NOR``."""
     registration: int = 0
-    """Counts its registrations. Tokens that it has pushed during an earlier one don't count."""
+    """Number of the party's registrations. Tokens pushed during an earlier registration don't count."""
     tokens: int = 0
-    """How many it has pushed during this one."""
+    """Number of tokens that the party has pushed during the current registration."""
     confirmed: int = 0
     """The ``sequence`` of the last bill whose CDR is confirmed, refused or set aside."""
     updated_ms: Millis = 0
-    """The latest ``last_updated`` of its sessions and CDRs."""
+    """The latest ``last_updated`` of the party's sessions and CDRs."""
     hub_clients: Annotated[tuple[str, ...], _LATER] = ()
     """The providers that the operator lets this party bring as a hub."""
     set_aside: Annotated[tuple[str, ...], _LATER] = ()
@@ -83,12 +86,12 @@ class Party:
 
     @property
     def hub(self) -> str | None:
-        """Its id as a hub."""
+        """The party's id in its role as a hub, or None if the party is no hub."""
         return next((party_id for role, party_id in self.roles if role == HUB), None)
 
     @property
     def providers(self) -> list[str]:
-        """The ids of its eMSPs."""
+        """The ids of the party's eMSPs."""
         return [party_id for role, party_id in self.roles if role == EMSP]
 
     @property
@@ -99,28 +102,31 @@ class Party:
         return [*self.providers] or [next((party_id for _, party_id in self.roles), None)]
 
     def url(self, module: str) -> str | None:
-        """Return where a module is called; None: the party hasn't that one, or isn't called."""
+        """Return the URL of one of the party's modules.
+
+        None if the party lacks the module, or is not called in its state.
+        """
         is_called = self.state in (PartyState.CONNECTED, PartyState.ENDED)
         return dict(self.endpoints).get(module) if is_called else None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PushedToken:
-    """A driver's card or app, as its party has sent it last."""
+    """A driver's card or app token, in the version that its party pushed last."""
 
     id: str
-    """Of partner, owner, type and uid."""
+    """Key made of the partner, the owner, the type and the uid."""
     partner: str
     registration: int
     uid: str
     type: str
-    """This and ``uid`` are in upper case."""
+    """The token's type. ``type`` and ``uid`` are in upper case."""
     document: str
     """The token as JSON."""
     valid_from_ms: Annotated[Millis | None, Layout(since=20)] = None
-    """When the token last began to allow charges without a question, by the node's clock; None: that is unknown."""
+    """When the token last began to allow charges without asking the party, by the node's clock. None: unknown."""
     valid_until_ms: Annotated[Millis | None, Layout(since=20)] = None
-    """When that time ended; None: it lasts, or there was none."""
+    """When the token ceased to allow such charges. None: the token still allows them, or never did."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 
@@ -130,10 +136,10 @@ class Pass:
     """A party's consent to one charge."""
 
     id: str
-    """A contract's id, which is the driver of the session and its bills."""
+    """A contract's id, which serves as the driver id of the session and its bills."""
     partner: str
     owner: str
-    """The eMSP's id. This and the next three fields are the token's."""
+    """The eMSP's id. This field and the next three are copied from the token."""
     uid: str
     token_type: str
     contract_id: str
@@ -141,10 +147,10 @@ class Pass:
     reference: str | None = None
     """OCPI's ``authorization_reference``."""
     id_tag: str | None = None
-    """With ``station_id``: the card, and where it was shown."""
+    """The card that was presented. ``station_id`` is the station at which it was presented."""
     station_id: str | None = None
     is_open: bool = False
-    """Whether the card's next start at that station may use it."""
+    """Whether the card's next start at that station may use this pass."""
     created_ms: Millis
     """When the party consented. For a charge that was reported late, this is when the charge began."""
     group_id: Annotated[str | None, Layout(since=20)] = None
@@ -159,7 +165,7 @@ class Pass:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PartySession:
-    """A session under a pass."""
+    """A session that a party has authorised with a ``Pass``."""
 
     id: str
     """See ``party_session_id``."""
@@ -168,11 +174,11 @@ class PartySession:
     pass_id: str
     updated_ms: Millis
     is_settled: bool = False
-    """Whether its last state needn't be sent any more."""
+    """Whether the session's last state no longer needs to be sent to the party."""
 
 
 def party_session_id(session_id: str, pass_id: str) -> str:
-    """Return a session's id in OCPI. The pass makes it unique, also if a restored node uses the session's id again."""
+    """Return a session's id in OCPI. The pass makes the id unique, even if a restored node reuses the session's id."""
     return sha256(f"{session_id} {pass_id}".encode()).hexdigest()[:32].upper()
 
 
@@ -183,7 +189,7 @@ class Evse:
     point_id: str
     uid: str
     members: str
-    """What its operator has given of OCPI's EVSE, as JSON."""
+    """The members of OCPI's EVSE object that the operator has given, as JSON."""
     is_removed: bool = False
 
 
@@ -193,7 +199,7 @@ class PublishedLocation:
 
     id: str
     number: int
-    """Counts the node's locations."""
+    """The location's serial number among the node's locations."""
     members: str
     """OCPI's Location without its owner, id, EVSEs and time, as JSON."""
     evses: tuple[Evse, ...]

@@ -39,7 +39,7 @@ _DAY_S = 86_400
 _LIMIT = Layout(is_sparse=True, since=10)
 _OF_SITES = Layout(is_sparse=True, since=16)
 CANCEL_ANYWAY_MS = 300_000
-"""For how long after it was made a reservation can be cancelled if its start is nearer than ``cancel_until_s``."""
+"""Grace period after booking in which a reservation can be cancelled even if it starts within ``cancel_until_s``."""
 SET_BY_NODE = ("tariff_id", "retired_ms", "company", "site_id", "site_name", "site_time_zone", "is_restricted")
 """Public fields of ``PointSpec`` that neither a new point nor a points file can give."""
 
@@ -69,7 +69,7 @@ class Terms:
     max_reservations: Annotated[int, Value("reservations", maximum=10_000), _LIMIT] = 0
     """How many reservations one driver may hold, at all points of the node together. 0: no limit."""
     max_reserved_s: Annotated[int, Value("seconds", maximum=366 * _DAY_S), _LIMIT] = 0
-    """How much time from now on these may cover in all. 0: no limit."""
+    """Maximum total time, from now on, that one driver's reservations may cover. 0: no limit."""
 
     def __post_init__(self) -> None:
         for name, (low, high) in TERMS_RANGES.items():
@@ -116,7 +116,7 @@ class PointStatus(StrEnum):
 
 
 class StationState(StrEnum):
-    """Why a point with a charging station isn't free, whatever is reserved. It doesn't prevent reservations."""
+    """The reason why a point's charging station isn't free, regardless of reservations. Reserving is still possible."""
 
     OFFLINE = "OFFLINE"
     """The station isn't connected, or not accepted."""
@@ -156,9 +156,12 @@ class PointSpec:
     location: Annotated[Location, FLAT]
     max_power_w: PowerW
     connector: Connector | None
-    """None if the operator's name for it (``connector_label``) is no known standard."""
+    """The connector standard.
+
+    None if the operator's name for the connector (``connector_label``) is no known standard.
+    """
     price_per_kwh_minor: PriceMinor
-    """Under a tariff: what a kWh costs at present, with taxes."""
+    """The price per kWh. Under a tariff, this is the present price, with taxes."""
     currency: Currency = "BRL"
     terms: Terms = field(default_factory=Terms)
     connector_label: Annotated[str | None, Layout(after="connector")] = None
@@ -166,24 +169,30 @@ class PointSpec:
     file_digest: Annotated[str | None, INTERNAL] = None
     """Digest of the points file's entry, so that reading an unchanged file changes nothing."""
     time_zone: Annotated[TimeZone | None, Layout(after="location", since=3)] = None
-    """The time zone of its place, for clients that show local times."""
+    """The time zone of the point's location, for clients that show local times."""
     tariff: Annotated[TariffName | None, Layout(since=9)] = None
-    """The tariff that its operator gave it. None: that of its site, if any. ``none``: not even that."""
+    """The tariff that the operator gave the point. None: the site's tariff, if any. ``none``: no tariff at all."""
     tariff_id: Annotated[TariffId | None, Layout(since=9)] = None
-    """The version in force, which the node sets. None: the price per kWh is all that a charge costs."""
+    """The tariff version in force, which the node sets. None: a charge costs only the price per kWh."""
     own_price_minor: Annotated[int | None, Layout(is_public=False, since=9)] = None
-    """While a tariff is in force: the price per kWh that it has again without one."""
+    """The point's own price per kWh, kept while a tariff is in force. It applies again when the point has no tariff."""
     retired_ms: Annotated[Millis | None, Layout(since=10)] = None
-    """Since when it is retired: not listed, and under maintenance, which is what older nodes and clients see of that."""
+    """Time at which the point was retired.
+
+    A retired point is not listed, and is under maintenance. Older nodes and clients see only the maintenance.
+    """
     company: Annotated[Name | None, Layout(since=10)] = None
-    """The name of its node's company, which the node sets."""
+    """Name of the company that runs the point's node. Set by the node."""
     site_id: Annotated[SiteId | None, _OF_SITES] = None
-    """The site that it is in. The node sets this and the following."""
+    """The site that the point belongs to. The node sets this field and the following fields."""
     site_name: Annotated[Name | None, _OF_SITES] = None
     site_time_zone: Annotated[TimeZone | None, _OF_SITES] = None
-    """For clients, if the point has no ``time_zone`` of its own."""
+    """The site's time zone, which clients use if the point has no ``time_zone``."""
     is_restricted: Annotated[bool | None, _OF_SITES] = None
-    """True if it is kept for the drivers of some groups. These aren't shown, because a group's name may be a person's."""
+    """True if only drivers of certain groups may use the point.
+
+    The groups aren't shown, because a group's name may be a person's name.
+    """
 
     def __post_init__(self) -> None:
         check_ranges(self)
@@ -197,8 +206,8 @@ class PointSpec:
 class Point:
     """The state of one charging point, which ``decide`` reads and ``apply`` changes.
 
-    It holds what is in force, and the session that ended last. Other ended reservations and sessions are only in the
-    store.
+    The state holds the reservations and sessions in force, and the session that ended last. Other ended reservations
+    and sessions are only in the store.
     """
 
     id: PointId
@@ -206,7 +215,7 @@ class Point:
     epoch: Counter
     """The owner's epoch: part of every version of this point from now on."""
     seq: Counter = 0
-    """Number of events of this point, over all epochs. 0: it does not exist yet."""
+    """Number of events of this point, over all epochs. 0: the point does not exist yet."""
     maintenance: bool = False
     fault: str | None = None
     updated_ms: Millis = 0
@@ -225,15 +234,18 @@ class Point:
     restored_ms: Annotated[Millis, IN_MEMORY] = 0
     """When the point last became usable again: after maintenance, a fault, a ``station_state``, or a restart of its node."""
     station_state: Annotated[StationState | None, Layout(since=7)] = None
-    """None: it has no charging station, or one that is ready for a car."""
+    """The reason why the point's station isn't free.
+
+    None: the point has no station, or the station is ready for a car.
+    """
     tariffs: Annotated[Catalog, IN_MEMORY] = field(default_factory=Catalog, compare=False, repr=False)
-    """Those of its node."""
+    """The tariff catalog of the point's node."""
     holdings: Annotated[Holdings, IN_MEMORY] = field(default_factory=dict, compare=False, repr=False)
-    """Shared by all points of its node."""
+    """The drivers' reservations in force at the whole node. Shared by all points of the node."""
     has_station: Annotated[bool, IN_MEMORY] = field(default=False, compare=False)
-    """Whether it is the connector of an OCPP station."""
+    """Whether the point is a connector of an OCPP station."""
     line: Annotated[Line, IN_MEMORY] = field(default_factory=Line, compare=False, repr=False)
-    """The line, the walk-ins, the used days and ``node_points`` are shared by all points of a node."""
+    """The waiting line. Like ``walk_ins``, ``used_days`` and ``node_points``, it is shared by all points of a node."""
     walk_ins: Annotated[WalkIns, IN_MEMORY] = field(default_factory=WalkIns, compare=False, repr=False)
     used_days: Annotated[UsedDays, IN_MEMORY] = field(default_factory=UsedDays, compare=False, repr=False)
     node_points: Annotated[dict[str, "Point"], IN_MEMORY] = field(default_factory=dict, compare=False, repr=False)
@@ -275,12 +287,15 @@ class Point:
         return PointStatus.AVAILABLE if self.station_state is None else PointStatus.BLOCKED
 
     def known_session(self, session_id: str) -> Session | None:
-        """Return one of its sessions, if that is in memory."""
+        """Return the point's session with this id, if the session is in memory."""
         latest = (session for session in (self.session, self.ended_session) if session and session.id == session_id)
         return next(latest, None) or self.open_sessions.get(session_id)
 
     def first(self) -> Reservation | None:
-        """Return the reservation in force with the earliest window. Skips those in doubt, which time doesn't change."""
+        """Return the reservation in force with the earliest window.
+
+        Skips reservations in doubt, which never time out.
+        """
         if not self.in_doubt:
             entry = self.calendar.first()
             return None if entry is None else self.reservations[entry.reservation_id]
@@ -298,10 +313,10 @@ class Point:
         return min(reservation.end_ms, due_ms)
 
     def cancel_until_ms(self, reservation: Reservation) -> int:
-        """Return until when the reservation can be cancelled, unless a session has begun.
+        """Return the deadline for cancelling the reservation, provided that no session has begun.
 
-        One that was made by mistake can be taken back for a short time even if it begins soon: nobody else has been
-        refused for long. One that was booked from the line can always be declined.
+        A reservation made by mistake can be cancelled for a short time even if it begins soon: nobody else has been
+        refused for long. A reservation that was booked from the waiting line can always be declined.
         """
         due_ms = self.no_show_ms(reservation)
         notice_ms = self.spec.terms.cancel_until_s * 1000
@@ -326,13 +341,14 @@ class Point:
         return not self.is_excused(reservation)
 
     def unused_until_ms(self, reservation: Reservation) -> int | None:
-        """Return when the reservation is released if its driver doesn't come; None if that doesn't apply: the driver is
-        charging, or a trip's decision is awaited.
+        """Return when the reservation is released if its driver doesn't come.
+
+        Returns None if the driver is charging, or a trip's decision is awaited.
         """
         return self.no_show_ms(reservation) if reservation.status is ReservationStatus.RESERVED else None
 
     def next_timer_ms(self, now_ms: int) -> int | None:
-        """Return when time alone next changes the point's status, its price or what is in force; None: never."""
+        """Return when the point's status, price or bookings next change without a request. None: never."""
         first = self.first()
         due_ms = None if first is None else self._due_ms(first, now_ms)
         if self.in_doubt and (doubtful_ms := self._doubtful_change_ms(now_ms)) is not None:

@@ -1,4 +1,4 @@
-"""Rules for an operator's changes to a point: correct it, retire it, and bring it back."""
+"""Rules for an operator's changes to a point: correcting its settings, retiring it, and returning it to service."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -15,16 +15,19 @@ from nodes.domain.tariffs import rules
 from nodes.domain.waiting.relocation import is_worth_relocating
 
 RETIRED = "point-retired"
-"""Why a reservation or session has ended."""
+"""The ``reason`` of a reservation or session that ended because its point was retired."""
 
 
 def completed(point: Point, spec: PointSpec, now_ms: int) -> PointSpec:
-    """Return settings with what the node sets: the tariff in force, and ``with_affiliation``."""
+    """Return the settings with the fields that the node sets: the tariff in force, and those of ``with_affiliation``."""
     return with_affiliation(point, rules.with_tariff_in_force(point, spec, now_ms))
 
 
 def with_affiliation(point: Point, spec: PointSpec) -> PointSpec:
-    """Return settings with the company's name, the site, and whether the point is restricted; the same if they have these."""
+    """Return the settings with the company's name, the site, and whether the point is restricted.
+
+    Returns ``spec`` itself if these fields are up to date.
+    """
     catalog = point.tariffs
     site = catalog.site_of(point.id)
     wanted: dict[str, Any] = {
@@ -67,9 +70,10 @@ def released(reservation: Reservation, now_ms: int) -> ReservationReleased:
 
 
 def _cleared(point: Point, now_ms: int) -> list[Event]:
-    """Return the end of the running session, which is billed, and of all reservations.
+    """Return the events that end the running session, which is billed, and all reservations.
 
-    A trip's stop in doubt stays, because only the trip's decision may end it. It is cancelled when it is confirmed.
+    A trip's stop in doubt stays, because only the trip's decision may end the stop. The stop is cancelled once it is
+    confirmed.
     """
     session = point.session
     ended: list[Event] = [] if session is None else [stopped(session, session.energy_wh, now_ms, RETIRED)]
@@ -78,7 +82,7 @@ def _cleared(point: Point, now_ms: int) -> list[Event]:
 
 
 def _withdrawn(point: Point, reservation: Reservation, now_ms: int) -> ReservationReleased:
-    """Cancel a reservation of a point that is being retired. One for any point of the site is relocated."""
+    """Cancel a reservation of a point that is being retired. A reservation for any point of the site is relocated."""
     event = released(reservation, now_ms)
     is_relocated = reservation.is_any_point and is_worth_relocating(point, reservation, now_ms)
     return replace(event, to_site_id=point.spec.site_id) if is_relocated else event

@@ -120,7 +120,7 @@ class PointOccupied(Refusal):
 
 @statically_frozen
 class PointRestricted(Refusal):
-    """The point is kept for groups that the driver isn't in."""
+    """The point is restricted to groups that the driver doesn't belong to."""
 
     def __str__(self) -> str:
         return "the point is kept for other drivers"
@@ -128,7 +128,7 @@ class PointRestricted(Refusal):
 
 @statically_frozen
 class OthersWaiting(Refusal):
-    """Somebody in line gets that time as soon as the point's station is ready."""
+    """A driver in the waiting line gets the requested time as soon as the point's station is ready."""
 
     def __str__(self) -> str:
         return "another driver waits for this time, and gets it when the point's station is ready"
@@ -144,7 +144,7 @@ class NoPointFits(Refusal):
 
 @statically_frozen
 class AlreadyBooked(Refusal):
-    """The driver has a reservation or a waiting entry there for some of that time."""
+    """The driver already has a reservation or a waiting entry there that overlaps the requested time."""
 
     booking_id: str
 
@@ -216,10 +216,13 @@ class WindowTaken(Refusal):
     taken_start_ms: int
     taken_end_ms: int
     next_free_start_ms: int | None
-    """The earliest free window of that length from that start on; None if none starts within the horizon."""
+    """Start of the earliest free window of the requested length, from the requested start on.
+
+    None if no such window starts within the horizon.
+    """
     next_free_end_ms: int | None
     open_ended: bool = False
-    """As in ``PointOccupied``, and the next one as well."""
+    """Whether the other reservation is open-ended. See ``PointOccupied``, also for ``no_show_ms``."""
     no_show_ms: int | None = None
 
     def __str__(self) -> str:
@@ -251,7 +254,7 @@ class ReservationPending(Refusal):
 
 @statically_frozen
 class ReservationOver(Refusal):
-    """The reservation's status does not allow what was asked."""
+    """The reservation's status does not allow the command."""
 
     reservation_id: str
     reservation_status: str
@@ -294,7 +297,7 @@ class TooManyReservations(Refusal):
 
 @statically_frozen
 class TooManyAtOnce(Refusal):
-    """The driver holds as many of the site's points for some of that time as the site allows."""
+    """The driver already holds as many of the site's points as the site allows, during part of the requested time."""
 
     max_reservations: int
 
@@ -327,7 +330,7 @@ class TooMuchReserved(Refusal):
     """The driver would hold more time at this node than the point's terms allow."""
 
     reserved_ms: int
-    """With the requested window."""
+    """The total time that the driver would hold, including the requested window."""
     max_reserved_s: int
 
     def __str__(self) -> str:
@@ -379,7 +382,7 @@ class MeterWentBack(Refusal):
 
 @statically_frozen
 class EnergyImplausible(Refusal):
-    """The energy exceeds power times time, or the battery's free capacity. Only nodes of earlier versions refuse it."""
+    """The energy exceeds power times time, or the battery's free capacity. Only older nodes return this refusal."""
 
     energy_wh: int
     max_energy_wh: int

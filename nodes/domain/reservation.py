@@ -49,34 +49,36 @@ class Reservation:
     released_ms: Millis | None = None
     trip_id: str | None = None
     trip_stop: Annotated[int | None, Layout(is_public=False, since=2)] = None
-    """Which stop of its trip, from 0."""
+    """Index of the reservation's stop in its trip, from 0."""
     trip_points: Annotated[tuple[str, ...], Layout(is_public=False, is_nullable=True, since=2)] = ()
-    """Points of the trip's other stops, as they were known when this one was prepared."""
+    """Points of the trip's other stops, as known when this stop was prepared."""
     price_per_kwh_minor: PriceMinor
     currency: Currency
     extended: Annotated[bool, INTERNAL] = False
     """Whether the window was extended for an overrunning session (at most once)."""
     reason: str | None = None
-    """Why it ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``, ``trip-aborted``,
-    ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``, ``operator``, ``relocated``."""
+    """Why the reservation ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``,
+    ``trip-aborted``, ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``,
+    ``operator``, ``relocated``.
+    """
     created_ms: Millis
     epoch: Counter
-    """With ``seq``: the version of the point at the last change of this reservation."""
+    """``(epoch, seq)`` is the version of the point at the last change of this reservation."""
     seq: Counter
     open_ended: Annotated[bool, Layout(after="extended", since=3)] = False
-    """Whether its driver named no end: the window is extended again and again while the car charges."""
+    """Whether the driver named no end. The window is then extended repeatedly while the car charges."""
     idempotency_key: Annotated[str | None, INTERNAL] = field(default=None, compare=False)
-    """That of the request which made it."""
+    """The idempotency key of the request that made the reservation."""
     departure_ms: Annotated[int | None, Layout(is_public=False, since=8)] = None
-    """When the driver means to leave. JSON has this and the following only if they were stated."""
+    """The driver's planned departure. JSON shows this field and ``wanted_wh`` only if the driver stated them."""
     wanted_wh: Annotated[int | None, Layout(is_public=False, since=8)] = None
     """The energy that the driver wants of the whole session."""
     tariff_id: Annotated[TariffId | None, Layout(since=9)] = None
-    """The version that it is priced by. None: by ``price_per_kwh_minor`` alone."""
+    """The tariff version that prices the reservation. None: only ``price_per_kwh_minor`` applies."""
     time_zone: Annotated[TimeZone | None, Layout(since=9)] = None
-    """That of the tariff's local times."""
+    """The time zone of the tariff's local times."""
     entry_id: Annotated[str | None, Layout(is_sparse=True, since=16)] = None
-    """The waiting entry that it was booked for. Then it costs nothing unless it is used."""
+    """The waiting entry for which the reservation was booked. Such a reservation costs nothing unless it is used."""
     is_any_point: Annotated[bool | None, Layout(is_sparse=True, since=19)] = None
     """True if the driver asked for any point of a site. Such a reservation is relocated when its point fails."""
     asked_connector: Annotated[str | None, Layout(is_public=False, since=19)] = None

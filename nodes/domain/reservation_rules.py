@@ -32,12 +32,20 @@ from nodes.domain.tariffs.rules import offer
 from nodes.domain.waiting.entry import WaitingEntry
 
 OPEN_ENDED_S = 7_200
-"""First window of a driver who names no end: most cars are charged by then, and others can plan with it."""
+"""Length of the first window of a driver who names no end.
+
+Most cars are charged by then, and other drivers can plan around the window.
+"""
 OPEN_ENDED_STEP_S = 300
-"""Least extension of such a window, for points without ``late_stop_s``. A shorter one would write events all the time."""
+"""Minimum extension of an open-ended window, for points without ``late_stop_s``.
+
+Shorter steps would write events all the time.
+"""
 START_TOLERANCE_MS = 60_000
-"""A window may start this much in the past, because requests take time and clocks differ; it then starts now. Its length is
-checked as requested."""
+"""How far in the past a window may start, because requests take time and clocks differ.
+
+Such a window starts now. Its length is checked as requested.
+"""
 
 
 def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved | Refusal:
@@ -77,7 +85,7 @@ def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved 
 
 
 def departure_too_early(departure_ms: int | None, start_ms: int) -> DepartureTooEarly | None:
-    """Return the refusal of a departure that is stated for a charge from ``start_ms`` on, if it is before that."""
+    """Return a refusal if the stated departure is before ``start_ms``, the start of the charge."""
     if departure_ms is not None and departure_ms < start_ms - START_TOLERANCE_MS:
         return DepartureTooEarly(departure_ms, start_ms)
     return None
@@ -108,10 +116,10 @@ def reserve_open_ended(point: Point, driver_id: str, now_ms: int) -> Reservation
 
 
 def extended_end_ms(point: Point, reservation: Reservation, now_ms: int) -> int:
-    """Return the end of a window whose session still runs at its end: the same if it can't be extended.
+    """Return the extended end of a window whose session overruns, or the present end if no extension is possible.
 
-    It is extended once, by ``late_stop_s``. An open-ended one is extended until it lies in the future again, up to the
-    longest window. No extension reaches into another reservation.
+    A window is extended once, by ``late_stop_s``. An open-ended window is extended until its end lies in the future
+    again, up to the longest window. No extension reaches into another reservation.
     """
     terms = point.spec.terms
     end_ms = reservation.end_ms
@@ -162,7 +170,7 @@ def unused(point: Point, reservation: Reservation) -> ReservationReleased:
 
 
 def may_cancel(command: Cancel, reservation: Reservation) -> bool:
-    """Whether the caller may cancel the reservation. To other callers it does not exist."""
+    """Whether the caller may cancel the reservation. Other callers are told that the reservation does not exist."""
     if command.driver_id not in (None, reservation.driver_id):
         return False
     return command.coordinator in (None, ids.owner_of(reservation.trip_id or ""))
@@ -207,7 +215,7 @@ def reservation_of(point: Point, reservation_id: str, driver_id: str | None) -> 
 
 
 def against_terms(point: Point, start_ms: int, end_ms: int, now_ms: int) -> Refusal | None:
-    """Return why the point's terms don't allow a window, if so."""
+    """Return a refusal if the point's terms don't allow the window, else None."""
     terms = point.spec.terms
     length_ms = end_ms - start_ms
     if length_ms < terms.min_window_s * 1000:
@@ -221,10 +229,10 @@ def against_terms(point: Point, start_ms: int, end_ms: int, now_ms: int) -> Refu
 
 
 def over_limit(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | None:
-    """Return the refusal of a driver's command whose events would give them more than the terms allow.
+    """Return a refusal if a command's events would give the driver more reservations or time than the terms allow.
 
-    The terms of the point that is asked count for all points of its node together. That is exact, because a node decides and
-    applies one command at a time, whichever point it is for.
+    The terms of the requested point apply to the driver's total over all points of the node. The check is exact,
+    because a node decides and applies one command at a time, whichever point the command is for.
     """
     event = events[0] if events else None
     if not isinstance(event, (ReservationReserved, ReservationPrepared, ReservationMoved)):
@@ -254,12 +262,17 @@ def over_limit_with(point: Point, driver_id: str, wanted: Window, now_ms: int) -
 
 
 def held_by(point: Point, driver_id: str) -> list[Reservation]:
-    """Return the driver's reservations in force at the point's node, also stops in doubt and those of running sessions."""
+    """Return the driver's reservations in force at the point's node, including stops in doubt and active
+    reservations.
+    """
     return list(point.holdings.get(driver_id, {}).values())
 
 
 def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> list[WaitingEntry]:
-    """Return a driver's entries that overlap a window, at the point or its site. A reservation of that window ends them."""
+    """Return a driver's waiting entries that overlap a window, at the point or its site.
+
+    A reservation of the window ends these entries.
+    """
     overlapping = (entry for entry in point.line.of_driver(driver_id) if entry.window(now_ms).overlaps(window))
     site_id = point.spec.site_id
     return [
@@ -270,13 +283,16 @@ def entries_there(point: Point, driver_id: str, window: Window, now_ms: int) -> 
 
 
 def is_neighbour(point: Point, other_id: str) -> bool:
-    """Whether another point is this one, or in its site."""
+    """Whether ``other_id`` is the point itself, or a point of the same site."""
     site = point.tariffs.site_of(other_id)
     return other_id == point.id or (site is not None and site.id == point.spec.site_id)
 
 
 def _counted(point: Point, driver_id: str, wanted: Window, now_ms: int) -> list[Reservation | Window]:
-    """Return what counts in a driver's limits beside a wanted window: reservations, and the entries that would go on waiting."""
+    """Return the reservations and waiting windows that count towards a driver's limits beside a wanted window.
+
+    Waiting entries that the wanted window would end are left out.
+    """
     ending = {entry.id for entry in entries_there(point, driver_id, wanted, now_ms)}
     waiting = (entry.window(now_ms) for entry in point.line.of_driver(driver_id) if entry.id not in ending)
     return [*held_by(point, driver_id), *waiting]

@@ -23,7 +23,10 @@ from nodes.domain.fields import (
 
 
 class SessionStatus(StrEnum):
-    """``ACTIVE -> COMPLETED | INVALID``. An invalid session is not billed (its point failed)."""
+    """The status of a session: ``ACTIVE -> COMPLETED
+
+    INVALID``. An invalid session, whose point failed, is not billed.
+    """
 
     ACTIVE = "ACTIVE"
     COMPLETED = "COMPLETED"
@@ -31,26 +34,29 @@ class SessionStatus(StrEnum):
 
 
 class ChargeState(StrEnum):
-    """What is reported of a session under a tariff. Its vehicle, site, link, bay and clock each have one at a time."""
+    """A reported state of a session under a tariff.
+
+    The session's vehicle, site, link, bay and clock each have one state at a time.
+    """
 
     CHARGING = "charging"
     IDLE = "idle"
-    """The vehicle asks for nothing."""
+    """The vehicle asks for no power."""
     PAUSED = "paused"
-    """The station gives nothing, or has a fault."""
+    """The station supplies no power, or has a fault."""
     OFFERED = "offered"
     LOWERED = "lowered"
-    """The site has cut its power to what some cars can't use."""
+    """The site has cut the session's power to a level that some cars can't use."""
     LIMITED = "limited"
     """The site gives less than the point's minimum."""
     UNUSED = "unused"
-    """The site has taken back what an idle vehicle didn't use."""
+    """The site has taken back the power that an idle vehicle didn't use."""
     ONLINE = "online"
     OFFLINE = "offline"
     CLEARED = "cleared"
-    """Neither of the following is known to hold."""
+    """The bay is not known to be ``AWAITED`` or ``PARKED``."""
     AWAITED = "awaited"
-    """The session was started from afar under a reservation, and its station, which is ready, has seen no car."""
+    """The session was started remotely under a reservation, and its station, which is ready, has seen no car."""
     PARKED = "parked"
     """The driver or the car has stopped the charge, and the cable is still plugged in."""
     TIMED = "timed"
@@ -63,15 +69,16 @@ OF_SITE = (ChargeState.OFFERED, ChargeState.LOWERED, ChargeState.LIMITED, Charge
 OF_LINK = (ChargeState.ONLINE, ChargeState.OFFLINE)
 OF_BAY = (ChargeState.CLEARED, ChargeState.AWAITED, ChargeState.PARKED)
 OF_CLOCK = (ChargeState.TIMED, ChargeState.SKIPPED)
-"""The tracks of states. A session begins with the first of each."""
+"""The ``OF_…`` tuples are tracks: groups of mutually exclusive states. A session begins in each track's first state."""
 _OF_USAGE = Layout(is_public=False, is_nullable=True, since=9)
 
 
 @dataclass(slots=True, kw_only=True)
 class Session:
-    """A charging session. Its price is the reserved one. While it is active, ``cost_minor`` is the cost so far.
+    """A charging session, at the price that was reserved. While the session is active, ``cost_minor`` is the cost so
+    far.
 
-    The last meter reading is ``energy_wh``, which is billed, and ``implausible_wh``, which is not.
+    The last meter reading is the sum of ``energy_wh``, which is billed, and ``implausible_wh``, which is not.
     """
 
     id: SessionId
@@ -91,8 +98,10 @@ class Session:
     """The battery's free capacity, if the vehicle reported it."""
     metered_ms: Millis | None = None
     reason: str | None = None
-    """Why it ended: ``driver``, ``window-over``, ``fault``, ``point-retired``, ``station``; ``not-reserved`` if a station charged although the
-    point wasn't free for this driver."""
+    """Why the session ended: ``driver``, ``window-over``, ``fault``, ``point-retired`` or ``station``.
+
+    The reason is ``not-reserved`` if a station charged although the point wasn't free for this driver.
+    """
     epoch: Counter
     """With ``seq``: the version of the point at the last change of this session."""
     seq: Counter
@@ -107,7 +116,7 @@ class Session:
     stop_reason: Annotated[
         str | None, Value("why the station stopped, in OCPP's word", "EVDisconnected"), Layout(since=4)
     ] = None
-    """None: the station hasn't reported the end yet, so the bill may still grow."""
+    """The station's reason for the stop. None: the station hasn't reported the end yet, so the bill may still grow."""
     meter_start_wh: Annotated[int | None, Value("the station's register at the start", 1_204_300), Layout(since=4)] = (
         None
     )
@@ -117,49 +126,52 @@ class Session:
     start_key: Annotated[str | None, Layout(is_public=False, since=7)] = None
     """Digest of the ``StartTransaction`` of OCPP 1.6, which tells a repetition from another start with the same id."""
     departure_ms: Annotated[int | None, Layout(is_public=False, since=8)] = None
-    """When the driver means to leave. JSON has this and the following only if they were stated."""
+    """The driver's planned departure. JSON shows this field and ``wanted_wh`` only if the driver stated them."""
     wanted_wh: Annotated[int | None, Layout(is_public=False, since=8)] = None
     """The energy that the driver wants of the whole session."""
     tariff_id: Annotated[TariffId | None, Layout(since=9)] = None
-    """The version that it is priced by. None: by ``price_per_kwh_minor`` alone."""
+    """The tariff version that prices the session. None: only ``price_per_kwh_minor`` applies."""
     time_zone: Annotated[TimeZone | None, Layout(since=9)] = None
-    """That of the tariff's local times."""
+    """The time zone of the tariff's local times."""
     idle_since_ms: Annotated[int | None, Value("since when the vehicle asks for nothing"), Layout(since=9)] = None
     idle_fee_from_ms: Annotated[
         int | None, Value("from when that costs money; it may be still to come"), Layout(since=9)
     ] = None
     reserved_ms: Annotated[int | None, Layout(is_public=False, since=9)] = None
-    """Since when the point had been kept for it. This and the following: only under a tariff (``nodes.domain.billing.usage``)."""
+    """Time from which the point was held for the session.
+
+    This field and the following fields are set only under a tariff (``nodes.domain.billing.usage``).
+    """
     curve: Annotated[tuple[tuple[int, int], ...], _OF_USAGE] = ()
-    """Times and energies since the start, in order."""
+    """The energy curve: pairs of a time and the energy since the start, in order."""
     states: Annotated[tuple[tuple[int, str], ...], _OF_USAGE] = ()
-    """Times and values of ``ChargeState``, as they were recorded."""
+    """Pairs of a time and a ``ChargeState`` value, as they were recorded."""
     lag_ms: Annotated[int | None, Layout(is_public=False, since=12)] = None
-    """How far its station's clock is behind at most; None: it is right (``nodes.stations.clock``)."""
+    """Upper bound on how far the station's clock is behind. None: the clock is right (``nodes.stations.clock``)."""
     is_lag_steady: Annotated[bool | None, Layout(is_public=False, since=12)] = None
-    """Whether the clock is known to be that far behind."""
+    """Whether the station's clock is known to be behind by the whole of ``lag_ms``."""
 
     def last_of(self, track: tuple[ChargeState, ...]) -> tuple[int, str]:
-        """Return the present state of a track, after its time."""
+        """Return the present state of a track, as a pair of the state's start time and the state."""
         return next((each for each in reversed(self.states) if each[1] in track), (self.started_ms, track[0]))
 
     @property
     def is_awaited(self) -> bool:
-        """Whether no car has come to a station that was ready for it."""
+        """Whether the station was ready, but no car has come."""
         return self.station_id is None and self.last_of(OF_BAY)[1] == ChargeState.AWAITED
 
     @property
     def is_parked(self) -> bool:
-        """Whether its car is still plugged in after the driver's stop."""
+        """Whether the car is still plugged in after the driver stopped the charge."""
         return self.last_of(OF_BAY)[1] == ChargeState.PARKED
 
     @property
     def clock_error_ms(self) -> int:
-        """How far its station's clock is known to be behind."""
+        """How far the station's clock is known to be behind."""
         return self.lag_ms or 0 if self.is_lag_steady else 0
 
     def curve_with(self, points: tuple[tuple[int, int], ...]) -> tuple[tuple[int, int], ...]:
-        """Return its curve, replaced by the points from the first of them on."""
+        """Return the session's curve with its tail replaced by ``points``, from the time of the first point on."""
         return self.curve[: bisect_left(self.curve, points[0][:1])] + points if points else self.curve
 
     @property
@@ -169,15 +181,17 @@ class Session:
 
     @property
     def is_open(self) -> bool:
-        """Whether its station has yet to report the end of the transaction."""
+        """Whether the session's station has yet to report the end of the transaction."""
         return self.station_id is not None and self.stop_reason is None
 
     @property
     def stop_pending(self) -> bool:
-        """Whether it has ended at its point, and its station hasn't confirmed the stop: energy may still flow."""
+        """Whether the session has ended at the point, but the station hasn't confirmed the stop, so energy may
+        still flow.
+        """
         return self.is_open and self.reason in ("driver", "window-over", "fault", "point-retired")
 
     @property
     def has_closing_reading(self) -> bool:
-        """Whether the session has ended, and its last reading is of its end or later."""
+        """Whether the session has ended, and its last reading was taken at the end or later."""
         return self.ended_ms is not None and self.metered_ms is not None and self.metered_ms >= self.ended_ms
