@@ -1,4 +1,4 @@
-"""Bills. Their amounts never change: a correction is a credit, which cancels a bill, and a new bill."""
+"""Bills. A bill's amounts never change: a correction is a credit, which cancels the bill, and a new bill."""
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -36,14 +36,17 @@ def number_of(identifier: str) -> int:
 
 
 class BillKind(StrEnum):
-    """A credit has the data of the bill that it cancels, with energy and amounts negated."""
+    """Whether a document is a bill or a credit.
+
+    A credit repeats the cancelled bill, with energy and amounts negated.
+    """
 
     BILL = "bill"
     CREDIT = "credit"
 
 
 class BillCause(StrEnum):
-    """Why a bill was issued, and the credit before it."""
+    """The reason for issuing a bill, and the credit that precedes the bill."""
 
     SESSION = "session"
     WAIT = "wait"
@@ -58,7 +61,10 @@ class BillCause(StrEnum):
 
 @statically_frozen
 class BillPeriod:
-    """A time in which no price changed. Power and current, least and most, are given if the tariff depends on them."""
+    """A part of a charge in which no price changed.
+
+    The minimum and maximum of power and current are given if the tariff depends on them.
+    """
 
     start_s: int
     duration_s: int
@@ -68,7 +74,7 @@ class BillPeriod:
     current_a: tuple[str, ...] | None = None
 
     def period(self) -> Period:
-        """Return it as the calculator takes it."""
+        """Convert the period to the ``Period`` that the price calculator takes."""
         power_w, current_a = (
             None if texts is None else (Fraction(texts[0]), Fraction(texts[1]))
             for texts in (self.power_w, self.current_a)
@@ -78,7 +84,7 @@ class BillPeriod:
 
 @statically_frozen
 class Place:
-    """A point as it was when a charge was first billed."""
+    """A snapshot of a point's description, taken when a charge was first billed."""
 
     name: str
     address: str | None
@@ -92,17 +98,17 @@ class Place:
 
 @statically_frozen
 class Corrections:
-    """All that operators have changed about a charge. It holds for its later bills, too."""
+    """The accumulated corrections that operators have made to a charge. They also apply to the charge's later bills."""
 
     energy_wh: int | None = None
-    """Billed in place of the meter's."""
+    """Energy to bill in place of the metered energy."""
     assigned_wh: int = 0
-    """Billed in addition to the meter's."""
+    """Energy to bill in addition to the metered energy."""
     driver_id: str | None = None
     refund_minor: int = 0
-    """With taxes."""
+    """The refunded amount, including taxes."""
     is_free: bool = False
-    """Whether all is refunded."""
+    """Whether the whole amount is refunded."""
 
     def billed_wh(self, metered_wh: int) -> int:
         """Return the energy to bill."""
@@ -116,7 +122,7 @@ class Corrections:
 
 @statically_frozen
 class Correction:
-    """What an operator changes about a bill, and why."""
+    """One correction of a bill by an operator, with its reason."""
 
     reason: str
     energy_wh: int | None = None
@@ -125,7 +131,7 @@ class Correction:
     is_free: bool = False
 
     def added_to(self, earlier: Corrections) -> Corrections:
-        """Return the corrections after this one."""
+        """Return the earlier corrections with this correction added."""
         return Corrections(
             earlier.energy_wh if self.energy_wh is None else self.energy_wh,
             earlier.assigned_wh,
@@ -137,9 +143,9 @@ class Correction:
 
 @dataclass(slots=True, kw_only=True)
 class Bill:
-    """What a driver pays for a session, for an unused reservation, or for energy that an operator has assigned.
+    """A bill for a session, for an unused reservation, or for energy that an operator has assigned.
 
-    A draft has the number 0. Issuing it sets id, number, cause, time, operator and reason.
+    A draft has the number 0. Issuing the draft sets id, number, cause, time, operator and reason.
     """
 
     id: BillId = ""
@@ -162,7 +168,7 @@ class Bill:
     energy_wh: int = 0
     excl_minor: int = 0
     incl_minor: int = 0
-    """This and the one before: the totals with and without taxes, in the currency's minor unit."""
+    """The total with taxes, in the currency's minor unit. ``excl_minor`` is the total without taxes."""
     credits: BillId | None = None
     replaces: BillId | None = None
     issued_by: Annotated[str | None, Value("the operator; null: the node", "support")] = None
@@ -176,12 +182,15 @@ class Bill:
     session_seq: Annotated[int | None, Value("`seq` of the session's state that was priced", 18)] = None
     company_address: Annotated[str | None, Layout(since=13)] = None
     tax_number: Annotated[str | None, Value("the company's", "12.345.678/0001-95"), Layout(since=13)] = None
-    """These two aren't in ``place``, where nodes of version 0.3.0 can't read a further member."""
+    """The company's tax number.
+
+    Like ``company_address``, it isn't in ``place``, where nodes of version 0.3.0 can't read a further member.
+    """
 
 
 @statically_frozen
 class DueBill:
-    """A session that is over and waits for its bill, or for the check whether its bill still holds."""
+    """An ended session that waits for its bill, or for a check of whether its bill is still right."""
 
     id: SessionId
     due_ms: Millis
@@ -191,7 +200,10 @@ class DueBill:
 
 @statically_frozen
 class BillQuery:
-    """Which of a node's bills to read, newest first. The times are those of issue, unless ``is_by_end``."""
+    """A query for a node's bills, newest first.
+
+    Times refer to a bill's issue, or with ``is_by_end`` to the charge's end.
+    """
 
     from_ms: int | None = None
     until_ms: int | None = None
@@ -203,10 +215,10 @@ class BillQuery:
     session_id: str | None = None
     number: int | None = None
     is_current: bool = False
-    """Neither credits nor the bills that they cancel."""
+    """Whether to leave out credits and the bills that they cancel."""
     is_oldest_first: bool = False
     after: tuple[int, int] | None = None
-    """Time and number of the last bill of the page before."""
+    """Time and number of the last bill of the previous page."""
     limit: int = 1
     driver_contains: str | None = None
     """A part of the driver's name, whatever its case and accents."""

@@ -1,4 +1,4 @@
-"""Charges as people list them: each bill in force, and each session that has none."""
+"""Charges as they are listed for users: each bill in force, and each session without a bill."""
 
 from enum import StrEnum
 from typing import Annotated
@@ -8,7 +8,10 @@ from nodes.domain.fields import Currency, Millis, PointId, SessionId, Value
 from nodes.domain.frozen import statically_frozen
 
 RUNNING_MS = 10**15
-"""Lists are ordered by the end. A running charge has its start plus this, which is later than any end."""
+"""Sort offset for running charges.
+
+Lists are ordered by end time. A running charge sorts at its start plus this offset, which is later than any end.
+"""
 
 
 class ChargeStatus(StrEnum):
@@ -16,17 +19,20 @@ class ChargeStatus(StrEnum):
 
     RUNNING = "running"
     WAITING = "waiting"
-    """For its meter's last reading."""
+    """The charge waits for its meter's last reading."""
     BILLED = "billed"
     INVALID = "invalid"
-    """Its point failed. It costs nothing."""
+    """The point failed, so the charge costs nothing."""
     UNBILLED = "unbilled"
-    """It was over before nodes issued bills, and has its session's cost."""
+    """The charge ended before nodes issued bills, and shows its session's cost."""
 
 
 @statically_frozen
 class Charge:
-    """With a bill, its driver, energy and cost are the bill's, and so include corrections."""
+    """An entry in a list of charges.
+
+    If the charge has a bill, the driver, energy and cost come from the bill, and so include corrections.
+    """
 
     id: Annotated[str, Value("of the session; without one, such as for a no-show, of the bill", "server1.a.s2-18")]
     session_id: SessionId | None
@@ -78,16 +84,16 @@ class ChargeTotals:
 
 @statically_frozen
 class ChargeQuery:
-    """Which of a node's charges to read."""
+    """A query for a node's charges."""
 
     bills: BillQuery
-    """The filters and the limit, by the end; and the last bill of the page before."""
+    """The filters (by end time), the limit, and the last bill of the previous page."""
     now_ms: int
-    """The time that a running charge counts as."""
+    """The time that stands in for the end of a running charge."""
     is_running: bool = False
-    """Only running charges."""
+    """Whether to return only running charges."""
     has_totals: bool = True
     site_points: tuple[str, ...] = ()
     """The points of ``bills.site_id``: only bills name their site."""
     after_session: tuple[int, str] | None = None
-    """Time and id of the last session of the page before."""
+    """Time and id of the last session of the previous page."""

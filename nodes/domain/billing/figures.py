@@ -15,7 +15,11 @@ class Revenue:
 
 @dataclass(slots=True)
 class Figures:
-    """The figures of ``[from_ms, until_ms)``. Charges, energy and revenue count at a charge's end; its time where it passed."""
+    """Revenue, energy and utilisation of ``[from_ms, until_ms)``.
+
+    A charge, its energy and its revenue count in the interval in which the charge ended. A charge's time counts in the
+    intervals in which the time passed.
+    """
 
     from_ms: int
     until_ms: int
@@ -23,9 +27,9 @@ class Figures:
     energy_wh: int = 0
     revenue: list[Revenue] = field(default_factory=list)
     occupied_ms: int = 0
-    """The time of all charges."""
+    """Total duration of all charges within the interval."""
     offered_ms: int = 0
-    """The time of all points."""
+    """Total time that all points were on offer within the interval."""
 
     @property
     def utilisation(self) -> float | None:
@@ -33,7 +37,7 @@ class Figures:
         return round(min(1, self.occupied_ms / self.offered_ms), 4) if self.offered_ms > 0 else None
 
     def overlap_ms(self, from_ms: int, until_ms: int) -> int:
-        """Return how much of an interval lies in this one."""
+        """Return the length of the overlap between the given interval and the interval of these figures."""
         return max(0, min(self.until_ms, until_ms) - max(self.from_ms, from_ms))
 
 

@@ -45,7 +45,7 @@ def cause_of_unused(reservation: Reservation) -> BillCause | None:
 def session_bill(
     session: Session, point: Point, site_id: str | None, tariff: Tariff | None, corrections: Corrections = NONE
 ) -> Bill:
-    """Return the draft of a session's bill. One without energy has at most its reservation's price."""
+    """Return the draft of a session's bill. A session without energy costs at most its reservation's price."""
     assert session.ended_ms is not None
     energy_wh = corrections.billed_wh(session.energy_wh)
     if tariff is None:
@@ -79,7 +79,7 @@ def reservation_bill(
     *,
     could_be_used: bool = False,
 ) -> Bill:
-    """Return the draft of an unused reservation's bill. Cancelling one that ``could_be_used`` costs at least a no-show."""
+    """Return the draft of an unused reservation's bill. With ``could_be_used``, cancelling costs at least a no-show."""
     until_ms = max(reservation.start_ms, reservation.released_ms or 0)
     cancelled, expired = (
         price_usage(tariff, reservation_usage(reservation.start_ms, until_ms, is_expired), _zone(reservation))
@@ -114,7 +114,7 @@ def assigned_bill(
 
 
 def energy_bill(bill: Bill, tariff: Tariff | None, corrections: Corrections) -> Bill:
-    """Return the draft of a bill for assigned energy alone: as a charge at constant power."""
+    """Return the draft of a bill for assigned energy alone, priced as a charge at constant power."""
     energy_wh = corrections.billed_wh(0)
     duration_ms = bill.ended_ms - bill.started_ms
     if tariff is None or not energy_wh:
@@ -141,7 +141,7 @@ def credit_of(bill: Bill) -> Bill:
 
 
 def differs(draft: Bill, bill: Bill) -> bool:
-    """Whether a draft says something else about who pays what."""
+    """Whether a draft differs from a bill in driver, card, energy or amounts."""
     names = ("driver_id", "id_tag", "energy_wh", "excl_minor", "incl_minor")
     return any(getattr(draft, name) != getattr(bill, name) for name in names)
 
@@ -182,7 +182,7 @@ def _draft(
 
 
 def _by_kwh(start_ms: int, end_ms: int, energy_wh: int, price_minor: int, currency: str) -> Priced:
-    """Return what the calculator would for ``simple_tariff``, in a fraction of its time."""
+    """Price energy per kWh. Gives the calculator's result for ``simple_tariff``, in a fraction of the time."""
     start_s = start_ms // 1000
     end_s = end_ms // 1000
     cost = cost_minor(energy_wh, price_minor)

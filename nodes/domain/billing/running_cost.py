@@ -1,7 +1,7 @@
-"""Rules for sessions under a tariff: which readings and states they keep, and the cost that their events carry.
+"""Rules for sessions under a tariff: which readings and states are kept, and which cost the events carry.
 
-The other rules decide about energy, and price it per kWh. ``with_usage`` completes their events. A session without a tariff
-keeps only the states of its vehicle, so that its driver can be told when the car is full.
+The other rules decide the energy, and price it per kWh. ``with_usage`` then completes their events. A session without a
+tariff keeps only the states of its vehicle, so that the driver can be told when the car is full.
 """
 
 from collections.abc import Sequence
@@ -35,9 +35,16 @@ _Points = tuple[tuple[int, int], ...]
 
 _SPACING_MS = 55_000
 _POINTS_PER_SPACING = 240
-"""A curve keeps a reading a minute, and fewer as it grows: the session's row is written whole. A day has up to 750 points."""
+"""Number of points after which a curve's spacing grows by another ``_SPACING_MS``.
+
+A curve keeps a reading a minute at first, and fewer as it grows, because the session's row is written whole. A day has
+up to 750 points.
+"""
 _STATES_MAX = 1_000
-"""Of one session. A station that reports more is flapping, and its car isn't taken to be idle any more."""
+"""Maximum number of states of one session.
+
+A station that reports more is flapping, and its car no longer counts as idle.
+"""
 
 
 def priced_session(point: Point, command: Command) -> Session | None:
@@ -94,7 +101,7 @@ def with_usage(point: Point, session: Session, command: Command, events: Sequenc
 
 
 def _with_vehicle_state(session: Session, command: Command, events: Sequence[Event], now_ms: int) -> list[Event]:
-    """Return the events of a session without a tariff, and its vehicle's new state. That changes no cost."""
+    """Return the events of a session without a tariff, plus its vehicle's new state, which doesn't affect the cost."""
     done = list(events)
     cost_minor = next((event.cost_minor for event in events if isinstance(event, SessionMetered)), session.cost_minor)
     for report in _reported_states(session, command, events):
@@ -118,7 +125,10 @@ def _reported_states(session: Session, command: Command, events: Sequence[Event]
 
 
 def new_state(session: Session, command: ReportChargeState, now_ms: int) -> tuple[int, str] | None:
-    """Return the entry that a report adds to a session's states; None: it says nothing new. No track's times ever fall."""
+    """Return the entry that a report adds to a session's states, or None if the report says nothing new.
+
+    Within a track, times never decrease.
+    """
     state = command.state
     at_ms = now_ms if command.at_ms is None else min(command.at_ms, now_ms)
     if state in OF_BAY:
@@ -159,7 +169,7 @@ def new_state(session: Session, command: ReportChargeState, now_ms: int) -> tupl
 
 
 def _new_points(session: Session, command: Command, events: Sequence[Event], now_ms: int) -> _Points:
-    """Return the points that replace the session's curve from the first of them on."""
+    """Return new points for the session's curve. They replace the curve from the time of the first point on."""
     read = next((each for each in events if isinstance(each, (SessionMetered, SessionStopped, SessionSettled))), None)
     energy_wh = session.energy_wh if read is None else read.energy_wh
     if isinstance(command, Meter) and session.station_id is None and is_running(session):
@@ -194,7 +204,7 @@ def _reading(session: Session) -> dict[str, Any]:
 
 
 def _after(session: Session, event: SessionMetered | SessionStopped | SessionSettled, points: _Points) -> Session:
-    """Return a copy of the session with what the event changes of its usage."""
+    """Return a copy of the session with the event's changes to its usage."""
     read = replace(session, energy_wh=event.energy_wh, metered_ms=event.metered_ms, curve=session.curve_with(points))
     if isinstance(event, SessionStopped):
         read.status = event.status

@@ -1,8 +1,8 @@
-"""What a session has used and what that costs: its energy over time, and when its vehicle was idle or paused.
+"""A session's usage and its cost: the energy over time, and when the vehicle was idle or paused.
 
-A session keeps what was reported (``curve``, ``states``). That a vehicle asks for nothing is only a claim: stations report
-the same of a car that is offered too little, or sleeps after a pause. So the meter has to agree, and in doubt the time is a
-pause, which costs no idle fee. ``docs/reference/pricing_rules.md`` has the rules.
+A session keeps the reports as they came (``curve``, ``states``). A report that a vehicle asks for no power is only a
+claim: stations report the same of a car that is offered too little, or sleeps after a pause. So the meter has to agree,
+and in doubt the time counts as a pause, which costs no idle fee. ``docs/reference/pricing_rules.md`` has the rules.
 """
 
 from bisect import bisect_left, bisect_right
@@ -19,31 +19,34 @@ from nodes.domain.tariffs.pricing import Priced, Tariff, Usage, idle_fee_from_ms
 from nodes.domain.tariffs.pricing.periods import united
 
 _Span = tuple[int, int]
-"""From and until before, in milliseconds."""
+"""A half-open span of time: start and end in milliseconds."""
 _Curve = Sequence[tuple[int, int]]
 
 SHORTEST_IDLE_MS = 60_000
-"""Stations report an idle car for some seconds when it starts, and before it is unplugged."""
+"""Shortest span that counts as idle.
+
+Stations report a car as idle for some seconds at the start, and before unplugging.
+"""
 _REACTION_MS = 60_000
 """For how long a car may go on charging under a lower limit."""
 _CHARGED_WH = 100
-"""Energy that shows a car to be awake, and able to use what it is offered."""
+"""Energy that proves that a car is awake and can use the offered power."""
 _STANDBY_W = 100
 _STANDBY_WH = 20
-"""These two: what a meter may count while a car only waits."""
+"""``_STANDBY_W`` and ``_STANDBY_WH`` bound the power and energy that a meter may count while a car only waits."""
 _AC_MAX_W = 44_000
 _AC_V = 230
 _DC_V = 400
-"""Voltages by which a current is estimated, at points up to and above ``_AC_MAX_W``."""
+"""Voltages for estimating a current: ``_AC_V`` at points up to ``_AC_MAX_W``, and ``_DC_V`` above."""
 _FAILURES = ("PowerLoss", "Reboot", "HardReset", "SoftReset", "ImmediateReset", "GroundFault", "OvercurrentFault")
-"""OCPP's reasons for a stop that say that the station has failed, or was restarted."""
+"""OCPP's stop reasons which mean that the station has failed or was restarted."""
 LEAVES_CABLE = BY_DRIVER - {"EVDisconnected"}
 """OCPP's reasons for a stop after which the driver is to pull the cable."""
 _TIME = itemgetter(0)
 
 
 def usage_of(session: Session, until_ms: int | None = None) -> Usage:
-    """Return what a session has used. One that goes on counts until ``until_ms``, or else until its last reading."""
+    """Return a session's usage. A running session counts until ``until_ms``, or else until its last reading."""
     until_ms = until_ms and until_ms - (session.lag_ms or 0)  # by the station's clock
     start_ms = session.started_ms
     stop_ms = _end_ms(session, until_ms)
@@ -78,7 +81,7 @@ def usage_of(session: Session, until_ms: int | None = None) -> Usage:
 
 
 def billed_states(session: Session, now_ms: int) -> list[tuple[int, ChargeState]]:
-    """Return the states of a session under a tariff as they are billed, each with its beginning. Others have none."""
+    """Return a session's states as they are billed, each with its start time. Empty for a session without a tariff."""
     if session.tariff_id is None:
         return []
     usage = usage_of(session, now_ms)
@@ -88,10 +91,10 @@ def billed_states(session: Session, now_ms: int) -> list[tuple[int, ChargeState]
 
 
 def priced_without_energy(session: Session, tariff: Tariff) -> Priced | None:
-    """Return the price of a session that has ended without energy; None: it is free, as a refused card's is.
+    """Return the price of a session that has ended without energy, or None if it is free, as with a refused card.
 
-    Its reservation costs what a cancellation at plug-in would, or what a no-show does if no car has come. It is free if the
-    point has failed.
+    The session's reservation costs as much as a cancellation at plug-in, or as a no-show if no car has come. The
+    session is free if the point has failed.
     """
     if session.reserved_ms is None or session.reason in ("fault", "point-retired") or session.stop_reason in _FAILURES:
         return None
@@ -134,14 +137,14 @@ def cost_of(session: Session, point: Point, now_ms: int) -> int:
 
 
 def as_of(session: Session, point: Point, now_ms: int) -> Session:
-    """Return a session with its cost at that time: under a tariff, that grows between two reports."""
+    """Return the session with its cost at ``now_ms``. Under a tariff, the cost grows between two reports."""
     if session.tariff_id is None or not (is_running(session) or session.is_parked):
         return session
     return replace(session, cost_minor=cost_of(session, point, now_ms))
 
 
 def idle_times(session: Session, point: Point, now_ms: int) -> tuple[int | None, int | None]:
-    """Return since when the vehicle of a session under a tariff is idle, and from when that costs money if it stays so."""
+    """Return since when the vehicle of a session under a tariff is idle, and when its idle fee would begin."""
     has_been_idle = is_running(session) and any(state == ChargeState.IDLE for _, state in session.states)
     if not (has_been_idle or session.is_parked):
         return None, None
@@ -153,7 +156,7 @@ def idle_times(session: Session, point: Point, now_ms: int) -> tuple[int | None,
 
 
 def full_since_ms(session: Session) -> int | None:
-    """Return since when a session's vehicle has been idle, with or without a tariff; None: it isn't.
+    """Return since when a session's vehicle has been idle, with or without a tariff. None if the vehicle isn't idle.
 
     A session without a tariff has no curve, so the report is believed, unless the car may only be asleep after a pause.
     """
@@ -172,7 +175,10 @@ def _tariff(session: Session, point: Point) -> Tariff:
 
 
 def usage_for(tariff: Tariff, session: Session, until_ms: int | None) -> Usage:
-    """Return the usage, with currents if the tariff depends on them. They follow from the energy, which all stations send."""
+    """Return a session's usage, with currents if the tariff depends on the current.
+
+    The currents are derived from the energy, which all stations send.
+    """
     usage = usage_of(session, until_ms)
     if not tariff.needs_current:
         return usage
@@ -212,14 +218,17 @@ def _whole_curve(session: Session, end_ms: int) -> list[tuple[int, int]]:
 
 
 def _spans(session: Session, track: Sequence[ChargeState], state: ChargeState, end_ms: int) -> list[_Span]:
-    """Return when a track had a state, within the session."""
+    """Return the spans within the session in which a track was in ``state``."""
     steps = [*(each for each in session.states if each[1] in track), (end_ms, "")]
     found = ((since, until) for (since, held), (until, _) in pairwise(steps) if held == state)
     return _merged((max(since, session.started_ms), min(until, end_ms)) for since, until in found)
 
 
 def _quiet(spans: Iterable[_Span], curve: _Curve, max_power_w: int) -> list[_Span]:
-    """Return the spans without the time between two readings whose energy can't all have flowed outside them."""
+    """Return the parts of the spans in which the meter agrees that no energy flowed.
+
+    The time between two readings is removed if their energy can't all have flowed outside the spans.
+    """
     most_w = max_power_w * (100 + ENERGY_TOLERANCE_PERCENT) // 100
     quiet = []
     for since_ms, until_ms in _merged((max(since, curve[0][0]), until) for since, until in spans):
@@ -254,12 +263,12 @@ def _long(spans: Iterable[_Span]) -> list[_Span]:
 
 
 def _merged(spans: Iterable[_Span]) -> list[_Span]:
-    """Return the spans in order, without empty ones, and as one where they touch."""
+    """Return the spans in order, with empty spans dropped and touching spans merged."""
     return united(span for span in spans if span[0] < span[1])
 
 
 def _without(spans: Iterable[_Span], others: Sequence[_Span]) -> list[_Span]:
-    """Return what remains of the spans outside the others, which are in order and don't overlap."""
+    """Subtract ``others`` from the spans. ``others`` must be in order and must not overlap."""
     left = []
     for span in spans:
         since_ms, until_ms = span
