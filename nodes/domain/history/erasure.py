@@ -1,4 +1,4 @@
-"""The erasure of a driver at one node, and the rules for what replaces their name and cards."""
+"""The erasure of a driver at one node, and the rules for replacing the driver's name and cards."""
 
 import hmac
 import re
@@ -12,46 +12,49 @@ from nodes.domain.fields import Millis
 
 Json = dict[str, Any]
 ERASED = "erased"
-"""Replaces free text, and begins pseudonyms."""
+"""Replacement for erased free text, and prefix of drivers' pseudonyms."""
 ERASED_CARD = "ERASED"
-"""Stands for an erased card that a station reports, and begins the pseudonyms of cards."""
+"""Placeholder for an erased card that a station reports, and prefix of cards' pseudonyms."""
 UNKNOWN_DRIVER = "card:"
-"""Begins what stands for the driver of a card that nobody has registered."""
+"""Prefix of the driver id that is used for a card that nobody has registered."""
 _DRIVERS = ("driver_id", "refused_driver")
 _BOOKINGS = ("id", "reservation_id", "session_id", "trip_id")
 _NAME_LETTERS_MIN = 3
 _CARD_CHARS_MIN = 6
-"""Shorter names and cards aren't searched in free text, where ``1`` is rarely a driver."""
+"""Minimum lengths for searching a name or a card in free text, where ``1`` rarely means a driver."""
 
 
 def name_digest(driver_id: str) -> str:
-    """Return what notices have in place of a name."""
+    """Return the hash that stands for a driver's name in notices."""
     return sha256(driver_id.encode()).hexdigest()[:32]
 
 
 def card_digest(id_tag: str) -> str:
-    """Return what erasures have in place of a card."""
+    """Return the hash that stands for a card in erasures."""
     return sha256(f"card {id_tag}".encode()).hexdigest()[:16]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Erasure:
-    """How far this node has carried out an operator's notice."""
+    """This node's progress in carrying out an operator's erasure notice."""
 
     id: str
     """The notice's subject and time."""
     until_ms: Millis
-    """What begins later is of a new driver with the same name."""
+    """Cut-off time: records that begin later belong to a new driver with the same name."""
     card_digests: tuple[str, ...]
     secret: str | None
-    """Random; the pseudonyms follow from it. This and the next two are dropped when all rows are rewritten."""
+    """Random key from which the pseudonyms are derived.
+
+    ``secret``, ``name`` and ``cards`` are dropped when all rows have been rewritten.
+    """
     name: str | None = None
     cards: tuple[str, ...] = ()
     done_ms: Millis | None = None
 
     @property
     def name_digest(self) -> str:
-        """Whom it is about."""
+        """The hash of the erased driver's name."""
         return self.id.partition(":")[2].partition(" ")[0]
 
 
@@ -62,9 +65,9 @@ class Rewrite:
     id: str
     table: str
     changed: Sequence[Sequence[Any]]
-    """Of each row the columns that an erasure may change, then its key."""
+    """The changed rows. Each holds the columns that an erasure may change, then the row's key."""
     deleted: Sequence[Any]
-    """Keys."""
+    """The keys of the rows to delete."""
     following: str | int | None
     """The key after which the next step begins; None: the table is done."""
     cached: Sequence[str] = ()
@@ -73,34 +76,39 @@ class Rewrite:
 
 @dataclass(frozen=True)
 class Person:
-    """Who is being erased."""
+    """The driver who is being erased, with the rules for replacing the driver's data."""
 
     secret: str
     until_ms: int
     name: str | None
-    """None: this node doesn't know them by name."""
+    """The driver's name, or None if this node doesn't know the name."""
     cards: frozenset[str]
     bookings: frozenset[str] = frozenset()
-    """Ids of their reservations, sessions, trips and bills, and of what these bills are for."""
+    """Ids of the driver's reservations, sessions, trips and bills, and of the bookings that these bills are for."""
     groups: frozenset[str] = frozenset()
     is_named: bool = False
-    """Whether one of their bookings still has their name."""
+    """Whether any of the driver's bookings still carries the name."""
 
     @cached_property
     def pseudonym(self) -> str:
-        """What replaces the name."""
+        """The pseudonym that replaces the driver's name."""
         return f"{ERASED}-{self._keyed('')}"
 
     def owns(self, record: Json, at_ms: int) -> bool:
-        """Whether a record that began at that time has their name, and isn't a new driver's."""
+        """Whether a record that began at ``at_ms`` has the driver's name, and doesn't belong to a new driver of
+        that name.
+        """
         return self.name is not None and record.get("driver_id") == self.name and self._is_early(record, at_ms)
 
     def is_about(self, record: Json) -> bool:
-        """Whether a record names one of their bookings."""
+        """Whether a record refers to any of the driver's bookings."""
         return any(isinstance(value := record.get(member), str) and value in self.bookings for member in _BOOKINGS)
 
     def without(self, data: Any, at_ms: int) -> Any:
-        """Return a row or JSON data without them. Members count by their names, so that no other value changes."""
+        """Return a row or JSON data with the driver's name and cards replaced.
+
+        Members are selected by their names, so that no other value changes.
+        """
         if isinstance(data, list):
             return [self.without(each, at_ms) for each in data]
         if not isinstance(data, dict):
@@ -123,7 +131,10 @@ class Person:
         return new
 
     def driver(self, driver_id: str | None, *, is_early: bool = True) -> str | None:
-        """Return what replaces any driver's id."""
+        """Return the pseudonym for a driver id that refers to the erased driver or their card.
+
+        Other ids are unchanged.
+        """
         if driver_id is None:
             return None
         if driver_id == self.name:
@@ -136,13 +147,13 @@ class Person:
         return id_tag if id_tag.startswith(ERASED_CARD) else f"{ERASED_CARD}-{self._keyed(id_tag).upper()}"
 
     def parent(self, parent: str | None) -> str | None:
-        """Return what replaces the parent of somebody else's card. Cards that had the same one still do."""
+        """Return the replacement for the parent of somebody else's card. Cards that shared a parent still share one."""
         if parent is None:
             return None
         return self.card(parent.upper()) if parent.upper() in self.cards or self.text(parent) == ERASED else parent
 
     def key(self, key: str) -> str:
-        """Return what replaces the idempotency key of one of their requests. Different keys stay different."""
+        """Return the replacement for an idempotency key of the driver's requests. Different keys stay different."""
         chosen, newline, caller = key.partition("\n")
         if self.name is not None and self._is_distinctive:
             chosen = re.sub(rf"(?<![^\W_]){re.escape(self.name)}(?![^\W_])", self.pseudonym, chosen)
@@ -157,13 +168,15 @@ class Person:
 
     @cached_property
     def words(self) -> list[str]:
-        """What is searched in free text, the longest first."""
+        """The name and cards to search for in free text, the longest first."""
         cards = [each for each in self.cards if len(each) >= _CARD_CHARS_MIN]
         return sorted([*cards, self.name] if self.name and self._is_distinctive else cards, key=len, reverse=True)
 
     @cached_property
     def _whole_words(self) -> re.Pattern[str]:
-        """Not after a dot within a word, as in the id ``server1.ana``."""
+        """Pattern that matches ``words`` as whole words, but not after a dot within a word, as in the id
+        ``server1.ana``.
+        """
         return re.compile(rf"(?<![^\W_])(?<!\w\.)(?:{'|'.join(map(re.escape, self.words))})(?![^\W_])", re.IGNORECASE)
 
     @property

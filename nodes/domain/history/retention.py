@@ -15,25 +15,26 @@ class RetentionState:
     """How far a node's history is archived and removed."""
 
     id: str
-    """The node's."""
+    """The node's id."""
     removed_ver: int = 0
-    """The journal has no gap after it. Of earlier events it has only those with a point's settings."""
+    """The version after which the journal has no gap. Of earlier events, only events with a point's settings remain."""
     archived_ver: int = 0
     """The last event of ``file``. Higher than ``removed_ver`` while the rows of that file are being removed."""
     file: str = ""
     """The newest durable file, relative to the archive."""
     until_ms: Millis = 0
-    """The end of its period."""
+    """The end of the period that ``file`` covers."""
     station_event_id: int = 0
-    """The highest that it has; 0: it has none."""
+    """The highest id of a station event in ``file``, or 0 if the file has no station event."""
     clock_ms: Millis
-    """The time at a recent check."""
+    """The clock's time at a recent check."""
     jumped_ms: Millis | None = None
-    """When the clock was found far ahead of that."""
+    """The time at which the clock was found far ahead of ``clock_ms``."""
 
     def at(self, now_ms: int, jump_ms: int) -> "RetentionState":
-        """Return the state after a check of the clock. One that has jumped by more than ``jump_ms`` is believed once it has
-        run for as long again.
+        """Return the state after a check of the clock.
+
+        A clock that has jumped by more than ``jump_ms`` is believed once it has run for another ``jump_ms``.
         """
         if now_ms - self.clock_ms > jump_ms:
             if self.jumped_ms is None or not 0 <= now_ms - self.jumped_ms <= 2 * jump_ms:  # or it has jumped again
@@ -46,18 +47,18 @@ class RetentionState:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class ArchivedReadings:
-    """What the database keeps of a session's archived readings."""
+    """The summary that the database keeps of a session's archived readings."""
 
     id: str
-    """The session's."""
+    """The session's id."""
     file: str
     count: int
     curve: tuple[tuple[int, int], ...]
-    """Time and register of a few of them."""
+    """Time and register of a few of the readings."""
 
 
 def summary(session_id: str, readings: Rows, file: str) -> ArchivedReadings:
-    """Return what stays of a session's readings, which are in order of time."""
+    """Return the summary of a session's readings that stays in the database. ``readings`` must be in order of time."""
     curve = [(each["at_ms"], each["register_wh"]) for each in readings if each["register_wh"] is not None]
     if len(curve) > _CURVE_POINTS:
         curve = [curve[place * (len(curve) - 1) // (_CURVE_POINTS - 1)] for place in range(_CURVE_POINTS)]
@@ -65,19 +66,19 @@ def summary(session_id: str, readings: Rows, file: str) -> ArchivedReadings:
 
 
 class Removal(NamedTuple):
-    """Makes the store delete archived rows."""
+    """An instruction to the store to delete archived rows."""
 
     id: str
     vers: tuple[int, int] | None = None
-    """The first and the last event."""
+    """The versions of the first and the last event to delete."""
     session_ids: tuple[str, ...] = ()
-    """Those whose readings are deleted."""
+    """The sessions whose readings are deleted."""
     station_events: tuple[tuple[int, int], ...] = ()
-    """Id and ``last_ms`` of each: one that has been repeated since stays."""
+    """Id and ``last_ms`` of each station event to delete. An event that has been repeated since is kept."""
 
 
 class Period(NamedTuple):
-    """The events of one file."""
+    """The range of times and events that one archive file covers."""
 
     from_ms: int
     until_ms: int
@@ -86,14 +87,14 @@ class Period(NamedTuple):
 
 
 class PeriodQuery(NamedTuple):
-    """Asks for the period that follows an event."""
+    """A query for the period that follows an event."""
 
     after_ver: int
     length_ms: int
     ended_by_ms: int
-    """There is none unless it has ended by then, and a later event exists. So the journal keeps its last event."""
+    """Time by which the period must have ended. A later event must exist too, so the journal keeps its last event."""
     latest_ms: int
-    """Events of a later time were written by a wrong clock. They go with their neighbours."""
+    """Latest plausible time. Later events were written by a wrong clock, and are archived with their neighbours."""
     events_max: int
 
 
