@@ -71,7 +71,7 @@ class SitePoint:
     phases: Annotated[tuple[Phase, ...], Value("the grid's phase at each of its pins")] = tuple(Phase)
     reserved_w: Annotated[int, Value("watts that a car gets without the node's grant", 0, maximum=MAX_POWER_W)] = 0
     min_power_w: MinPowerW | None = None
-    """None: the site's."""
+    """Minimum power for a car at this point. None: the site's minimum applies."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -87,7 +87,7 @@ class ScheduledLimit:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CurveStep:
-    """A step of a weekly curve. It holds until the next one starts."""
+    """A step of a weekly curve. A step holds until the next step starts."""
 
     days: tuple[Weekday, ...] = tuple(Weekday)
     start: TimeOfDay
@@ -99,24 +99,30 @@ class Meter:
     """A meter whose values are pushed to the node. The firm limit is what the points may always take together."""
 
     max_age_s: Annotated[int, Value("seconds for which a value counts", 600, minimum=300, maximum=3_600)] = 600
-    """Power that depends on a value ends 120 s before the value does, for the stations' clocks and reaction."""
+    """How long a meter value counts.
+
+    Power that depends on a value ends 120 s before the value expires, to allow for the stations' clocks and reaction.
+    """
     firm_limit_w: LimitW | None = None
     firm_limit_a: LimitA | None = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class MeterValue:
-    """What everything but the charging points takes from the grid connection; negative: a surplus. Never stored."""
+    """The power that everything but the charging points takes from the grid connection; negative for a surplus.
+
+    Meter values are never stored.
+    """
 
     at_ms: Millis
     power_w: float
     currents_a: tuple[float, ...] | None = None
-    """On L1, L2 and L3. None: the power is spread evenly."""
+    """The currents on L1, L2 and L3. None: the power is spread evenly."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GridLimit:
-    """A lower limit of the grid connection for some time, as grid operators set one."""
+    """A temporary lower limit of the grid connection, such as a grid operator sets."""
 
     name: str
     start_ms: Millis
@@ -127,7 +133,7 @@ class GridLimit:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Price:
-    """What the site pays for energy, until the next price starts."""
+    """The price that the site pays for energy, until the next price starts."""
 
     start_ms: Millis
     price: Annotated[float, Value("per kWh, in the currency; may be negative", 0.31)]
@@ -135,15 +141,15 @@ class Price:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Site:
-    """Charging points that share a grid connection. ``limit_w`` and ``limit_a`` are the connection's.
+    """Charging points that share a grid connection. ``limit_w`` and ``limit_a`` are the connection's limits.
 
-    Without either it is only a place at which drivers can ask for any point.
+    A site without either limit is only a place at which drivers can ask for any point.
     """
 
     id: SiteId
     name: Name
     time_zone: TimeZone | None = None
-    """Of ``schedule``, ``load`` and ``solar``, which need one."""
+    """The time zone of ``schedule``, ``load`` and ``solar``. Required if any of these is given."""
     voltage_v: Annotated[int, Value("volts between a phase and neutral", 230, minimum=100, maximum=1_000)] = 230
     limit_w: LimitW | None = None
     limit_a: LimitA | None = None
@@ -152,18 +158,21 @@ class Site:
     scheduler: Annotated[str, Value("a built-in scheduler, or one that the node was started with", "fair")] = "fair"
     period_s: Annotated[int, Value("seconds between decisions", 60, minimum=1, maximum=3_600)] = 60
     min_power_w: MinPowerW | None = None
-    """None: 6 A on each of a point's phases."""
+    """Default minimum power for a car at the site's points. None: 6 A on each of a point's phases."""
     schedule: tuple[ScheduledLimit, ...] = ()
     load: Annotated[tuple[CurveStep, ...], Value("the most that the building takes from the connection")] = ()
     solar: Annotated[tuple[CurveStep, ...], Value("the least that the building generates")] = ()
     meter: Meter | None = None
     prices: tuple[Price, ...] = ()
     grid_limits: tuple[GridLimit, ...] = ()
-    """Not part of the definition: they stay when that is replaced."""
+    """Temporary limits of the grid connection.
+
+    They aren't part of the site's definition, and stay when it is replaced.
+    """
     file_digest: Annotated[str | None, INTERNAL] = None
-    """Of the entry of the points file that it was last imported from."""
+    """Digest of the points file's entry from which the site was last imported."""
     tariff: Annotated[TariffName | None, Layout(since=9)] = None
-    """That of its points which have none of their own."""
+    """Default tariff for the site's points."""
     max_parallel_reservations: Annotated[
         int | None,
         Value(
@@ -181,10 +190,10 @@ class Site:
 
     @property
     def has_limit(self) -> bool:
-        """Whether its power is controlled."""
+        """Whether the site has a limit, so that its power is controlled."""
         return self.limit_w is not None or self.limit_a is not None
 
     def min_power_of(self, point: SitePoint) -> int:
-        """Return the least power, in watts, that a car at the point can be given other than none."""
+        """Return the lowest power above zero, in watts, that a car at the point can be given."""
         stated_w = self.min_power_w if point.min_power_w is None else point.min_power_w
         return MIN_CURRENT_A * self.voltage_v * len(point.phases) if stated_w is None else stated_w
