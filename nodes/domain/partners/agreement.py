@@ -21,7 +21,10 @@ class Terms:
     send_drivers: bool = False
     """Whether this side's drivers may use the other's points, and this side pays for that."""
     offline_cards_s: int = 0
-    """For how long after its last check a card is accepted while its home is down. The lower of both sides counts."""
+    """How long after its last check a card is accepted while the card's home node is down.
+
+    The lower value of the two sides applies.
+    """
     time_zone: str = "UTC"
     """The time zone that decides in which month a bill of this side counts."""
     company: str | None = None
@@ -31,7 +34,9 @@ class Terms:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Partner:
-    """Another node with which one side has stated terms, and how far the bills of both have been passed on."""
+    """Another node with which at least one side has stated terms, and the progress of exchanging bills with that
+    node.
+    """
 
     id: str
     own: Terms | None = None
@@ -39,19 +44,19 @@ class Partner:
     sent: int = 0
     """How many bills and credits this node has issued to the partner."""
     sent_key: str = ""
-    """The ``PartnerBill.id`` of the last of them."""
+    """The ``PartnerBill.id`` of the last bill or credit issued to the partner."""
     sent_month: str = ""
-    """The month that they count in at present. All earlier ones are closed."""
+    """The month in which bills to the partner count at present. All earlier months are closed."""
     received: int = 0
     """The sequence number of the partner's last bill or credit that this node has."""
     received_key: str = ""
-    """The ``PartnerBill.id`` of that bill."""
+    """The ``PartnerBill.id`` of the last bill or credit received from the partner."""
     received_month: str = ""
     """The earliest month that is still open for the partner's bills."""
     has_keyed_groups: Annotated[bool | None, Layout(since=15)] = None
     """Whether the partner can search for a card in keyed groups (``nodes.partners.card_search``)."""
     is_outside: Annotated[bool | None, Layout(since=18)] = None
-    """Whether it is a party of OCPI (``nodes.ocpi``). No node may act under its name."""
+    """Whether the partner is an OCPI party (``nodes.ocpi``). No node may act under such a partner's name."""
 
     @property
     def accepts_drivers(self) -> bool:
@@ -69,7 +74,7 @@ class Partner:
         return 1000 * min((side or Terms()).offline_cards_s for side in (self.own, self.theirs))
 
     def is_of_company(self, other: "Partner") -> bool:
-        """Whether two partners are one company: each says so of the other."""
+        """Whether two partners belong to one company: each partner lists the other among its company's nodes."""
         return self.id == other.id or (_names_as_own_node(self, other) and _names_as_own_node(other, self))
 
 

@@ -1,4 +1,4 @@
-"""Bills between partners, and the rules by which a home decides whether it owes one."""
+"""Bills between partners, and the rules by which a driver's home node decides whether it owes a bill."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -14,20 +14,25 @@ from nodes.domain.partners.contract import Authorization
 LAPSE_MS = 90 * 86_400_000
 """How long after a booking's end, or a card's last check, its first bill may arrive."""
 _CHARGE_WH = 100
-"""Most energy in a bill that counts as a fee. A booking may have both: a fee for a start that was given up, and a late charge."""
+"""Maximum energy of a bill that counts as a fee and not as a charge.
+
+A booking may have both: a fee for a start that was given up, and a late charge.
+"""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PartnerBill:
-    """A bill or credit for a contract: the owner's entry of what it is owed, or the home's copy."""
+    """A bill or credit for a contract: the point owner's entry of a receivable, or the copy at the driver's home
+    node.
+    """
 
     id: str
     """The bill's id and time of issue: a node that was restored from a backup uses ids again."""
     partner: str
     is_payable: bool
-    """Whether this node is the home."""
+    """Whether this node is the driver's home, and so the payer."""
     sequence: int
-    """Counts the owner's bills for this home, without gaps."""
+    """The bill's serial number among the owner's bills for this home, without gaps."""
     month: str
     bill_id: str
     contract_id: str
@@ -37,25 +42,28 @@ class PartnerBill:
     currency: str
     incl_minor: int
     document: str | None = None
-    """The bill as JSON. Only a copy has it."""
+    """The bill as JSON. Set only in the home's copy."""
     tariff: str | None = None
-    """The bill's tariff as JSON. Only a copy has it."""
+    """The bill's tariff as JSON. Set only in the home's copy."""
     spent: str | None = None
     """The id of the authorization that the bill has used up. For a booking, the word ``charge`` or ``fee`` follows."""
     is_refused: bool = False
-    """Whether the home doesn't owe it."""
+    """Whether the home has refused the bill as not owed."""
     dispute: str | None = None
-    """The home's reason, until it withdraws that or the bill is credited."""
+    """The home's reason for disputing the bill, until the home withdraws the dispute or the bill is credited."""
     is_told: bool = True
     """Whether the owner has the present state of the dispute."""
     cancels: Annotated[str | None, Layout(since=14)] = None
-    """In a credit's copy: the ``id`` of the copy that it cancels, because several may have the bill's id."""
+    """The ``id`` of the copy that a credit cancels, because several copies may have the same ``bill_id``.
+
+    Set only in a credit's copy.
+    """
     ended_dispute: Annotated[str | None, Layout(since=14)] = None
-    """In a credit's copy: the dispute of the cancelled bill, which passes on to its replacement."""
+    """The dispute of the cancelled bill, which passes on to the bill's replacement. Set only in a credit's copy."""
     cdr_location: Annotated[str | None, Layout(since=18)] = None
-    """For an outside party: the point as it was published, as JSON."""
+    """The point as it was published, as JSON. Set only for an outside party."""
     updated_ms: Annotated[int | None, Layout(since=18)] = None
-    """For an outside party: the CDR's ``last_updated``, which grows with ``sequence``."""
+    """The CDR's ``last_updated``, which grows with ``sequence``. Set only for an outside party."""
 
     @property
     def issued_ms(self) -> int:
@@ -64,15 +72,15 @@ class PartnerBill:
 
     @property
     def authorization_id(self) -> str | None:
-        """The id of the authorization that it has used up."""
+        """The id of the authorization that the bill has used up."""
         return self.spent and self.spent.partition(" ")[0]
 
     def disputed(self, reason: str | None) -> "PartnerBill":
-        """Return the copy with a dispute; None ends one."""
+        """Return the copy with ``reason`` as its dispute. None ends the dispute."""
         return self if reason == self.dispute else replace(self, dispute=reason, is_told=False)
 
     def refused(self, reason: str) -> "PartnerBill":
-        """Return the copy as one that isn't owed."""
+        """Return the copy, marked as disputed and not owed."""
         return replace(self.disputed(reason), is_refused=True)
 
 
@@ -112,9 +120,9 @@ def in_force(copies: Sequence[PartnerBill]) -> list[PartnerBill]:
 
 
 def cancelled_by(credit: PartnerBill, earlier: Sequence[PartnerBill]) -> PartnerBill | None:
-    """Return the bill in force that a credit negates; of several, the one that was issued last.
+    """Return the bill in force that a credit negates. If several bills fit, return the bill that was issued last.
 
-    ``earlier``: here and below, the copies of the same contract and point.
+    Here and below, ``earlier`` holds the copies of the same contract and point.
     """
     negated = credit.credits, credit.currency, -credit.incl_minor
     fitting = (bill for bill in in_force(earlier) if (bill.bill_id, bill.currency, bill.incl_minor) == negated)
@@ -122,7 +130,7 @@ def cancelled_by(credit: PartnerBill, earlier: Sequence[PartnerBill]) -> Partner
 
 
 def with_credit(credit: PartnerBill, bill: PartnerBill | None) -> list[PartnerBill]:
-    """Return the copies to store for a credit: itself, and the bill that it cancels, whose dispute ends."""
+    """Return the copies to store for a credit: the credit, and the cancelled bill, whose dispute ends."""
     if bill is None:
         return [replace(credit, credits=None).refused(f"it doesn't cancel {credit.credits}")]
     credit = replace(credit, is_refused=bill.is_refused, cancels=bill.id, ended_dispute=bill.dispute)
@@ -130,7 +138,10 @@ def with_credit(credit: PartnerBill, bill: PartnerBill | None) -> list[PartnerBi
 
 
 def inherited_dispute(copy: PartnerBill, bill: Bill, earlier: Sequence[PartnerBill]) -> str | None:
-    """Return the dispute of the bill that a new one replaces, whether it says so or only uses the same authorization."""
+    """Return the dispute that a new bill inherits from the bill that it replaces.
+
+    The new bill may name the replaced bill, or only use the same authorization.
+    """
     is_single_use = copy.spent not in (None, copy.contract_id)
     same_authorization = {other.id for other in earlier if is_single_use and other.spent == copy.spent}
 
@@ -145,9 +156,10 @@ def inherited_dispute(copy: PartnerBill, bill: Bill, earlier: Sequence[PartnerBi
 def judged(
     copy: PartnerBill, bill: Bill, earlier: Sequence[PartnerBill], authorizations: Sequence[Authorization]
 ) -> PartnerBill:
-    """Return the copy of a bill with the authorization that it uses up, or as refused.
+    """Decide whether a bill is owed: return its copy with the authorization that it uses up, or marked as refused.
 
-    ``authorizations``: those of its contract that are for its point or for any, and haven't lapsed.
+    ``authorizations`` are the contract's authorizations that haven't lapsed, and are for the bill's point or for any
+    point.
     """
     # 1. Some bills are decided without an authorization.
     owed = [other for other in in_force(earlier) if not other.is_refused]
@@ -184,7 +196,9 @@ def _is_for_cards(authorization: Authorization) -> bool:
 
 
 def _priority(authorization: Authorization, bill: Bill) -> tuple[int, int]:
-    """Return the order in which a bill tries authorizations, so that it leaves those of other honest bills alone."""
+    """Return the sort key by which a bill tries authorizations, so that it spares the authorizations of other
+    honest bills.
+    """
     if authorization.id == bill.reservation_id:
         rank = 0
     elif authorization.is_for_card and authorization.point_id is not None:

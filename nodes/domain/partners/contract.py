@@ -1,4 +1,4 @@
-"""Contracts: the id under which a partner knows a driver, and what the driver's home has vouched for."""
+"""Contracts, the ids under which a partner knows a driver, and the authorizations given by the driver's home node."""
 
 import hmac
 import re
@@ -42,13 +42,13 @@ class Contract:
     created_ms: Millis
 
     def key(self, key: str) -> str:
-        """Return what the partner gets in place of an idempotency key, which may contain a name."""
+        """Return the keyed hash that the partner gets in place of an idempotency key, which may contain a name."""
         return hmac.new(self.secret.encode(), key.encode(), "sha256").hexdigest()[:32]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PublishedPoint:
-    """What an owner tells everybody about a point."""
+    """The power and price that an owner publishes for a point."""
 
     max_power_w: int
     currency: str
@@ -58,14 +58,17 @@ class PublishedPoint:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Authorization:
-    """What a home has vouched for: one booking, or one charge with a card."""
+    """A home node's record that it has vouched for one booking, or for one charge with a card."""
 
     id: str
-    """A booking's authorization has its reservation's id, or a random one while that isn't known. One with the contract's id
-    covers any number of charges by card: those that an agreement allows without a check, and those of checks before schema 15."""
+    """The authorization's id. For a booking, the reservation's id, or a random id while the reservation is unknown.
+
+    An authorization with the contract's id covers any number of charges by card: charges that an agreement allows
+    without a check, and charges of checks before schema 15.
+    """
     contract_id: str
     point_id: str | None = None
-    """None: a card was checked, but its charge isn't known to have begun."""
+    """The authorized point. None: a card was checked, but its charge isn't known to have begun."""
     until_ms: Millis
     """The latest time at which the charge may begin."""
     key: str | None = None
@@ -74,7 +77,10 @@ class Authorization:
     trip_id: Annotated[str | None, Layout(since=14)] = None
     """The trip, if the booking is one of its stops. The authorization counts only if the trip has got this point."""
     currency: Annotated[str | None, Layout(since=14)] = None
-    """With the next two fields, the price that the owner has confirmed or published. None: no price is known."""
+    """The currency of the price that the owner has confirmed or published. None: no price is known.
+
+    The next two fields complete the price.
+    """
     price_per_kwh_minor: Annotated[int | None, Layout(since=14)] = None
     tariff_id: Annotated[str | None, Layout(since=14)] = None
     from_ms: Annotated[Millis | None, Layout(since=15)] = None
@@ -83,7 +89,7 @@ class Authorization:
     max_power_w: Annotated[int | None, Layout(since=15)] = None
     """The point's power, as it was published."""
     is_price_published: Annotated[bool | None, Layout(since=15)] = None
-    """Whether the price is only the point's public one, because none was confirmed."""
+    """Whether the price is only the point's public price, because no price was confirmed."""
     tariff_digest: Annotated[str | None, Layout(since=15)] = None
     """The digest of the confirmed tariff, as it was published."""
 
@@ -101,12 +107,15 @@ class Authorization:
         )
 
     def joined(self, earlier: "Authorization") -> "Authorization":
-        """Return the authorization, extended to the times of an earlier one for the same booking."""
+        """Return the authorization, extended to the times of an earlier authorization for the same booking."""
         from_ms = None if earlier.from_ms is None or self.from_ms is None else min(earlier.from_ms, self.from_ms)
         return replace(self, from_ms=from_ms, until_ms=max(earlier.until_ms, self.until_ms))
 
     def covers(self, started_ms: int) -> bool:
-        """Whether a charge has begun in time. One that seems too early is only disputed: its station's clock may be behind."""
+        """Whether a charge has begun in time.
+
+        A charge that seems too early is only disputed, because its station's clock may be behind.
+        """
         if self.is_for_card:
             return started_ms <= self.until_ms  # exactly, because it may be when the card was deleted
         has_unknown_end = self.from_ms is None and self.point_id is not None
@@ -115,12 +124,12 @@ class Authorization:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class GuestCard:
-    """A partner's card, as its last check has left it."""
+    """A partner's card, with the result of its last check."""
 
     id: str
     contract_id: str
     status: CardStatus
     vouched_ms: Millis
-    """When its home last vouched for it; 0: it has refused since."""
+    """When the card's home node last vouched for the card. 0: the home has refused the card since."""
     charge: Annotated[str | None, Layout(since=15)] = None
     """A random name of the one charge that this check covers. None: that charge has begun."""

@@ -1,4 +1,7 @@
-"""Why a home disputes a bill for which it has vouched. Each rule compares the bill with what the home knew beforehand."""
+"""The reasons for which a home node disputes a bill that it has vouched for.
+
+Each rule compares the bill with the facts that the home knew beforehand.
+"""
 
 from dataclasses import dataclass
 
@@ -10,7 +13,7 @@ from nodes.domain.tariffs.pricing import Tariff, money_text, price
 from nodes.domain.tariffs.pricing.periods import RESERVED_STATES, TIME_DIMENSIONS
 
 _UNTIMED_MS = 8 * 3_600_000
-"""How long a charge is taken to have lasted whose energy an operator has assigned: a night."""
+"""Assumed duration of a charge whose energy an operator has assigned: a night."""
 _STATION_BEHIND_MS = 86_400_000
 """By how much a station's clock may be behind without an objection: more than by a wrong time zone."""
 _ROUNDING_MS = 60_000
@@ -19,12 +22,12 @@ _ROUNDING_MS = 60_000
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Knowledge:
-    """What a home knows about a charge without its bill."""
+    """The facts that a home node knows about a charge independently of the bill."""
 
     now_ms: int
     authorization: Authorization | None
     point: PublishedPoint | None
-    """The point as the owner publishes it now. It counts only for what the authorization doesn't say."""
+    """The point as the owner publishes it now. Used only for values that the authorization lacks."""
     tariff_digest: str | None
     """The digest of the bill's version of its tariff, as the owner publishes it now."""
 
@@ -37,7 +40,7 @@ class Knowledge:
 
 
 def other_price(bill: Bill, known: Knowledge) -> str | None:
-    """Return which price was confirmed, or else published, if the bill has another."""
+    """Return an objection if the bill's price differs from the confirmed price, or else from the published price."""
     # The price at the time of the booking counts. The present one is only a fallback, because it may have changed since.
     authorization = known.authorization
     has_price = authorization is not None and authorization.currency is not None
@@ -64,7 +67,7 @@ def other_price(bill: Bill, known: Knowledge) -> str | None:
 
 
 def other_tariff(bill: Bill, digest: str | None, known: Knowledge) -> str | None:
-    """Return an objection unless the tariff that came with the bill, of that digest, is one that the owner has published."""
+    """Return an objection unless the owner has published the tariff that came with the bill, which has ``digest``."""
     if bill.tariff_id is None or digest is None:
         return None
     published = known.tariff_digest
@@ -77,7 +80,7 @@ def other_tariff(bill: Bill, digest: str | None, known: Knowledge) -> str | None
 
 
 def impossible_energy(bill: Bill, known: Knowledge) -> str | None:
-    """Return how much the point can have delivered, if the bill has more."""
+    """Return an objection if the bill has more energy than the point can have delivered."""
     # The power comes from the most trustworthy source. The bill's own claim is the last.
     if known.authorization is not None and known.authorization.max_power_w is not None:
         power_w = known.authorization.max_power_w
@@ -118,7 +121,10 @@ def impossible_time(bill: Bill, known: Knowledge) -> str | None:
 
 
 def overcharge(bill: Bill, tariff: Tariff | None) -> str | None:
-    """Return why a bill is too high by its own tariff and periods, if it is. One minor unit may be rounding."""
+    """Return an objection if a bill is too high by its own tariff and periods.
+
+    One minor unit is allowed for rounding.
+    """
     if tariff is None and bill.tariff_id is not None:
         return "its tariff is missing, or can't be read"
     if tariff is None:
