@@ -1,4 +1,4 @@
-"""The history of stations: what has happened at them, and when they and their node were there."""
+"""The history of stations: their events, their times online, and the times at which their node ran."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
@@ -8,13 +8,16 @@ from typing import Annotated
 from nodes.domain.fields import Millis, Value
 
 EVENTS_KEPT = 100
-"""Of each kind and station, so that a station that keeps reconnecting doesn't displace its faults."""
+"""Number of events kept per kind and station, so that a station that keeps reconnecting doesn't displace its faults."""
 SPANS_KEPT = 1_000
-"""Spans of one station, and runs of the node. A station adds one an hour at most, and one with each run."""
+"""Number of online spans kept per station, and of runs kept per node.
+
+A station adds at most one span an hour, and one span with each run.
+"""
 
 
 class EventKind(StrEnum):
-    """What an event of a station is about."""
+    """The category of a station's event."""
 
     CONNECTION = "connection"
     BOOT = "boot"
@@ -47,14 +50,14 @@ class StationEvent:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class EventQuery:
-    """Asks for events, newest first."""
+    """A query for station events, newest first."""
 
     station_id: str | None = None
-    """None: of all stations."""
+    """The station whose events are wanted. None: all stations."""
     kinds: tuple[EventKind, ...] = ()
-    """Empty: all."""
+    """The kinds of event that are wanted. Empty: all kinds."""
     before: int | None = None
-    """Only those with a lower id."""
+    """If given, only events with a lower id are returned."""
     limit: int = 50
 
 
@@ -63,10 +66,10 @@ class NodeRun:
     """The time for which a process of the node has run."""
 
     id: int
-    """Its epoch."""
+    """The epoch of the process."""
     started_ms: Millis
     alive_ms: Millis
-    """When it stopped, or was last known to run."""
+    """When the process stopped, or was last known to run."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -78,16 +81,16 @@ class OnlineSpan:
     epoch: int
     from_ms: Millis
     resumed_ms: Millis
-    """When the last of them began."""
+    """When the span's last connection began."""
     gaps_ms: int = 0
-    """The time between them."""
+    """Total time between the span's connections."""
     to_ms: Millis | None = None
-    """None: it lasts as long as its run."""
+    """End of the span. None: the span lasts as long as the node's run."""
 
 
 @dataclass(frozen=True, slots=True)
 class Uptime:
-    """How a period divides."""
+    """A period, divided into the time in which a station was online, was offline, or its node was down."""
 
     from_ms: Annotated[int, Value("its beginning, or the station's first known connection", 1_793_602_800_000)]
     online_ms: int
@@ -96,7 +99,7 @@ class Uptime:
 
 
 def uptime(spans: Sequence[OnlineSpan], runs: Iterable[NodeRun], from_ms: int, to_ms: int) -> Uptime:
-    """Divide a period, as far as there are records of it."""
+    """Compute a station's uptime in a period, as far as records of the period exist."""
     by_epoch = {run.id: run for run in runs}
     spans = [each for each in spans if each.epoch in by_epoch]
     known = [each.from_ms for each in spans] or [run.started_ms for run in by_epoch.values()]

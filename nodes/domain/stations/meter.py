@@ -11,31 +11,44 @@ from nodes.domain.frozen import replaced
 from nodes.domain.session import Session
 
 _CHARGE_WH = 100_000
-"""What a car may take at once. It is believed even if the times say that it can't be: a station's clock may be wrong."""
+"""Energy that a car may take at once.
+
+This much is believed even if the times rule it out, because a station's clock may be wrong.
+"""
 _STEP_WH = 25_000
-"""What is believed between two readings of a station whose clock runs."""
+"""Rise of the register that is always believed between two readings of a station whose clock runs."""
 _LIFETIME_WH = 10**9
-"""More than a connector delivers in its life. Below that, a start in kWh explains samples that are 1,000 times as high, too."""
+"""More energy than a connector delivers in its life.
+
+Below this value, a start given in kWh could also explain samples that are 1,000 times as high.
+"""
 _POWER_W = 50_000
-"""More than AC chargers deliver. A point's power may be entered too low, and what was delivered is billed."""
+"""Lower bound for the power that a point is assumed to deliver: more than AC chargers do.
+
+A point's power may be entered too low, and the delivered energy must still be billed.
+"""
 _JITTER_WH = 20
 """By how much samples in Wh or hundredths of a kWh may differ from a register that stands still."""
 _CLOCK_MS = 60_000
 """How much longer a step may have taken than its times say: stations round them."""
 _FROM_ZERO_MS = 86_400_000
-"""The most time that counts for a step from a register of 0. A clock that is set forward by weeks would otherwise let the total
-register pass for one charge."""
+"""Maximum time that counts for a step from a register of 0.
+
+Otherwise a clock that is set forward by weeks would let the total register pass for one charge.
+"""
 _ONE_LEAP = 0
-"""As ``meter_peak_wh``: all the energy is one large step from a start at 0, so it may be the total register."""
+"""Marker in ``meter_peak_wh``: all the energy is one large step from a start at 0, so it may be the total register."""
 
 
 def with_register(session: Session, at_ms: int, register_wh: int) -> Session:
-    """Return the session after a sample. One that is older than the last one changes nothing; but if a register that was
-    never reset shows more, the reading is newer, and a clock was set back.
+    """Return the session updated with a sample of the meter's register.
 
-    A register that goes back was reset, and counts from 0 again; but stations also report a single 0 between right values,
-    or correct a reading by a little. A jump isn't billed: ``implausible_wh`` shows it until the next reading, which either
-    returns to the old scale or counts on from the new one.
+    A sample that is older than the last sample changes nothing. But if the register was never reset and shows more, the
+    sample is in fact newer, and a clock was set back.
+
+    A register that goes back was reset, and counts from 0 again. But stations also report a single 0 between right
+    values, or correct a reading by a little. A jump isn't billed: ``implausible_wh`` shows the jump until the next
+    reading, which either returns to the old scale or counts on from the new scale.
     """
     last_wh = session.meter_stop_wh
     last_ms = _last_ms(session)
@@ -109,14 +122,15 @@ def with_stop(session: Session, at_ms: int, stop_wh: int) -> Session:
 
 
 def with_energy(session: Session, energy_wh: int) -> Session:
-    """Return the session with that energy, and what it costs."""
+    """Return a copy of the session with ``energy_wh`` and the corresponding cost."""
     return replaced(session, energy_wh=energy_wh, cost_minor=cost_minor(energy_wh, session.price_per_kwh_minor))
 
 
 def continues(session: Session, at_ms: int, register_wh: int, *, by_the_clock: bool) -> bool:
-    """Whether a register may follow a session's last reading or, on another scale than the samples, its start.
+    """Whether a register value can follow a session's last reading or, on another scale than the samples, its start.
 
-    ``by_the_clock``: the time between them must suffice. Otherwise the station's clock may stand still.
+    With ``by_the_clock``, the time between the two values must suffice for the energy. Otherwise the station's clock
+    may stand still.
     """
     limit = _deliverable_wh if by_the_clock else _step_limit_wh
     start_wh = session.meter_start_wh
@@ -156,7 +170,10 @@ def _is_plausible_stop(session: Session, at_ms: int, stop_wh: int) -> bool:
 
 
 def _since_jump_wh(session: Session, register_wh: int, step_wh: int) -> int | None:
-    """Return how far a register has counted on from the jump before it; None if there was none, or it hasn't."""
+    """Return how far a register has counted on from the preceding jump.
+
+    None without a jump, or if it hasn't counted on.
+    """
     if session.implausible_wh is None or session.meter_stop_wh is None:
         return None
     is_up = register_wh > session.meter_stop_wh
@@ -178,7 +195,7 @@ def _last_ms(session: Session) -> int:
 
 
 def _deliverable_wh(session: Session, duration_ms: int) -> int:
-    """Return what the point can deliver in that time."""
+    """Return the maximum energy that the point can deliver in ``duration_ms``."""
     return energy_limit_wh(max(_POWER_W, 2 * session.max_power_w), max(0, duration_ms) + _CLOCK_MS)
 
 
@@ -193,5 +210,5 @@ def _step_limit_wh(session: Session, duration_ms: int) -> int:
 
 
 def _charge_limit_wh(session: Session, at_ms: int) -> int:
-    """Return the most that is believed of a whole charge."""
+    """Return the maximum energy that is believed of a whole charge."""
     return max(_CHARGE_WH, _step_limit_wh(session, at_ms - session.started_ms))

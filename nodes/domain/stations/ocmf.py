@@ -19,7 +19,7 @@ _HEAD = "OCMF|"
 _WH = {"Wh": 1, "kWh": 1000}
 _MOST_WH = 10**15
 _ENDS = ("E", "L", "R", "A", "P")
-"""Values of ``TX``: ended; locally; remotely; aborted; by a power failure."""
+"""The values of ``TX`` that mark an end: ended, ended locally, ended remotely, aborted, power failure."""
 _KEY_CHARS_MAX = 2_500
 _EC_KEY = "06072a8648ce3d0201"
 _HEADERS = {
@@ -27,7 +27,7 @@ _HEADERS = {
     32: f"30593013{_EC_KEY}06082a8648ce3d030107034200",
     48: f"30763010{_EC_KEY}06052b81040022036200",
 }
-"""What precedes the point of P-192, P-256 and P-384 in DER, by the bytes of a coordinate."""
+"""The DER headers that precede the point of a P-192, P-256 or P-384 key, by the size of a coordinate in bytes."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,17 +36,20 @@ class SignedValue:
 
     at_ms: int
     context: str | None
-    """OCPP's word, such as ``Transaction.End``."""
+    """OCPP's reading context, such as ``Transaction.End``."""
     data: str
-    """As the station sent it."""
+    """The signed data, as the station sent it."""
     station_key: str | None = None
-    """The public key that the station sent beside it."""
+    """The public key that the station sent with the value."""
     operator_keys: str | None = None
-    """Those that the operator had set when it came, separated by spaces: a meter or its station may be replaced."""
+    """The public keys that the operator had set when the value arrived, separated by spaces.
+
+    The keys are kept here because a meter or its station may be replaced.
+    """
 
     @property
     def is_sample(self) -> bool:
-        """Whether it was taken while the charge ran."""
+        """Whether the value was taken while the charge ran."""
         return self.context in ("Sample.Periodic", "Sample.Clock", "Trigger")
 
 
@@ -61,7 +64,7 @@ class Register(NamedTuple):
 
 
 def ocmf_text(data: str) -> str | None:
-    """Return the OCMF record in what a station has sent; None if that is another format."""
+    """Extract the OCMF record from a station's signed data. Returns None if the data has another format."""
     data = _member(data, "signedMeterData") or data
     for _ in range(3):  # some put hexadecimal into Base64
         if data.lstrip().startswith(_HEAD):
@@ -113,7 +116,10 @@ def key_in_hex(text: str) -> str | None:
 
 
 def _with_header(point: bytes) -> str | None:
-    """Return a curve's point, with or without its leading ``04``, as DER. It gets the usual curve of its size."""
+    """Return a curve's point, with or without its leading ``04``, as DER.
+
+    Assumes the usual curve for the point's size.
+    """
     size = len(point) // 2
     if size not in _HEADERS or (len(point) % 2 and point[0] != 4) or _EC_KEY in point.hex():
         return None
@@ -121,7 +127,7 @@ def _with_header(point: bytes) -> str | None:
 
 
 def _is_sequence(der: bytes) -> bool:
-    """Whether the bytes are one ASN.1 sequence of the length that it states: a key that was copied incompletely isn't."""
+    """Whether the bytes are one ASN.1 sequence of the stated length. A key that was copied incompletely fails this."""
     return der[:2] == bytes((0x30, (len(der) - 2) % 256)) or der[:3] == bytes((0x30, 0x81, (len(der) - 3) % 256))
 
 
@@ -135,7 +141,7 @@ def _decoded(text: str) -> bytes:
 
 
 def _member(data: str, name: str) -> str | None:
-    """Return a member of the data, if that is a JSON object."""
+    """Return a string member of ``data``, if ``data`` is a JSON object."""
     if data.lstrip().startswith("{"):
         with suppress(ValueError, RecursionError):
             found = json.loads(data).get(name)
@@ -144,7 +150,7 @@ def _member(data: str, name: str) -> str | None:
 
 
 class Verdict(StrEnum):
-    """What the check of a signature has found, the worst first."""
+    """The result of checking a signature. The worst result is listed first."""
 
     FAILED = "failed"
     NOT_CHECKED = "not-checked"

@@ -9,26 +9,29 @@ from nodes.domain.stations.meter import with_register
 from nodes.domain.stations.ocmf import SignedValue
 
 READINGS_MAX = 5_000
-"""Of a session: three days at one a minute. As many again are kept at ``_SPARSE_MS``, and then only that of its stop."""
+"""Number of a session's readings that are kept in full: three days at one a minute.
+
+As many again are kept at intervals of ``_SPARSE_MS``. After these, only the reading of the stop is kept.
+"""
 _SPARSE_MS = 900_000
 SIGNED_MAX = 200
-"""Signed samples of a session. As many again may be of its beginning or end."""
+"""Maximum number of signed samples of a session. As many again are allowed for values of its beginning or end."""
 
 
 class Reading(NamedTuple):
-    """What was measured at one moment. None: it wasn't sent."""
+    """The values that were measured at one moment. A value that wasn't sent is None."""
 
     at_ms: int
     register_wh: int | None = None
-    """As the meter shows it. Without a station: the energy since the session's start."""
+    """The register as the meter shows it. Without a station: the energy since the session's start."""
     power_w: int | None = None
     current_ma: int | None = None
-    """The sum over the phases."""
+    """The current, summed over the phases."""
     soc: int | None = None
     """State of charge in percent."""
 
     def over(self, earlier: "Reading") -> "Reading":
-        """Return it with the values that only an earlier report of the same moment has."""
+        """Return this reading, with missing values filled in from an earlier report of the same moment."""
         return Reading(
             self.at_ms, *(old if new is None else new for new, old in zip(self[1:], earlier[1:], strict=True))
         )
@@ -49,12 +52,14 @@ class Series:
 
     @property
     def repeat(self) -> Reading | None:
-        """The last of a run of equal readings that isn't over, and so isn't written yet."""
+        """The last reading of a run of equal readings. It isn't written until the run is over."""
         return self._repeat
 
     def kept(self, readings: Iterable[Reading], *, is_end: bool) -> list[Reading]:
-        """Return those to write. Of a run of equal readings these are the first and, once it is over, the last: a car that
-        stands full costs no writes.
+        """Return the readings to write.
+
+        Of a run of equal readings, only the first is written and, once the run is over, the last. So a car that stands
+        full costs no writes.
         """
         kept: list[Reading] = []
         reading = None
@@ -89,7 +94,10 @@ class Series:
 
 
 def with_energies(session: Session, stored: Sequence[Reading]) -> list[tuple[Reading, int | None]]:
-    """Return a session's readings from its start, each with the energy up to it. None: the register is missing or implausible."""
+    """Return a session's readings from its start, each with the energy charged so far.
+
+    The energy is None if the register is missing or implausible.
+    """
     start_wh = 0 if session.station_id is None else session.meter_start_wh
     readings = list(stored)
     if start_wh is not None and not (readings and readings[0].at_ms <= session.started_ms):

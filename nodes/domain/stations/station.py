@@ -1,4 +1,4 @@
-"""Charging stations that connect by OCPP, and the cards that drivers show them."""
+"""Charging stations that connect by OCPP, and the cards that drivers present at stations."""
 
 from dataclasses import dataclass, replace
 from enum import StrEnum
@@ -40,7 +40,7 @@ class CardStatus(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class ConnectorPoint:
-    """The charging point that a connector is. In OCPP 2.0.1 the number is the EVSE's."""
+    """The mapping of a station's connector to a charging point. In OCPP 2.0.1, ``connector`` is the EVSE's number."""
 
     connector: int
     point_id: PointId
@@ -48,9 +48,9 @@ class ConnectorPoint:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PendingTransaction:
-    """What a station has reported of a transaction that has no session yet, because its point or its card isn't known.
+    """A station's reports of a transaction that has no session yet, because its point or its card isn't known.
 
-    Stations of OCPP 2.0.1 name each of them once, in any order.
+    Stations of OCPP 2.0.1 name the point and the card once each, in any order.
     """
 
     id: str
@@ -58,25 +58,25 @@ class PendingTransaction:
     connector: int | None = None
     id_tag: str | None = None
     refused_driver: str | None = None
-    """Set if that card was refused: who pays if the station charges nevertheless."""
+    """The driver who pays if the station charges although the card was refused. Set only for a refused card."""
     readings: tuple[tuple[int, int], ...] = ()
     """Times and registers in Wh, in order."""
     next_seq_no: int | None = None
-    """The first event after the start that is missing; None: the start is."""
+    """Sequence number of the first missing event after the start. None: the start itself is missing."""
     ended_ms: int | None = None
     reason: str | None = None
     signed: tuple[SignedValue, ...] = ()
 
 
 class UnassignedCause(StrEnum):
-    """Why what a station has reported is not billed."""
+    """The reason why a station's report is not billed."""
 
     NO_CHARGE = "no-charge"
-    """No charge was running at its connector, or none fits it beyond doubt."""
+    """No charge was running at the report's connector, or no charge fits the report beyond doubt."""
     AFTER_END = "after-end"
-    """It names a charge that was over."""
+    """The report names a charge that had ended."""
     NO_POINT = "no-point"
-    """Its connector has no charging point."""
+    """The report's connector has no charging point."""
     NO_STOP = "no-stop"
     """A charge's stop never came, and the register of the connector's next start is above its last reading."""
     NOT_ACCEPTED = "not-accepted"
@@ -101,11 +101,14 @@ class UnassignedReport:
     last_wh: Annotated[int | None, Value("the register at its last reading", 1_213_000)] = None
     stop_reason: Annotated[str | None, Value("if it is a stop: why, in OCPP's word", "Local")] = None
     bill_id: Annotated[str | None, INTERNAL] = None
-    """Set once an operator has assigned it. It is kept, so that a repeated report isn't billed again."""
+    """The bill, once an operator has assigned the report.
+
+    The report is kept, so that a repetition isn't billed again.
+    """
 
     @property
     def energy_wh(self) -> int | None:
-        """How far the register has risen; None: it shows no rise."""
+        """The rise of the register, or None if the report shows no rise."""
         if self.first_wh is None or self.last_wh is None or self.last_wh <= self.first_wh:
             return None
         return self.last_wh - self.first_wh
@@ -120,9 +123,12 @@ class AppTag:
     point_id: PointId
     reservation_id: str
     started_ms: int | None = None
-    """When the station was first told to start with it; None: it only keeps the connector for it."""
+    """When the station was first told to start with this tag.
+
+    None: the station only holds the connector for the tag.
+    """
     transaction_id: str | None = None
-    """The transaction that it has begun."""
+    """The transaction that was begun with this tag."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -139,40 +145,47 @@ class Station:
     firmware: str | None = None
     password_hash: Annotated[str | None, INTERNAL] = None
     next_password_hash: Annotated[str | None, INTERNAL] = None
-    """Hash of a new password that the station may already use. Until it does, the old one is valid; without one, none is
-    needed.
+    """Hash of a new password that the station may already use.
+
+    Until the station uses the new password, the old password stays valid. If there is no old password, none is needed
+    until then.
     """
     last_seen_ms: Millis | None = None
     created_ms: Millis
     certificate_name: Annotated[str | None, Layout(since=5)] = None
-    """Common name of the client certificate that it must present (security profile 3). Then no password is accepted."""
+    """Common name of the client certificate that the station must present (security profile 3).
+
+    If a name is set, no password is accepted.
+    """
     pending: Annotated[tuple[PendingTransaction, ...], Layout(is_public=False, since=5)] = ()
-    """Oldest first."""
+    """The transactions that have no session yet, oldest first."""
     inoperative: Annotated[tuple[int, ...], Layout(is_public=False, since=5)] = ()
-    """Connectors that the node may have switched off for maintenance. Stations keep that until they are told otherwise."""
+    """Connectors that the node may have switched off for maintenance. Stations keep them off until told otherwise."""
     lenient: Annotated[bool, Layout(since=6)] = False
-    """Whether its messages are accepted although they violate the standard, as far as their meaning is clear."""
+    """Whether the station's messages are accepted although they violate the standard, as far as their meaning is
+    clear.
+    """
     unassigned: Annotated[tuple[UnassignedReport, ...], Layout(is_public=False, since=7)] = ()
-    """Oldest first."""
+    """The reports that fit no charge, oldest first."""
     app_tags: Annotated[tuple[AppTag, ...], Layout(is_public=False, since=7)] = ()
-    """Those of each point oldest first."""
+    """The app tags that the station was given, oldest first for each point."""
     meter_keys: Annotated[tuple[str, ...], Layout(is_public=False, is_nullable=True, since=9)] = ()
-    """Public keys of its meters, as the operator has set them: DER in hexadecimal."""
+    """Public keys of the station's meters, as the operator has set them: DER in hexadecimal."""
     withdrawal: Annotated[int, Layout(is_public=False, since=10)] = 0
-    """The number of the last withdrawal of a card that it has carried out."""
+    """The number of the last card withdrawal that the station has carried out."""
     shown_after: Annotated[tuple[str, ...], Layout(is_public=False, is_nullable=True, since=12)] = ()
-    """Starts by app that were called off, and whose driver has shown a card here since: the ids of their sessions."""
+    """Ids of the sessions whose start by app was called off, and whose driver has presented a card here since."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 
     def point_of(self, connector: int) -> str | None:
-        """Return the point that a connector is."""
+        """Return the id of the point that a connector is mapped to, or None."""
         return next((each.point_id for each in self.connectors if each.connector == connector), None)
 
 
 @dataclass(frozen=True, slots=True)
 class CardDeletion:
-    """When a card was deleted, and whose it was until then."""
+    """The time at which a card was deleted, and the driver who held the card until then."""
 
     at_ms: Millis
     driver_id: str
@@ -183,26 +196,37 @@ class Card:
     """An identifier with which a driver charges: an RFID card, or one that the node made for its app."""
 
     id_tag: Annotated[IdTag, Layout(column="id")]
-    """In upper case."""
+    """The card's identifier, in upper case."""
     driver_id: str
     status: CardStatus = CardStatus.ACCEPTED
     expires_ms: Millis | None = None
     parent: str | None = None
-    """The group that it belongs to: cards of one group may stop one another's sessions, and use its reservations.
-    As the operator wrote it, because some stations compare it with regard to case."""
+    """The card's group. Cards of one group may stop one another's sessions, and use the group's reservations.
+
+    The name is kept as the operator wrote it, because some stations compare it case-sensitively.
+    """
     is_app: Annotated[bool, INTERNAL] = False
-    """Whether the node made it, for a driver who has no card. Only earlier versions stored such cards: see ``AppTag``."""
+    """Whether the node made the card, for a driver without a card.
+
+    Only earlier versions stored these: see ``AppTag``.
+    """
     created_ms: Annotated[Millis, INTERNAL]
     is_deleted: Annotated[bool, Layout(is_public=False, since=5)] = False
-    """The row of a deleted card stays, for its ``deletions``."""
+    """Whether the card is deleted. The row of a deleted card stays, for its ``deletions``."""
     deletions: Annotated[tuple[CardDeletion, ...], Layout(is_public=False, since=5)] = ()
-    """Oldest first. A station that was offline may still report charges from before them."""
+    """The card's deletions, oldest first.
+
+    A station that was offline may still report charges from before a deletion.
+    """
 
     concurrent: Annotated[bool, Layout(since=6)] = False
-    """Whether it may charge at several points at once, as the identifier of stations that start without a card must."""
+    """Whether the card may charge at several points at once.
+
+    The identifier of stations that start without a card needs this.
+    """
 
     def at(self, now_ms: int) -> "Card":
-        """Return the card as it is at that time: it may have expired."""
+        """Return the card with its status at ``now_ms``, by when the card may have expired."""
         is_over = self.expires_ms is not None and self.expires_ms <= now_ms and self.status is CardStatus.ACCEPTED
         return replace(self, status=CardStatus.EXPIRED) if is_over else self
 
@@ -213,7 +237,7 @@ class Withdrawal:
 
     id: IdTag
     number: int
-    """Counts the node's withdrawals. 0: no station has to be told."""
+    """The withdrawal's serial number at the node. 0: no station has to be told."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

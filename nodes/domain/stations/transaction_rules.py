@@ -1,5 +1,7 @@
-"""Rules for the transactions of charging stations. A station reports what has happened, perhaps hours ago, so nothing of it
-is refused: whatever it has delivered is billed, exactly once.
+"""Rules for the transactions of charging stations.
+
+A station reports past facts, perhaps hours late, so its reports are not refused: all delivered energy is billed,
+exactly once.
 """
 
 from collections.abc import Sequence
@@ -30,7 +32,10 @@ BY_DRIVER = frozenset({"Local", "Remote", "EVDisconnected", "StoppedByEV", "SOCL
 
 
 def transaction_of(point: Point, station_id: str, transaction_id: str) -> Session | None:
-    """Return the session of a station's transaction, if the point has it in memory; the open one if the id was used again."""
+    """Return the session of a station's transaction, if it is in memory.
+
+    If the id was reused, return the open session.
+    """
     for session in (point.session, *point.open_sessions.values(), point.ended_session):
         if session is not None and (session.station_id, session.transaction_id) == (station_id, transaction_id):
             return session
@@ -128,7 +133,7 @@ def _report(point: Point, command: ReportTransaction, now_ms: int) -> Sequence[E
 
 
 def _before_end(closed: Session, command: ReportTransaction) -> ReportTransaction:
-    """Return what may still change a closed bill: samples from before an end that came without a reading."""
+    """Reduce a report to the part that may still change a closed bill: samples from before an end without a reading."""
     since_ms = closed.metered_ms or closed.started_ms
     ended_ms = closed.ended_ms or 0
     samples = command.readings if command.ended_ms is None else ()
@@ -170,8 +175,9 @@ def _drop(point: Point, command: DropSession, now_ms: int) -> Sequence[Event] | 
 
 
 def _with_beginning(point: Point, session: Session, command: BeginTransaction, began_ms: int) -> Sequence[Event]:
-    """Add what only the beginning says, if it comes after what followed it: the card, and what the station delivered until the
-    first reading that was known.
+    """Return the events for a transaction's start that is reported after the transaction's later messages.
+
+    The events add the facts that only the start has: the card, and the energy delivered before the first known reading.
     """
     whole = session
     start_wh = session.meter_start_wh
@@ -201,7 +207,10 @@ def _with_beginning(point: Point, session: Session, command: BeginTransaction, b
 
 
 def _of_new_driver(point: Point, session: Session, command: BeginTransaction) -> Offer | None:
-    """Return the tariff of a driver whose card came after the plug, if it is another. One that was reserved stays."""
+    """Return the tariff of a driver whose card came after the plug, if it differs from the session's tariff.
+
+    A tariff that was reserved stays.
+    """
     price = _offer(command)
     held = point.reservations.get(session.reservation_id)
     if price is None or session.tariff_id is None or price.tariff_id in (None, session.tariff_id):
@@ -220,7 +229,10 @@ def _new_start(session: Session, read: Session) -> list[Event]:
 
 
 def _metered_ms(read: Session, now_ms: int) -> int:
-    """Return the time of the last reading. Without one that is now, or the start if the station's clock may be far behind."""
+    """Return the time of the last reading.
+
+    Without a reading, return now, or the session's start if the station's clock may be far behind.
+    """
     return read.metered_ms or (now_ms if read.lag_ms is None else read.started_ms)
 
 
@@ -250,8 +262,9 @@ def _attached(session: Session, command: BeginTransaction, started_ms: int) -> S
 
 
 def _at_station(started: Sequence[Event], command: BeginTransaction, began_ms: int) -> list[Event]:
-    """Return the events of a driver who plugs in, with the transaction. Without a reservation, the charge has the price of its
-    beginning.
+    """Add a station's transaction to the events of a plug-in.
+
+    A charge without a reservation gets the price that was in force when the charge began.
     """
     is_new = any(isinstance(event, ReservationReserved) for event in started)
     price = _offer(command) if is_new else None
@@ -286,7 +299,10 @@ def _priced(event: Event, price: Offer | None) -> Event:
 
 
 def _settled(read: Session, now_ms: int, stop_reason: str | None, ended_ms: int | None) -> SessionSettled:
-    """``ended_ms`` counts only for a session without a window; that of others was when the window ended."""
+    """Return the event that updates the bill of a session that has ended at its point.
+
+    ``ended_ms`` counts only for a session without a window. Other sessions ended when their window did.
+    """
     return SessionSettled(
         session_id=read.id,
         status=read.status,
