@@ -83,7 +83,7 @@ def _tolerated(nominal: int) -> int:
 def _check_price(audit_input: AuditInput, row: SessionRow, findings: Findings) -> None:
     """Check that a session has the same price as the session's reservation."""
     held = audit_input.reservations.get(row.reservation_id)
-    if held is None or price_of(held) == price_of(row) or (held.tariff_id and row.tariff_id):  # see ``_p9_tariffs``
+    if held is None or price_of(held) == price_of(row) or (held.tariff_id and row.tariff_id):  # see ``p9_tariffs``
         return
     message = (
         f"session {row.id} is billed at {row.price_per_kwh_minor} minor units of {row.currency} per kWh, "
