@@ -387,9 +387,7 @@ class PointActor:
                 self._context.on_booked(self.point, held)
 
     def _remember_ended(self, ending: list[Reservation | Session]) -> None:
-        """Keep ended reservations and sessions in memory until their end is durable, and drop older entries that
-        are.
-        """
+        """Keep ended reservations and sessions in memory until their end is durable, and drop them afterwards."""
         while self._ended:
             oldest, (segment, _) = next(iter(self._ended.items()))
             if not self._context.journal.is_durable(segment):

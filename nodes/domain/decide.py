@@ -1,6 +1,4 @@
-"""Decides a command: ``decide(point, command, now_ms) -> events
-
-refusal``. Does not change the point.
+"""Decides a command: ``decide(point, command, now_ms) -> events | refusal``. Does not change the point.
 
 Rules for windows are in ``reservation_rules``, for trip stops in ``trips.stop_rules``, for sessions in
 ``charging_rules``, and for the operator's changes in ``point_rules``. Rules for faults and the passing of time are

@@ -23,10 +23,7 @@ from nodes.domain.fields import (
 
 
 class SessionStatus(StrEnum):
-    """The status of a session: ``ACTIVE -> COMPLETED
-
-    INVALID``. An invalid session, whose point failed, is not billed.
-    """
+    """The status of a session: ``ACTIVE -> COMPLETED | INVALID``. An invalid session, whose point failed, is not billed."""
 
     ACTIVE = "ACTIVE"
     COMPLETED = "COMPLETED"
