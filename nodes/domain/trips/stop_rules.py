@@ -15,7 +15,7 @@ from nodes.domain.reservation import ReservationStatus
 from nodes.domain.reservation_rules import reserve
 
 TRIP_ABORTED = "trip-aborted"
-"""Release reason: the trip was aborted. An owner in doubt about another of its stops may rely on this."""
+"""Release reason: the trip was aborted. An owner that is in doubt about another stop of the trip may rely on this."""
 STOP_REPLACED = "stop-replaced"
 """Release reason: the trip uses another point for this stop. It says nothing about the trip's decision."""
 
@@ -69,7 +69,7 @@ def commit(point: Point, command: CommitStop) -> Sequence[Event] | Refusal:
 
 
 def abort(point: Point, command: AbortStop, now_ms: int) -> Sequence[Event] | Refusal:
-    """Release a prepared window. Does nothing if none is in doubt: a confirmed stop is not changed."""
+    """Release a prepared window. Refused as unknown if the stop isn't in doubt, so a confirmed stop is not changed."""
     reservation_id = point.in_doubt.get((command.trip_id, command.stop))
     if reservation_id is None:
         return UnknownReservation(f"stop {command.stop} of {command.trip_id}")

@@ -11,7 +11,10 @@ from nodes.domain.reservation import Reservation
 
 
 class TripStatus(StrEnum):
-    """``PENDING -> CONFIRMED | ABORTED``, later ``CANCELED``."""
+    """The status of a trip: ``PENDING -> CONFIRMED
+
+    ABORTED``, and later possibly ``CANCELED``.
+    """
 
     PENDING = "PENDING"
     CONFIRMED = "CONFIRMED"
@@ -24,7 +27,7 @@ class CancelOutcome(StrEnum):
 
     CANCELED = "CANCELED"
     KEPT = "KEPT"
-    """The terms or the reservation's state didn't allow it."""
+    """The stop stays reserved, because the terms or the reservation's state didn't allow cancelling."""
 
 
 @statically_frozen
@@ -64,7 +67,7 @@ class TripBegun:
 
 @statically_frozen
 class TripConfirmed:
-    """The decision to confirm these stops. From the moment it is on disk, the trip is reserved."""
+    """The decision to confirm these stops. The trip is reserved from the moment this event is on disk."""
 
     type: ClassVar[str] = "trip.confirmed"
     stops: tuple[HeldStop, ...]
@@ -77,7 +80,7 @@ class TripAborted:
     type: ClassVar[str] = "trip.aborted"
     reason: str
     stop: int | None = None
-    """The stop that was refused, if that was the reason."""
+    """Index of the stop that was refused, if a refusal was the reason."""
 
 
 @statically_frozen
@@ -112,7 +115,7 @@ TRIP_EVENT_TYPES: dict[str, type[TripEvent]] = {kind.type: kind for kind in TRIP
 
 @dataclass(slots=True, kw_only=True)
 class Trip:
-    """One trip."""
+    """A trip's state at its coordinator: the wanted stops, the held stops and the decision."""
 
     id: TripId
     status: TripStatus = TripStatus.PENDING
@@ -128,16 +131,16 @@ class Trip:
     is_settled: Annotated[bool, Layout(is_public=False, column="settled")] = False
     """Whether every owner has acknowledged the decision."""
     cancel_asked: Annotated[bool, INTERNAL] = False
-    """Whether its stops are being cancelled."""
+    """Whether the trip's stops are being cancelled."""
     outcomes: Annotated[tuple[CancelOutcome, ...], INTERNAL] = ()
     """The result of cancelling each stop."""
     epoch: Counter
-    """With ``seq``: which event last changed the trip."""
+    """``(epoch, seq)`` identifies the event that last changed the trip."""
     seq: Counter = 1
 
     @property
     def is_under_way(self) -> bool:
-        """Whether the coordinator still has work to do for it."""
+        """Whether the coordinator still has work to do for the trip."""
         return not self.is_settled or self.cancel_asked
 
 
@@ -192,7 +195,7 @@ def is_canceled(outcomes: Sequence[CancelOutcome]) -> bool:
 
 
 def first_overlap(windows: Sequence[tuple[int, int]]) -> int | None:
-    """Return the number of the first stop that begins before the previous one ends; None if there is none."""
+    """Return the index of the first stop that begins before the previous stop ends, or None."""
     for at in range(1, len(windows)):
         if windows[at][0] < windows[at - 1][1]:
             return at
@@ -200,17 +203,17 @@ def first_overlap(windows: Sequence[tuple[int, int]]) -> int | None:
 
 
 class Known(StrEnum):
-    """What a participant knows about a trip."""
+    """A participant's knowledge of a trip's outcome."""
 
     COMMITTED = "COMMITTED"
     ABORTED = "ABORTED"
     IN_DOUBT = "IN_DOUBT"
     NOTHING = "NOTHING"
-    """It was not asked, refused, or released a prepared stop that the trip didn't need."""
+    """The participant was not asked, or refused, or released a prepared stop that the trip didn't need."""
 
 
 HELD_MEMBERS = [member.name for member in members(HeldStop) if member.name not in ("reservation_id", "witness")]
-"""Fields of a stop that have the name of the reservation's."""
+"""The fields of ``HeldStop`` that have the same name in ``Reservation``."""
 _STOP_NAMES = {"id", "driver_id", "status", "trip_id", *HELD_MEMBERS}
 
 
