@@ -27,7 +27,10 @@ def asked_window(start_ms: int | None, end_ms: int | None, duration_s: int | Non
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class WaitingEntry:
-    """A request that waits for a point: at a site or at one point, and for a window or for ``duration_s`` from when it is booked."""
+    """A request that waits for a free point, at a site or at one point.
+
+    The request is for a window, or for ``duration_s`` from the time at which it is booked.
+    """
 
     id: str
     driver_id: str
@@ -42,17 +45,19 @@ class WaitingEntry:
     wait_until_ms: Millis
     status: EntryStatus = EntryStatus.WAITING
     reason: str | None = None
-    """Why it was cancelled: ``driver``, ``operator``, ``driver-blocked``, ``booked-otherwise``, ``site-deleted``, ``point-retired``."""
+    """Why the entry was cancelled: ``driver``, ``operator``, ``driver-blocked``, ``booked-otherwise``,
+    ``site-deleted``, ``point-retired``.
+    """
     reservation_id: str | None = None
     created_ms: Millis
     ended_ms: Millis | None = None
     epoch: Annotated[Counter, INTERNAL]
     number: Annotated[Counter, INTERNAL]
-    """With ``epoch``: its age, whatever the clock says."""
+    """``(epoch, number)`` orders entries by age, independently of the clock."""
     first_ver: Annotated[Counter, INTERNAL]
-    """The journal's last ``ver`` when it began."""
+    """The journal's last ``ver`` when the entry began."""
     last_ver: Annotated[Counter | None, INTERNAL] = None
-    """The same when it ended. Of a booked entry, that is its reservation's event."""
+    """The journal's last ``ver`` when the entry ended. For a booked entry, this is the event of its reservation."""
     replaces: Annotated[str | None, Layout(since=19)] = None
     """The id of the relocated reservation for which this entry seeks another point."""
     reserved_ms: Annotated[Millis | None, Layout(is_public=False, since=19)] = None
@@ -65,10 +70,12 @@ class WaitingEntry:
 
     @property
     def order(self) -> tuple[int, int]:
-        """Older entries have a lower one."""
+        """Sort key by age: older entries have a lower key."""
         return self.epoch, self.number
 
     def window(self, now_ms: int) -> Window:
-        """Return the time that it would be given now: its window, what is left of that, or its duration."""
+        """Return the window that the entry would get now: the rest of the requested window, or the duration from
+        now.
+        """
         start_ms, end_ms = asked_window(self.start_ms, self.end_ms, self.duration_s, now_ms)
         return Window(max(start_ms, now_ms), end_ms)

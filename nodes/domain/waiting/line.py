@@ -1,4 +1,4 @@
-"""The entries that wait at a node. All its points read them."""
+"""The waiting line of a node: the entries that wait for a point. All points of the node read the line."""
 
 from collections.abc import Iterable
 from operator import attrgetter
@@ -6,9 +6,9 @@ from operator import attrgetter
 from nodes.domain.waiting.entry import WaitingEntry
 
 MAX_ENTRIES = 10_000
-"""Of one node. A point that becomes free reads all those of its site."""
+"""Maximum number of waiting entries per node. A point that becomes free reads all entries of its site."""
 MAX_DRIVER_ENTRIES = 100
-"""Of one driver at one node: as many as a weekly request can make."""
+"""Maximum number of waiting entries per driver and node: as many as a weekly request can make."""
 
 _Index = dict[str, dict[str, WaitingEntry]]
 _RANK = attrgetter("rank")
@@ -46,7 +46,7 @@ class Line:
         return list(self._by_driver.get(driver_id, {}).values())
 
     def waiting_for(self, site_id: str | None, point_ids: Iterable[str] = ()) -> list[WaitingEntry]:
-        """Return the entries for a site and those for some points, in the order of service."""
+        """Return the entries that wait for a site or for any of the given points, in the order of service."""
         for_site = self._by_site.get(site_id or "", {})
         for_points = [entry for point_id in point_ids for entry in self._by_point.get(point_id, {}).values()]
         entries = [*for_site.values(), *for_points]

@@ -24,12 +24,14 @@ RELOCATED = "relocated"
 _OUT_OF_SERVICE_LEAD_MS = 3 * 86_400_000
 """Reservations leave a point that is out of service this long before their start. Later ones wait for the repair."""
 _STATION_LEAD_MS = 600_000
-"""The same for a station that is offline or unavailable. It must be below ``READY_WITHIN_MS``, or the point would take the
-reservation back."""
+"""How long before their start reservations leave a point whose station is offline or unavailable.
+
+Must be below ``READY_WITHIN_MS``, or the point would take the reservation back.
+"""
 _LATE_TIMER_MS = 60_000
-"""A timer may be this late. A reservation that lapsed earlier, while the node was down, is not revived."""
+"""How late a timer may fire. A reservation that lapsed earlier, while the node was down, is not revived."""
 _STATION_GRACE_MS = 120_000
-"""How long a station may be offline or unavailable without consequences, as it is while it restarts."""
+"""How long a station may be offline or unavailable, as during a restart, before reservations are relocated."""
 _UNPLUG_GRACE_MS = 60_000
 """How long a car may stay plugged in after its session before it counts as blocking the next driver."""
 

@@ -28,19 +28,24 @@ from nodes.domain.waiting.site_limits import held_at_site, refusal_of_window
 READY_WITHIN_MS = 900_000
 """A point whose station is offline, unavailable or occupied is given to nobody for a window that begins within this time."""
 DRIVER_RETRY_MS = 4_000
-"""How often a point looks again at an entry that fails only for its driver's other bookings, which end at other points."""
+"""Interval at which a point retries an entry that fails only because of its driver's other bookings.
+
+Retries are needed because those bookings end at other points.
+"""
 TAKEN = (WindowTaken, PointOccupied)
 """The refusals of a point that could serve a request if it were free."""
 
 
 class LookAgain(NamedTuple):
-    """An entry finds its time free, and may fit at that time without a change of the point."""
+    """A request to retry an entry at ``at_ms``: its window is free, and it may fit by then without a change of the
+    point.
+    """
 
     at_ms: int
 
 
 def suits(point: Point, wish: ReserveAny | WaitingEntry) -> bool:
-    """Whether a point is among those that were asked for."""
+    """Whether a point matches the point, or the site and connector, that a request or entry asks for."""
     if wish.point_id is not None:
         return wish.point_id == point.id
     spec = point.spec
@@ -61,7 +66,10 @@ def reserve_any(point: Point, command: ReserveAny, now_ms: int) -> ReservationRe
 
 
 def bookings(point: Point, now_ms: int) -> Iterator[ReservationReserved | LookAgain]:
-    """Yield a reservation for each entry that fits, oldest first. The caller applies each before it takes the next."""
+    """Yield a reservation for each entry that fits, oldest first.
+
+    The caller must apply each reservation before taking the next.
+    """
     for entry, window in _with_free_time(point, now_ms):
         if _is_held_back(point, window.start_ms, now_ms):
             continue
@@ -97,7 +105,10 @@ def others_waiting(point: Point, events: Sequence[Event], now_ms: int) -> Others
 
 
 def _with_free_time(point: Point, now_ms: int) -> Iterator[tuple[WaitingEntry, Window]]:
-    """Yield the entries for which the point has the time, oldest first. It leaves out cheaply what ``reserve`` would refuse."""
+    """Yield the entries whose window is free at the point, oldest first.
+
+    This is a cheap filter for entries that ``reserve`` would refuse.
+    """
     if point.out_of_service is not None:
         return
     entries = point.line.entries
@@ -116,7 +127,10 @@ def _with_free_time(point: Point, now_ms: int) -> Iterator[tuple[WaitingEntry, W
 def _reserve(
     point: Point, wish: ReserveAny | WaitingEntry, window: Window, now_ms: int
 ) -> ReservationReserved | Refusal:
-    """Reserve a window. That it is taken is the last reason to refuse it, because only then may the driver wait."""
+    """Reserve a window for a request or an entry.
+
+    ``WindowTaken`` is returned only if no other refusal applies, because only then may the driver wait.
+    """
     driver_id = wish.driver_id
     reserved = reserve(point, Reserve(driver_id, *window, wish.departure_ms, wish.wanted_wh), now_ms)
     if not isinstance(reserved, (ReservationReserved, WindowTaken)):

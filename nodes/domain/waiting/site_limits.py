@@ -13,7 +13,7 @@ from nodes.domain.tariffs.pricing.calendar import local_day
 from nodes.domain.tariffs.rules import zone_of
 
 _FIRST_MONDAY = 4
-"""The number of 5 January 1970, counted in days from the first of that month."""
+"""The day number of Monday, 5 January 1970, counted in days from 1 January 1970."""
 
 
 def refusal_of_events(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | None:
@@ -52,7 +52,9 @@ def refusal_of_window(
 
 
 def held_at_site(point: Point, driver_id: str) -> list[Reservation]:
-    """Return a driver's reservations at a point and its site, except those that a broken point has made useless."""
+    """Return a driver's reservations at a point and its site, except reservations that a broken point has made
+    useless.
+    """
     return [
         held
         for held in held_by(point, driver_id)
@@ -84,7 +86,9 @@ def _waiting_starts_ms(point: Point, site: Site, driver_id: str, now_ms: int) ->
 
 
 def _other_days_in_week(starts_ms: list[int], wanted_ms: int, zone: str) -> int:
-    """Return on how many days of the wanted day's week there are starts; 0 if the wanted day already has one."""
+    """Return the number of days in the wanted day's week that have a start, or 0 if the wanted day already has a
+    start.
+    """
     wanted = local_day(wanted_ms, zone)
     days = {local_day(start_ms, zone) for start_ms in starts_ms}
     if wanted in days:

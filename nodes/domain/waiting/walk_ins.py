@@ -1,4 +1,4 @@
-"""Charges without a reservation of their own, which make an unused reservation at a neighbouring point free."""
+"""Walk-ins: charges without a reservation. A walk-in makes the driver's unused reservation at a nearby point free."""
 
 from nodes.domain.session import Session
 
@@ -15,7 +15,7 @@ class WalkIns:
         self._by_driver: dict[str, list[tuple[str, Session]]] = {}
 
     def add(self, site_id: str, session: Session) -> None:
-        """Add a session, and drop those of its driver that can no longer count."""
+        """Add a session, and drop the driver's sessions that can no longer count."""
         since_ms = session.started_ms - _KEPT_MS
         known = self._by_driver.get(session.driver_id, ())
         kept = [(site, other) for site, other in known if other.ended_ms is None or _counts(other, since_ms)]
