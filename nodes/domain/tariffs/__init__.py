@@ -1,1 +1,1 @@
-"""Tariffs: their versions, which one applies, and what a charge costs under it."""
+"""Tariffs: their versions, the choice of the tariff that applies, and the cost of a charge."""

@@ -1,4 +1,7 @@
-"""A node's company, named tariffs and groups of drivers. Each change of these two makes a new version, which never changes."""
+"""A node's company, named tariffs and groups of drivers.
+
+Each change of a tariff or a group makes a new version, and a version never changes.
+"""
 
 import json
 from bisect import bisect_left
@@ -15,26 +18,26 @@ from nodes.domain.tariffs.pricing import Tariff, next_price_change_ms, price_now
 
 @dataclass(frozen=True, slots=True)
 class Company:
-    """A node's company. Each of its points has a copy of the name, which so reaches every node."""
+    """A node's company. Each of the node's points has a copy of the name, which thereby reaches every other node."""
 
     id: str
-    """The node's."""
+    """The node's id."""
     name: str | None = None
     file_name: str | None = None
     """The name that the points file gave last, so that reading an unchanged file changes nothing."""
     address: Annotated[str | None, Layout(since=13)] = None
     tax_number: Annotated[str | None, Layout(since=13)] = None
-    """This and the address are shown on bills only, so points have no copy of them."""
+    """The company's tax number. Like the address, it is shown on bills only, so points have no copy."""
     party: Annotated[str | None, Layout(since=18)] = None
-    """Its id in OCPI, such as ``NL-REC``."""
+    """The company's party id in OCPI, such as ``NL-REC``."""
 
 
 MAX_TAX_NUMBER_CHARS = 60
-"""Of a company's tax number: room for a label and two numbers, such as Brazil's CNPJ and state registration."""
+"""Maximum length of a tax number: room for a label and two numbers, such as Brazil's CNPJ and state registration."""
 MAX_TARIFFS = 5_000
-"""Of one node, and as many groups. A public register has about a thousand prices."""
+"""Maximum number of tariffs per node, and also of groups. A public register has about a thousand prices."""
 MAX_GROUP_DRIVERS = 20_000
-"""Each change of a group stores all its drivers."""
+"""Maximum number of drivers in a group. Each change of a group stores all its drivers."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -42,19 +45,25 @@ class TariffVersion:
     """A tariff as it was from ``created_ms`` until its next version."""
 
     id: str
-    """Such as ``server1.standard.v3``."""
+    """The version's id, such as ``server1.standard.v3``."""
     name: str
     version: int
     definition: str | None
-    """The tariff as JSON text. None: it was deleted."""
+    """The tariff as JSON text. None: the tariff was deleted."""
     groups: tuple[tuple[str, str], ...] = ()
-    """Groups, each with the id of the version that its drivers pay by instead. A driver's first group counts."""
+    """Pairs of a group and the id of the version that the group's drivers pay by instead.
+
+    A driver's first group counts.
+    """
     short_form: str | None = None
-    """The JSON text that it was made of, if that is in the short form: people edit it, and nothing is priced by it."""
+    """The source JSON text, if the tariff was written in the short form.
+
+    People edit this text; pricing doesn't use it.
+    """
     created_ms: Millis
     created_by: str | None = None
     file_digest: str | None = None
-    """Of the entry of the points file that it was last imported from."""
+    """Digest of the points file's entry from which the tariff was last imported."""
 
     @property
     def tariff(self) -> Tariff:
@@ -88,15 +97,18 @@ class GroupVersion:
     name: str
     version: int
     drivers: tuple[str, ...] | None
-    """Sorted. None: the group was deleted."""
+    """The group's drivers, sorted. None: the group was deleted."""
     created_ms: Millis
     created_by: str | None = None
     file_digest: str | None = None
     points: Annotated[tuple[str, ...], Layout(is_nullable=True, since=16)] = ()
-    """Sorted. A point that any group lists is only for the drivers of those groups."""
+    """The points that are kept for the group, sorted.
+
+    Only drivers of the groups that list a point may use the point.
+    """
 
     def __contains__(self, driver_id: str) -> bool:
-        """An entry ``@server2`` stands for all drivers of that partner."""
+        """Whether a driver is in the group. An entry such as ``@server2`` stands for all drivers of that partner."""
         drivers = self.drivers or ()
         home = home_of(driver_id)
         names = (driver_id, f"@{home}") if home else (driver_id,)
@@ -104,7 +116,10 @@ class GroupVersion:
 
 
 class Catalog:
-    """The versions that a node's rules can read: the last of each name, and older ones that bookings in memory name."""
+    """The tariff and group versions that a node's rules can read.
+
+    The catalog holds the last version of each name, and older versions that bookings in memory refer to.
+    """
 
     __slots__ = (
         "_prices",
@@ -120,13 +135,13 @@ class Catalog:
 
     def __init__(self, versions: Iterable[TariffVersion] = (), groups: Iterable[GroupVersion] = ()) -> None:
         self.versions: dict[str, TariffVersion] = {}
-        """By id."""
+        """Tariff versions by id."""
         self.last: dict[str, TariffVersion] = {}
-        """By name, deletions included."""
+        """The last version of each tariff by name, deletions included."""
         self.groups: dict[str, GroupVersion] = {}
-        """The last version of each, deletions included."""
+        """The last version of each group by name, deletions included."""
         self.kept_for: dict[str, set[str]] = {}
-        """By point: the names of the groups that list it, if any do."""
+        """The names of the groups that list a point, by point id. Points that no group lists are absent."""
         self.company: str | None = None
         """The name of the node's company."""
         self.company_address: str | None = None
@@ -150,7 +165,9 @@ class Catalog:
             self.kept_for.setdefault(point_id, set()).add(group.name)
 
     def admits(self, point_id: str, driver_id: str) -> bool:
-        """Whether a driver may book a point: it is kept for no group, or for one of theirs."""
+        """Whether a driver may book a point: the point is kept for no group, or for a group that includes the
+        driver.
+        """
         names = self.kept_for.get(point_id)
         return names is None or any(driver_id in self.groups[name] for name in names)
 
@@ -184,7 +201,10 @@ class Catalog:
         return min(MAX_PRICE_MINOR, price_now_minor(self.tariff(tariff_id), at_ms, zone, power_w))
 
     def present_price(self, tariff_id: str, now_ms: int, zone: str | None, power_w: int) -> tuple[int, int]:
-        """Return ``price_minor`` and until when it holds. Cached, because a point asks after each of its messages."""
+        """Return ``price_minor`` and the time until which the price holds.
+
+        The result is cached, because a point asks after each of its messages.
+        """
         key = tariff_id, zone, power_w
         from_ms, price_minor, until_ms = self._prices.get(key, (0, 0, 0))
         if not from_ms <= now_ms < until_ms:

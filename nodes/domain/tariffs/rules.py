@@ -1,4 +1,4 @@
-"""Rules for tariffs: which one is in force at a point, and which one a driver pays by."""
+"""Rules for tariffs: which tariff is in force at a point, and which tariff a driver pays by."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -10,13 +10,13 @@ from nodes.domain.tariffs.catalog import Catalog, GroupVersion, TariffVersion, n
 from nodes.domain.tariffs.pricing import Tariff, gap
 
 NO_TARIFF = "none"
-"""As a point's ``tariff``: its own price per kWh holds, even if its site has a tariff."""
+"""Value of a point's ``tariff``: the point's own price per kWh applies, even if its site has a tariff."""
 NO_OWN_PRICE = -1
-"""As ``own_price_minor``: the point was given only a tariff."""
+"""Value of ``own_price_minor`` for a point that was given only a tariff."""
 
 
 class Offer(NamedTuple):
-    """What a driver would pay by."""
+    """The price and tariff that would apply to a driver."""
 
     price_per_kwh_minor: int
     currency: str
@@ -32,9 +32,9 @@ def offer(
     at_ms: int,
     groups: Mapping[str, GroupVersion] | None = None,
 ) -> Offer:
-    """Return what a driver pays by at a point with these settings; the price per kWh is that at ``at_ms``.
+    """Return the price and tariff for a driver at a point with these settings. The price per kWh is as of ``at_ms``.
 
-    ``groups``: as they were at an earlier time; None: as they are.
+    ``groups`` are the groups as they were at an earlier time. None: the present groups.
     """
     if spec.tariff_id is None:
         return Offer(spec.price_per_kwh_minor, spec.currency)
@@ -47,13 +47,13 @@ def offer(
 def choice_for(
     version: TariffVersion, driver_id: str | None, groups: Mapping[str, GroupVersion]
 ) -> tuple[str | None, str]:
-    """Return a driver's group under a tariff, if any, and the id of the version that they pay by."""
+    """Return a driver's group under a tariff, if any, and the id of the version that the driver pays by."""
     fitting = (each for each in version.groups if driver_id and driver_id in groups.get(each[0], ()))
     return next(fitting, (None, version.id))
 
 
 def assigned(spec: PointSpec, site: Site | None) -> str | None:
-    """Return the name of a point's tariff. One without a price of its own keeps the tariff that its site had."""
+    """Return the name of a point's tariff. A point without a price of its own keeps the tariff that its site had."""
     name = spec.tariff or (None if site is None else site.tariff)
     if name is None and spec.own_price_minor == NO_OWN_PRICE and spec.tariff_id is not None:
         return name_in(spec.tariff_id)
@@ -66,7 +66,7 @@ def zone_of(spec: PointSpec, site: Site | None) -> str | None:
 
 
 def misfit(name: str, tariff: Tariff, point_id: str, currency: str, zone: str | None) -> str | None:
-    """Return why a point with that currency and time zone can't have a tariff, if so."""
+    """Return the reason why a tariff doesn't fit a point's currency or time zone, or None if the tariff fits."""
     if tariff.currency != currency:
         return f"the tariff {name} is in {tariff.currency}, but {point_id} has the currency {currency}"
     if zone is None and tariff.needs_time_zone:
@@ -75,7 +75,9 @@ def misfit(name: str, tariff: Tariff, point_id: str, currency: str, zone: str | 
 
 
 def why_not_in_force(catalog: Catalog, point_id: str, spec: PointSpec, site: Site | None) -> str | None:
-    """Return why the tariff that a point is assigned, or that of one of its groups, can't be in force there, if so."""
+    """Return the reason why a point's assigned tariff, or any of its group tariffs, can't be in force there, or
+    None.
+    """
     name = assigned(spec, site)
     if name is None:
         return None
@@ -89,7 +91,7 @@ def why_not_in_force(catalog: Catalog, point_id: str, spec: PointSpec, site: Sit
 
 
 def gap_warnings(catalog: Catalog, name: str | None, max_power_w: int, now_ms: int) -> list[str]:
-    """Return when a tariff, or that of one of its groups, gives energy away at a point with that power."""
+    """Return warnings if a tariff, or any of its group tariffs, gives energy away at a point with ``max_power_w``."""
     version = catalog.current(name or "")
     versions = () if version is None else (version, *(catalog.versions[each] for _, each in version.groups))
     return [f"tariff {each.name}: {text}" for each in versions if (text := gap(each.tariff, now_ms, max_power_w))]

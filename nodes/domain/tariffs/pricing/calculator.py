@@ -17,18 +17,18 @@ _KINDS = ("energy", "time", "idle", "start", "reservation")
 
 @dataclass(frozen=True, slots=True)
 class Line:
-    """What one component costs, or what a minimum or maximum price changes."""
+    """A line of a bill: the cost of one component, or the adjustment by a minimum or maximum price."""
 
     kind: str
-    """``energy``, ``time``, ``idle``, ``start``, ``reservation`` or ``limit``."""
+    """The kind of line: ``energy``, ``time``, ``idle``, ``start``, ``reservation`` or ``limit``."""
     volume: int
     """The billed Wh or seconds; 1 for a fee."""
     quantity: str
-    """The same in ``unit``."""
+    """The billed volume in ``unit``, as decimal text."""
     unit: str
     """``kWh``, ``min`` or ``h``; empty for a fee or a limit."""
     unit_price: str
-    """As the tariff has it: net or gross."""
+    """The price per ``unit``, net or gross as the tariff states it."""
     tax_percent: str | None
     excl_minor: int
     incl_minor: int
@@ -40,7 +40,7 @@ class Line:
 
 @dataclass(frozen=True, slots=True)
 class TaxAmount:
-    """What one tax comes to."""
+    """The amount of one tax."""
 
     name: str
     percent: str | None
@@ -60,7 +60,7 @@ class Priced:
     periods: tuple[Period, ...]
 
     def negated(self) -> "Priced":
-        """Return the credit for it."""
+        """Return the cost with all amounts negated, for a credit."""
         lines = tuple(replace(each, excl_minor=-each.excl_minor, incl_minor=-each.incl_minor) for each in self.lines)
         taxes = tuple(
             replace(each, base_minor=-each.base_minor, amount_minor=-each.amount_minor) for each in self.taxes
@@ -70,7 +70,7 @@ class Priced:
 
 @dataclass(slots=True)
 class Item:
-    """What one component prices."""
+    """The volume that one component prices, accumulated over periods."""
 
     kind: str
     tariff: Tariff
@@ -127,12 +127,16 @@ def price(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> Priced
 
 
 def _items(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> list[Item]:
-    """Return what each component prices, with the steps applied."""
+    """Return the volume that each component prices, rounded up to the steps."""
     items: dict[tuple[str, Component, str], Item] = {}
     last: dict[tuple[str, bool], Item] = {}
-    """By kind, and whether it is a fee."""
+    """The last item of each kind, keyed by the kind and by whether the item is a fee."""
     has_priced_grace = False
-    """A grace period is parking, although it is free. So it keeps the charging time from being rounded up, too."""
+    """Whether a grace period has a parking price.
+
+    A grace period is parking, although it is free. So a grace period also keeps the charging time from being rounded
+    up.
+    """
     for period, moment in moments_of(tariff, periods, zone):
         own = period.tariff or tariff
         if period.state == "grace" and own.match("PARKING_TIME", moment) is not None:
@@ -163,7 +167,9 @@ def _items(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> list[
 
 
 def _idle_reductions(tariff: Tariff, items: Iterable[Item]) -> list[Item]:
-    """Return what lowers the idle fee to its maximum: the same share of each price, with that price's taxes."""
+    """Return the items that lower the idle fee to its maximum: the same share of each price, with that price's
+    taxes.
+    """
     idle = [(each, each.component.price * each.volume / 3600) for each in items if each.kind == "idle"]
     total = sum(amount for _, amount in idle)
     if tariff.idle_max is None or total <= tariff.idle_max:
@@ -184,7 +190,10 @@ def _amount(item: Item) -> Amount:
 
 
 def _limited(tariff: Tariff, metered: Amount, has_session: bool) -> Amount:
-    """Apply the minimum and the maximum price. Where one has a single amount, the other keeps the average tax rate."""
+    """Apply the minimum and the maximum price.
+
+    If a limit gives only the net or only the gross amount, the other amount keeps the average tax rate.
+    """
     net, gross = metered
     for limit, bounded in ((tariff.min_price if has_session else None, max), (tariff.max_price, min)):
         if limit is None:
@@ -258,14 +267,20 @@ def _line(item: Item, excl_minor: int, incl_minor: int) -> Line:
 
 
 def price_now_minor(tariff: Tariff, at_ms: int, zone: str | None, power_w: int | None = None) -> int:
-    """Return the gross price of the first kWh of a charge that begins then, rounded; a negative one as 0."""
+    """Return the gross price of the first kWh of a charge that begins at ``at_ms``, rounded.
+
+    A negative price gives 0.
+    """
     power = None if power_w is None else (power_w, power_w)
     found = tariff.match("ENERGY", Moment(local_seconds(tariff, at_ms // 1000, zone), power_w=power))
     return max(0, rounded(tariff.gross_price(found[1]) * 10 ** minor_digits(tariff.currency))) if found else 0
 
 
 def next_price_change_ms(tariff: Tariff, at_ms: int, zone: str | None, power_w: int | None = None) -> int | None:
-    """Return when ``price_now_minor`` changes, or a time to ask again if not within a week; ``None`` if it never does."""
+    """Return when ``price_now_minor`` next changes, or ``None`` if the price never changes.
+
+    If the price doesn't change within a week, return a time at which to ask again.
+    """
     if not tariff.needs_time_zone:
         return None
     now_minor = price_now_minor(tariff, at_ms, zone, power_w)

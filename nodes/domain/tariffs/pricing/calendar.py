@@ -29,7 +29,7 @@ def _offset_s(at_s: int, zone: str) -> int:
 
 
 def clock_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None) -> Iterator[int]:
-    """Yield the times between two at which a restriction of local time or date may begin or cease to hold."""
+    """Yield the times from ``from_s`` to ``until_s`` at which a restriction of local time or date may begin or end."""
     if not tariff.needs_time_zone:
         return
     times_s = sorted({DAY_S, *(time_s for _, each in tariff.elements for time_s in (each.from_s, each.until_s))})
@@ -74,7 +74,7 @@ def day_text(day: int) -> str:
 
 
 def time_text(time_s: int) -> str:
-    """Return a time of day; its end is ``00:00``."""
+    """Format a time of day as ``HH:MM``. The end of the day is ``00:00``."""
     return f"{time_s // 3600 % 24:02}:{time_s // 60 % 60:02}"
 
 

@@ -1,4 +1,4 @@
-"""Prices an OCPI CDR again, ours or another company's, and says what in it is doubtful."""
+"""Reprices an OCPI CDR, ours or another company's, and reports its doubtful parts."""
 
 from collections.abc import Iterator, Mapping
 from fractions import Fraction
@@ -22,10 +22,10 @@ _DIMENSIONS = ("ENERGY", "ENERGY_IMPORT", "ENERGY_EXPORT", "STATE_OF_CHARGE", *_
 
 
 class CdrCheck(NamedTuple):
-    """What a CDR costs by its tariffs, or else the problems for which it can't be priced."""
+    """The cost of a CDR by its tariffs, or the problems that prevent pricing the CDR."""
 
     priced: Priced | None
-    """Negative for a credit CDR."""
+    """The computed cost, which is negative for a credit CDR."""
     stated_minor: tuple[int | None, int | None]
     """The net and gross totals that the CDR itself has."""
     tariffs: tuple[Tariff, ...]
@@ -34,7 +34,7 @@ class CdrCheck(NamedTuple):
 
 
 class _Entry(NamedTuple):
-    """One of ``charging_periods``."""
+    """An item of a CDR's ``charging_periods``."""
 
     start_s: int
     volumes: dict[str, Fraction]
@@ -61,9 +61,10 @@ class _Entry(NamedTuple):
 
 
 def price_cdr(data: object, tariffs: Mapping[str, Tariff], zone: str | None) -> CdrCheck:
-    """Price each period of a CDR at its start.
+    """Price each period of a CDR at the prices of the period's start.
 
-    ``tariffs``, by id, come before those within the CDR. A single one applies whatever its id, unless the CDR has several.
+    ``tariffs``, by id, take precedence over the tariffs within the CDR. A single tariff applies whatever its id, unless
+    the CDR has several.
     """
     remarks = Remarks(is_foreign=True)
     root = Field(data, (), remarks)
@@ -132,7 +133,7 @@ def _entries(root: Field) -> list[_Entry]:
 
 
 def _instant(field: Field) -> int | None:
-    """Return a time that pricing can do without. OCPI's text for an unknown one is no valid date."""
+    """Read a time that pricing can do without, ignoring errors: OCPI's text for an unknown time is no valid date."""
     return Field(field.value, field.path, Remarks(is_foreign=True)).instant()
 
 
@@ -244,7 +245,7 @@ def _changes_price(period: Period, first: Moment, end_s: int, zone: str | None) 
 
 
 def _check_quantities(root: Field, entries: list[_Entry], tariffs: tuple[Tariff, ...]) -> None:
-    """Warn of what the tariffs need, and the periods lack."""
+    """Warn of quantities that the tariffs need and the periods lack."""
     place = root["charging_periods"]
     charged = [each for each in entries if each.energy_wh]
 

@@ -1,4 +1,4 @@
-"""Reads values of plain data, and collects what is wrong with them, each with its place."""
+"""Reads values from plain data, and collects problems and warnings, each with its place in the document."""
 
 import difflib
 import re
@@ -22,7 +22,7 @@ class Remark(NamedTuple):
     """The keys and indices from the root."""
     message: str
     on_key: bool = False
-    """Whether it is about the last key, not its value."""
+    """Whether the remark is about the path's last key, and not about the key's value."""
 
     def __str__(self) -> str:
         place = "".join(f"[{step}]" if isinstance(step, int) else f".{step}" for step in self.path).removeprefix(".")
@@ -30,7 +30,10 @@ class Remark(NamedTuple):
 
 
 class Remarks:
-    """The remarks about one document. ``is_foreign``: it is another company's, so its reader can't correct it."""
+    """The problems and warnings about one document.
+
+    ``is_foreign`` means that the document is another company's, so the reader can't correct it.
+    """
 
     def __init__(self, is_foreign: bool) -> None:
         self.is_foreign = is_foreign
@@ -39,7 +42,10 @@ class Remarks:
 
 
 class Field:
-    """A value at a place. A missing one and null are alike. Its methods return ``None`` for these, and after a problem."""
+    """A value in a document, with its path and with methods that parse the value.
+
+    A missing value and null are treated alike. The parsing methods return ``None`` for both, and after a problem.
+    """
 
     def __init__(self, value: Any, path: Path, remarks: Remarks) -> None:
         self.value = value
@@ -63,7 +69,7 @@ class Field:
             self.remarks.warnings.append(Remark(self.path, message, on_key))
 
     def object_to(self, message: str, outcome: str) -> None:
-        """Refuse it in an operator's own document; in a foreign one, warn and say how it is read."""
+        """Refuse the value in an operator's own document. In a foreign document, warn and say how the value is read."""
         if self.remarks.is_foreign:
             self.warn(f"{message}; {outcome}")
         else:
@@ -75,13 +81,16 @@ class Field:
         self.refuse(f"expected {what}, found {kinds.get(type(self.value)) or repr(self.value)[:60]}")
 
     def required(self) -> "Field":
-        """Refuse it if it is missing."""
+        """Refuse the value if it is missing."""
         if not self:
             self.refuse("is required")
         return self
 
     def has_keys(self, known: Collection[str]) -> bool:
-        """Whether it is a mapping. Objects to other keys; a misspelt one would change a price, and is always refused."""
+        """Return whether the value is a mapping, and object to keys that aren't ``known``.
+
+        A misspelt key would change a price, and is always refused.
+        """
         if not isinstance(self.value, dict):
             if self:
                 self.expected("a mapping")
@@ -142,7 +151,7 @@ class Field:
         return None
 
     def choice(self, choices: Collection[str]) -> str | None:
-        """Return one of these words, whatever its case."""
+        """Return the word of ``choices`` that the value matches, ignoring case."""
         for choice in choices:
             if isinstance(self.value, str) and self.value.upper() == choice.upper():
                 return choice

@@ -13,10 +13,14 @@ from nodes.domain.tariffs.pricing.tariff_input import BOUNDS
 
 _UNITS = {"energy_wh": "kWh", "duration_s": "s after plugging in", "power_w": "kW", "current_a": "A"}
 _ABOVE_RATING = Fraction(105, 100)
-"""What a meter may show of a point's power."""
+"""The highest power that a meter may show, as a multiple of the point's rated power."""
 _VOLTS = 230
 _STEPS_MAX = 5_000
-"""Bounds the time for a tariff whose many elements all differ in several restrictions. The alert finds what is left out."""
+"""Maximum number of combinations tried per quantity.
+
+Bounds the time for a tariff whose many elements all differ in several restrictions. The alert for unpriced energy finds
+the gaps that are missed.
+"""
 _Axis = Iterator[tuple[int, str]]
 """The ranges of one quantity: a bit for each element that allows the range, and the words for its beginning."""
 
@@ -24,8 +28,8 @@ _Axis = Iterator[tuple[int, str]]
 def gap(tariff: Tariff, now_ms: int, max_power_w: int | None = None) -> str | None:
     """Return a warning about the first situation, from now on, in which the tariff has no price for energy.
 
-    Without any price for energy, it is about that of time. A price of 0 is no gap. Powers and currents that a point with
-    ``max_power_w`` can't reach are left out.
+    If the tariff has no price for energy at all, the price for time is checked instead. A price of 0 is no gap. Powers
+    and currents that a point with ``max_power_w`` can't reach are left out.
     """
     for dimension in ("ENERGY", "TIME"):
         of_charges = (each for each in tariff.elements if each.restrictions.reservation is None)

@@ -9,7 +9,7 @@ from nodes.domain.tariffs.pricing.tariff import Number
 
 
 def rounded(value: Number) -> int:
-    """Return the nearest whole number; of two, the one further from zero."""
+    """Round to the nearest whole number, with halves rounded away from zero."""
     whole = (2 * abs(value.numerator) + value.denominator) // (2 * value.denominator)
     return -whole if value.numerator < 0 else whole
 
@@ -41,5 +41,5 @@ def money_text(amount_minor: int, currency: str) -> str:
 
 
 def json_number(value: Number) -> int | float:
-    """Return the number whose JSON text is this decimal. Nothing is calculated with it."""
+    """Convert an exact decimal to the number that JSON writes with the same digits. Not for calculations."""
     return value.numerator if value.denominator == 1 else float(value)

@@ -1,4 +1,4 @@
-"""Cuts what happened at a point into periods, in each of which no price changes (docs/reference/pricing_rules.md)."""
+"""Cuts a usage into periods, in each of which no price changes (docs/reference/pricing_rules.md)."""
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
@@ -19,44 +19,44 @@ TIME_DIMENSIONS: dict[str, Dimension] = {
     "charging": "TIME",
     "idle": "PARKING_TIME",
 }
-"""What prices the time of a period, by its state. Time in the other states is free."""
+"""The dimension that prices a period's time, by the period's state. Time in the other states is free."""
 
 
 class Usage(NamedTuple):
-    """What a driver has used. Times are milliseconds since 1970."""
+    """A driver's use of a point, which is the input of pricing. Times are milliseconds since 1970."""
 
     start_ms: int
     end_ms: int
     curve: Sequence[tuple[int, int]] = ()
-    """Times, and the Wh since the start. The last one has the session's energy."""
+    """Pairs of a time and the Wh since the start. The last pair has the session's energy."""
     idle: Sequence[tuple[int, int]] = ()
-    """From and until when the vehicle asked for no power."""
+    """The spans in which the vehicle asked for no power."""
     paused: Sequence[tuple[int, int]] = ()
-    """From and until when the station gave none."""
+    """The spans in which the station gave no power."""
     reserved: tuple[int, int, bool] | None = None
-    """From and until when the point was kept for the driver, and whether the reservation expired."""
+    """Start and end of the time for which the point was held for the driver, and whether the reservation expired."""
     currents: Sequence[tuple[int, Number | float]] = ()
     """Times, and the amperes from then on, summed over the phases."""
     has_session: bool = True
 
 
 class Period(NamedTuple):
-    """A time that is priced as at its start."""
+    """A span of time that is priced at the prices of its start."""
 
     start_s: int
     duration_s: int
     state: State
     energy_wh: Number = 0
-    """Whole, except in another company's CDR."""
+    """The period's energy. A whole number, except in another company's CDR."""
     power_w: tuple[Number, Number] | None = None
-    """The least and the most, if the tariff depends on it."""
+    """The minimum and maximum power, if the tariff depends on the power."""
     current_a: tuple[Number, Number] | None = None
     tariff: Tariff | None = None
-    """In a CDR with several tariffs, this period's."""
+    """The period's own tariff, in a CDR with several tariffs."""
 
 
 def simple_usage(start_ms: int, charge_ms: int, idle_ms: int, energy_wh: int, reserved_ms: int = 0) -> Usage:
-    """Return a charge at constant power, with a reservation before it and idle time after it."""
+    """Return the usage of a charge at constant power, preceded by a reservation and followed by idle time."""
     full_ms = start_ms + charge_ms
     reserved = (start_ms - reserved_ms, start_ms, False) if reserved_ms else None
     idle = ((full_ms, full_ms + idle_ms),) if idle_ms else ()
@@ -176,7 +176,7 @@ def _states(usage: Usage, grace_s: int) -> list[tuple[int, State]]:
 
 
 def united(intervals: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
-    """Return intervals in order, with those that touch or overlap as one."""
+    """Return the intervals in order, with touching or overlapping intervals merged."""
     joined: list[tuple[int, int]] = []
     for start, end in sorted(intervals):
         if joined and start <= joined[-1][1]:
@@ -187,12 +187,15 @@ def united(intervals: Iterable[tuple[int, int]]) -> list[tuple[int, int]]:
 
 
 def _edges(intervals: Iterable[tuple[int, int]]) -> list[int]:
-    """Return starts and ends in turn: a time is within an interval if an odd number of them is at or before it."""
+    """Return the starts and ends of the intervals, alternating.
+
+    A time is within an interval if an odd number of these edges is at or before the time.
+    """
     return [edge for interval in united(intervals) for edge in interval]
 
 
 class _Meter:
-    """The energy at any second. Between two readings it rises evenly while the vehicle charges."""
+    """Interpolates the energy at any second. Between two readings the energy rises evenly while the vehicle charges."""
 
     def __init__(self, usage: Usage) -> None:
         self.start_s = usage.start_ms // 1000
@@ -242,7 +245,7 @@ class _Meter:
 
 
 def matches_of(tariff: Tariff, state: State, moment: Moment) -> list[tuple[int, Component] | None]:
-    """Return what prices a period's energy, its time and its fee."""
+    """Return the components that price a period's energy, time and fee, each with the index of its element."""
     dimensions: tuple[Dimension | None, ...] = ("ENERGY", TIME_DIMENSIONS.get(state), "FLAT")
     holding = tariff.holding(moment)
     return [tariff.first(dimension, holding, state) if dimension else None for dimension in dimensions]

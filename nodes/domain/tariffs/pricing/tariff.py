@@ -32,14 +32,14 @@ class Component(NamedTuple):
 
     dimension: Dimension
     price: Fraction
-    """Per kWh, per hour or once; net or gross, as the tariff says."""
+    """The price per kWh, per hour or once. Net or gross, as the tariff says."""
     taxes: tuple[Tax, ...] = ()
     step: int = 1
-    """In Wh or seconds; 0 for no rounding."""
+    """The step to which the volume is rounded up, in Wh or seconds. 0: no rounding."""
 
     @property
     def tax_percent(self) -> Number:
-        """What its taxes add, in percent of the net price."""
+        """The total of the component's taxes, in percent of the net price."""
         stated = sum(tax.percent for tax in self.taxes)
         of_gross = sum(tax.percent for tax in self.taxes if tax.is_of_gross)
         return Fraction(100 * stated, 100 - of_gross) if of_gross else stated
@@ -60,27 +60,27 @@ UNBOUNDED = Bounds()
 
 
 class Moment(NamedTuple):
-    """What restrictions are tested against."""
+    """The time, energy, duration, power and current against which restrictions are tested."""
 
     local_s: int
     """Seconds since 1970 on the location's clock."""
     energy_wh: Number = 0
     duration_s: int = 0
     power_w: tuple[Number, Number] | None = None
-    """The least and the most, if known."""
+    """The minimum and maximum power, if known."""
     current_a: tuple[Number, Number] | None = None
 
 
 @dataclass(frozen=True, slots=True)
 class Restrictions:
-    """When an element applies. All must hold."""
+    """The conditions under which an element applies. All conditions must hold."""
 
     from_s: int = 0
-    """Local time of day."""
+    """Start of the hours in which the element applies, in seconds since local midnight."""
     until_s: int = DAY_S
-    """Before ``from_s`` if it wraps past midnight."""
+    """End of the hours. Less than ``from_s`` if the hours wrap past midnight."""
     weekdays: tuple[int, ...] = ()
-    """Monday is 0; empty for all."""
+    """The weekdays on which the element applies. Monday is 0. Empty: all days."""
     days: Bounds = UNBOUNDED
     """Local dates, as days since 1970."""
     energy_wh: Bounds = UNBOUNDED
@@ -91,7 +91,7 @@ class Restrictions:
 
     @property
     def has_hours(self) -> bool:
-        """Whether it depends on the time of day."""
+        """Whether the restrictions depend on the time of day."""
         return (self.from_s, self.until_s) != (0, DAY_S)
 
 
@@ -106,7 +106,7 @@ class Element(NamedTuple):
 
 
 class Limit(NamedTuple):
-    """The least or most that a session costs. At least one of the amounts is given."""
+    """A minimum or maximum price of a session. At least one of the amounts is given."""
 
     net: Fraction | None
     gross: Fraction | None
@@ -114,28 +114,28 @@ class Limit(NamedTuple):
 
 @dataclass(frozen=True)
 class Tariff:
-    """What a charge costs. ``read_tariff`` makes one."""
+    """The rules that determine the cost of a charge. Create a tariff with ``read_tariff``."""
 
     currency: str
     elements: tuple[Element, ...]
     tax_included: str = "NO"
-    """``YES``, ``NO`` or ``N/A``."""
+    """Whether the prices include taxes: ``YES``, ``NO`` or ``N/A``."""
     min_price: Limit | None = None
     max_price: Limit | None = None
     idle_grace_s: int = 0
-    """The free beginning of each time in which the vehicle asks for no power."""
+    """Free time at the beginning of each span in which the vehicle asks for no power."""
     valid_from_s: int | None = None
     valid_until_s: int | None = None
     texts: tuple[tuple[str, str], ...] = ()
-    """Language and text, for drivers."""
+    """Descriptions for drivers, as pairs of language and text."""
     other_members: str = "{}"
     """JSON of OCPI's members that change no price, such as ``energy_mix``."""
     idle_max: Fraction | None = None
-    """The most that a session pays for idle time; net or gross, as its prices are."""
+    """Maximum idle fee of a session. Net or gross, like the tariff's prices."""
 
     @cached_property
     def components(self) -> tuple[Component, ...]:
-        """Those of all elements."""
+        """The components of all elements."""
         return tuple(component for element in self.elements for component in element.components)
 
     @cached_property
@@ -165,7 +165,7 @@ class Tariff:
 
     @cached_property
     def idle_tax_percent(self) -> Number:
-        """What taxes add to its first price of idle time."""
+        """The taxes on the tariff's first price for idle time, in percent of the net price."""
         return next((each.tax_percent for each in self.components if each.dimension == "PARKING_TIME"), 0)
 
     @cached_property
@@ -180,11 +180,13 @@ class Tariff:
         return ("min", 60) if all((price * 10**6 / 60).denominator == 1 for price in hourly) else ("h", 3600)
 
     def is_valid_at(self, at_ms: int) -> bool:
-        """Whether a session may begin under this tariff then."""
+        """Whether a session may begin under this tariff at ``at_ms``."""
         return Bounds(self.valid_from_s, self.valid_until_s).contains(at_ms // 1000, at_ms // 1000)
 
     def match(self, dimension: Dimension, moment: Moment, state: str = "charging") -> tuple[int, Component] | None:
-        """Return the component that prices a dimension in a period of that state, after the index of its element."""
+        """Return the element's index and the component that price a dimension at a moment, in a period with
+        ``state``.
+        """
         return self.first(dimension, self.holding(moment), state)
 
     def holding(self, moment: Moment) -> int:
@@ -201,19 +203,19 @@ class Tariff:
         return None
 
     def net_and_gross(self, amount: Fraction, tax_percent: Number) -> tuple[Fraction, Fraction]:
-        """Return both values of an amount in this tariff's prices."""
+        """Return the net and the gross value of an amount that is stated like this tariff's prices."""
         if not tax_percent:
             return amount, amount
         factor = Fraction(100 + tax_percent, 100)
         return (amount / factor, amount) if self.tax_included == "YES" else (amount, amount * factor)
 
     def gross_price(self, component: Component) -> Fraction:
-        """Return what a driver pays for a unit."""
+        """Return a component's price per unit, including taxes."""
         return self.net_and_gross(component.price, component.tax_percent)[1]
 
     @cached_property
     def _candidates(self) -> dict[tuple[Dimension, str | None], tuple[int, dict[int, Component]]]:
-        """By dimension and kind of reservation: the set of elements with such a price, and each one's component."""
+        """The bit set of the elements that have a price, and their components, by dimension and kind of reservation."""
         found: dict[tuple[Dimension, str | None], dict[int, Component]] = {}
         for index, (components, restrictions) in enumerate(self.elements):
             for component in components:
@@ -226,10 +228,10 @@ class Tariff:
 
 
 class _Axis:
-    """Which elements hold at each value of one quantity. A set of elements is a number with one bit for each."""
+    """An index of the elements that hold at each value of one quantity. A set of elements has one bit per element."""
 
     def __init__(self, bounds: Iterable[Bounds]) -> None:
-        """Bounds whose ``low`` is above their ``high`` wrap around, as hours do at midnight."""
+        """Build the index. Bounds whose ``low`` is above their ``high`` wrap around, as hours do at midnight."""
         lowest = self.unbounded = 0
         changes: dict[Number, int] = {}
         for index, (low, high) in enumerate(bounds):
@@ -245,7 +247,10 @@ class _Axis:
         return self._sets[bisect_right(self._edges, value)]
 
     def over(self, span: tuple[Number, Number] | None) -> int:
-        """Return those that hold from the least to the most. A bound of an unknown quantity doesn't."""
+        """Return the elements that hold at both ends of a span.
+
+        If the quantity is unknown, only unbounded elements hold.
+        """
         return self.at(span[0]) & self.at(span[1]) if span else self.unbounded
 
 

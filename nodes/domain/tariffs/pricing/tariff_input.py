@@ -57,7 +57,7 @@ _SHORT_KEYS = (
 
 
 class TariffReading(NamedTuple):
-    """A tariff, or else the problems for which it is refused."""
+    """The result of reading a tariff: the tariff, or the problems for which the tariff is refused."""
 
     tariff: Tariff | None
     problems: tuple[Remark, ...]
@@ -65,10 +65,10 @@ class TariffReading(NamedTuple):
 
 
 def read_tariff(data: object, currency: str | None = None, is_foreign: bool = False) -> TariffReading:
-    """Read the plain data of JSON or YAML. With ``elements`` it is OCPI's form, else the short one.
+    """Read a tariff from parsed JSON or YAML. Data with ``elements`` is in OCPI's form, other data in the short form.
 
-    ``currency``: the only one that is accepted, and the default. ``is_foreign``: the tariff is another company's, so
-    unknown keys and impossible restrictions in OCPI's form are only warnings.
+    ``currency`` is the only accepted currency, and the default. ``is_foreign`` means that the tariff is another
+    company's, so unknown keys and impossible restrictions in OCPI's form are only warnings.
     """
     remarks = Remarks(is_foreign)
     tariff = tariff_at(Field(data, (), remarks), currency)
@@ -76,12 +76,12 @@ def read_tariff(data: object, currency: str | None = None, is_foreign: bool = Fa
 
 
 def without_groups(data: Any) -> Any:
-    """Return a tariff's data without ``groups``, which name other tariffs and mean something only beside those."""
+    """Return a tariff's data without ``groups``, which name other tariffs and mean nothing without them."""
     return {key: value for key, value in data.items() if key != "groups"} if isinstance(data, dict) else data
 
 
 def tariff_at(root: Field, currency: str | None) -> Tariff | None:
-    """Return the tariff at a place of a document that has no problems."""
+    """Read the tariff at a place in a document. Returns None if the document has problems."""
     if not isinstance(root.value, dict):
         root.expected("a tariff, such as {energy: 0.289}")
         return None
@@ -351,7 +351,7 @@ def _short_hours(field: Field) -> Restrictions:
 
 
 def _named_taxes(field: Field) -> Iterator[tuple[Tax, set[str | None]]]:
-    """Yield each tax with the kinds of prices that it is for; none for all."""
+    """Yield each tax with the kinds of price that it applies to. An empty set means all kinds."""
     if not isinstance(field.value, dict) or len(field.value) > 10:
         field.expected("up to 10 names with their percentages, such as {ICMS: 18}")
         return
@@ -378,7 +378,7 @@ def _percent(field: Field) -> Fraction:
 
 
 def _taxed_like(idle: Element, others: list[Element], field: Field) -> Element:
-    """Give an idle fee beside OCPI's elements their taxes."""
+    """Give an idle fee that is stated beside OCPI's elements the same taxes as these elements."""
     taxes = {part.taxes for each in others for part in each.components} or {()}
     if len(taxes) > 1:
         field.refuse("the elements have several tax rates; write this price as a PARKING_TIME component with its vat")

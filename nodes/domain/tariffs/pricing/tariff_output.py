@@ -1,4 +1,7 @@
-"""Writes a tariff as OCPI 2.2.1 or 2.3.0. What OCPI can't say is in members of our own, which other readers ignore."""
+"""Writes a tariff as OCPI 2.2.1 or 2.3.0.
+
+Features that OCPI can't express go into members of our own, which other readers ignore.
+"""
 
 import json
 from decimal import ROUND_UP, Context
@@ -12,15 +15,18 @@ from nodes.domain.tariffs.pricing.tariff_input import BOUNDS, LIMIT_KEYS, VAT
 
 NO_PARTY = "ZZ-REC"
 PARTY_PATTERN = r"^[A-Z]{2}-[A-Z0-9]{3}$"
-"""An operator's id in OCPI, which a node doesn't know. No country has the code ``ZZ``."""
+"""Pattern of an operator's id in OCPI. ``NO_PARTY`` stands in for an unknown id: no country has the code ``ZZ``."""
 _NET_DIGITS = Context(prec=14, rounding=ROUND_UP)
-"""For a net price from a gross one. Rounded up, so that a total of exactly half a cent is still rounded up."""
+"""Decimal context for deriving a net price from a gross price.
+
+It rounds up, so that a total of exactly half a cent is still rounded up.
+"""
 
 
 def write_tariff(tariff: Tariff, version: str = "2.3.0", **identity: str) -> dict[str, Any]:
-    """Return a tariff as JSON data. In 2.3.0 it is read back as the same; 2.2.1 has only net prices.
+    """Return a tariff as JSON data. Version 2.3.0 reads back as the same tariff; 2.2.1 has only net prices.
 
-    ``identity``: OCPI's ``country_code``, ``party_id``, ``id`` and ``last_updated``.
+    ``identity`` holds OCPI's ``country_code``, ``party_id``, ``id`` and ``last_updated``.
     """
     if version not in LIMIT_KEYS:
         raise ValueError(f"expected OCPI 2.2.1 or 2.3.0, found {version!r}")

@@ -13,7 +13,7 @@ from nodes.domain.tariffs.pricing.tariff import KINDS, WEEKDAYS, Component, Limi
 from nodes.domain.tariffs.pricing.tariff_output import restrictions_json
 
 _ORDER = ("energy", "time", "idle", "start", "reservation", "no_show")
-"""The EU's AFIR wants prices per kWh first, then per minute, then per session."""
+"""Order in which prices are shown. The EU's AFIR wants prices per kWh first, then per minute, then per session."""
 _WORDS = {
     "energy": ("{}", "{}"),
     "time": ("{} charging", "{} em recarga"),
@@ -138,7 +138,7 @@ def _line(data: dict[str, Any], sign: str, language: str) -> str:
 
 
 def _prices_text(prices: list[dict[str, Any]], name: str, sign: str, say: _Say) -> str:
-    """``name``: the words for their kind, with a place for the first amount."""
+    """Return the prices of one kind as text. ``name`` describes the kind, with a placeholder for the first amount."""
 
     def amount(each: dict[str, Any]) -> str:
         return sign + (f"{each['price']}/{each['unit']}" if each["unit"] else each["price"])
@@ -177,7 +177,7 @@ def _when_text(when: dict[str, Any], say: _Say) -> str:
 
 
 def line_text(line: Line, currency: str) -> str:
-    """Return what a line is for: ``Energy: 20.5 kWh at 0.25 EUR/kWh``."""
+    """Return the description of a bill's line: ``Energy: 20.5 kWh at 0.25 EUR/kWh``."""
     if line.kind == "limit":
         return "Reduced to the maximum price" if line.unit_price.startswith("-") else "Raised to the minimum price"
     if not line.unit:

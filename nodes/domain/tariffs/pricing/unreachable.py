@@ -20,9 +20,11 @@ _Ranges = tuple[float, ...]
 
 
 def unreachable(elements: Sequence[Element]) -> Iterator[tuple[int, str]]:
-    """Yield the index of each element with such a price, and the reason."""
+    """Yield the index of each element with a price that can never apply, and the reason."""
     earlier: dict[tuple[str, str | None], dict[_Ranges, int]] = {}
-    """By dimension and reservation: the minutes of the week that have a price, for each combination of bounds."""
+    """The minutes of the week that already have a price, by dimension and reservation, then by combination of
+    bounds.
+    """
     for index, (components, each) in enumerate(elements):
         minutes = _minutes_of_week(each)
         ranges = _ranges(each)
@@ -53,7 +55,10 @@ def unreachable(elements: Sequence[Element]) -> Iterator[tuple[int, str]]:
 
 
 def with_last_minute(elements: Sequence[Element]) -> tuple[Element, ...]:
-    """Return the elements with ``23:59`` read as midnight, as many operators mean it, unless another prices that minute."""
+    """Return the elements with an end of ``23:59`` read as midnight, as many operators mean it.
+
+    An element stays unchanged if another element prices the last minute.
+    """
     taken: dict[tuple[str, str | None], int] = defaultdict(int)
     for components, each in elements:
         for component in components:
