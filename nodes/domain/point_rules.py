@@ -19,7 +19,7 @@ RETIRED = "point-retired"
 
 
 def completed(point: Point, spec: PointSpec, now_ms: int) -> PointSpec:
-    """Return the settings with the fields that the node sets: the tariff in force, and those of ``with_affiliation``."""
+    """Return the settings with the fields that the node sets: the tariff in force and the affiliation."""
     return with_affiliation(point, rules.with_tariff_in_force(point, spec, now_ms))
 
 

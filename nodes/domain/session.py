@@ -66,7 +66,7 @@ OF_SITE = (ChargeState.OFFERED, ChargeState.LOWERED, ChargeState.LIMITED, Charge
 OF_LINK = (ChargeState.ONLINE, ChargeState.OFFLINE)
 OF_BAY = (ChargeState.CLEARED, ChargeState.AWAITED, ChargeState.PARKED)
 OF_CLOCK = (ChargeState.TIMED, ChargeState.SKIPPED)
-"""The ``OF_…`` tuples are tracks: groups of mutually exclusive states. A session begins in each track's first state."""
+"""The ``OF_…`` tuples are tracks: groups of mutually exclusive states. A session begins in the first of each."""
 _OF_USAGE = Layout(is_public=False, is_nullable=True, since=9)
 
 

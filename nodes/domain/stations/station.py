@@ -35,7 +35,7 @@ class CardStatus(StrEnum):
     EXPIRED = "EXPIRED"
     INVALID = "INVALID"
     CONCURRENT_TX = "CONCURRENT_TX"
-    """It is charging elsewhere. Never stored."""
+    """The card is charging elsewhere. This status is never stored."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -154,10 +154,10 @@ def _with_readings(session: Session, command: ReportTransaction, now_ms: int) ->
 
 
 def _new_readings(session: Session, readings: Sequence[tuple[int, int]]) -> list[tuple[int, int]]:
-    """Return the readings in order, without those from before the last one that is known.
+    """Return the readings in order, without readings from before the last known reading.
 
-    Stations repeat them at the end of a transaction. Their times don't always show it, because a clock may be ahead; but a register
-    that is as high as before at the end of the report wasn't reset within it.
+    Stations repeat readings at the end of a transaction. The times don't always reveal a repetition, because a clock
+    may be ahead. But a register that is as high as before at the end of the report wasn't reset within the report.
     """
     ordered = sorted(readings)
     known_wh = session.meter_stop_wh

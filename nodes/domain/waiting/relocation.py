@@ -22,7 +22,7 @@ from nodes.domain.waiting.rules import READY_WITHIN_MS
 RELOCATED = "relocated"
 """The reason of a reservation that was cancelled in favour of another point."""
 _OUT_OF_SERVICE_LEAD_MS = 3 * 86_400_000
-"""Reservations leave a point that is out of service this long before their start. Later ones wait for the repair."""
+"""How long before their start reservations leave a point that is out of service. Later reservations await repair."""
 _STATION_LEAD_MS = 600_000
 """How long before their start reservations leave a point whose station is offline or unavailable.
 
