@@ -11,10 +11,7 @@ from nodes.domain.reservation import Reservation
 
 
 class TripStatus(StrEnum):
-    """The status of a trip: ``PENDING -> CONFIRMED
-
-    ABORTED``, and later possibly ``CANCELED``.
-    """
+    """The status of a trip: ``PENDING -> CONFIRMED | ABORTED``, and later possibly ``CANCELED``."""
 
     PENDING = "PENDING"
     CONFIRMED = "CONFIRMED"
