@@ -180,10 +180,13 @@ class PartyCards:
 
     async def _answers_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[Decision | None]:
         """Ask parties at once, and return the answers that come in time."""
-        questions = []
+        questions: list[asyncio.Task[Decision | None]] = []
         for party in senders:
             receivers: Sequence[str | None] = [None] if party.hub else party.providers
-            questions += [asyncio.create_task(self._ask(party, id_tag, "RFID", to, place)) for to in receivers]
+            first: asyncio.Task[Decision | None] | None = None
+            for receiver in receivers:
+                questions.append(asyncio.create_task(self._ask_after(first, party, id_tag, receiver, place)))
+                first = first or questions[-1]
         try:
             for question in asyncio.as_completed(questions):
                 if isinstance(await question, Pass):
@@ -193,6 +196,19 @@ class PartyCards:
         finally:
             for question in questions:
                 question.cancel()
+
+    async def _ask_after(
+        self, first: asyncio.Task[Decision | None] | None, party: Party, id_tag: str, to: str | None, place: Json
+    ) -> Decision | None:
+        """Ask a provider about a card, unless the ``first`` question to the same platform has allowed the card.
+
+        A platform that ignores OCPI's routing headers would authorise the card once for each provider, with different references.
+        """
+        if first is not None:
+            await asyncio.wait([first], timeout=_OTHERS_S)
+            if first.done() and isinstance(first.result(), Pass):
+                return None
+        return await self._ask(party, id_tag, "RFID", to, place)
 
     async def _ask(self, party: Party, uid: str, token_type: str, to: str | None, place: Json) -> Decision | None:
         """Return a party's real-time decision; None: it gives no usable one."""

@@ -153,6 +153,16 @@ async def test_each_provider_of_a_platform_is_asked_served_and_billed_on_its_own
 
 
 @at_quay
+async def test_a_platform_that_allows_a_card_is_not_asked_again_for_its_other_provider(quay):
+    platform = Platform("both", "FR-ONE")
+    platform.other_providers = ["FR-TWO"]
+    platform.answers["CARD"] = {}
+    await quay.connect(platform)
+    assert await is_accepted(await quay.box())
+    assert sum("/authorize" in request.url for request in platform.requests) == 1
+
+
+@at_quay
 async def test_a_hub_brings_only_the_providers_that_the_operator_allows(quay):
     hub = Platform("hub", "NL-HUB", "HUB")
 
