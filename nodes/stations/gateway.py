@@ -171,7 +171,6 @@ class StationGateway(StationCalls):
         self._states.start()
         self.history.start()
         self.withdrawals.start()
-        self.history.start()
         self._app_tags.replace_app_cards(self._clock.now_ms() + RESERVE_AHEAD_MS)
         for point_id in self.registry.connectors:
             point = self._node_actor.point(point_id)

@@ -165,10 +165,7 @@ class StationRegistry:
     async def delete_card(self, card: Card) -> None:
         """Forget a card, except whose it was. Returns when that is durable."""
         del self.cards[card.id_tag]
-        if self._by_driver.get(card.driver_id) == card.id_tag:
-            del self._by_driver[card.driver_id]
-            if other := next((each for each in self.cards.values() if each.driver_id == card.driver_id), None):
-                self._by_driver[card.driver_id] = other.id_tag
+        self._take_from_driver(card)
         deletions = (*card.deletions, CardDeletion(self._clock.now_ms(), card.driver_id))
         self._deletions[card.id_tag] = deletions
         self.on_card(replace(card, is_deleted=True), True)
@@ -217,14 +214,21 @@ class StationRegistry:
         if card.id_tag not in self.cards and len(self.cards) >= CARDS_MAX:
             raise NodeBusy(f"this node has {CARDS_MAX} cards, which is its limit")
         former = self.cards.get(card.id_tag)
-        if former is not None and self._by_driver.get(former.driver_id) == card.id_tag:
-            del self._by_driver[former.driver_id]
         card = self.cards[card.id_tag] = replace(card, deletions=self._deletions.get(card.id_tag, ()))
+        if former is not None and former.driver_id != card.driver_id:
+            self._take_from_driver(former)
         self._by_driver.setdefault(card.driver_id, card.id_tag)
         self.on_card(card, former is not None)
         self.on_changed(former, card)
         await self._journal.flushed(self._journal.register(card))
         return card
+
+    def _take_from_driver(self, card: Card) -> None:
+        """Index another card of the driver, if any, in place of a card that the driver no longer has."""
+        if self._by_driver.get(card.driver_id) == card.id_tag:
+            del self._by_driver[card.driver_id]
+            if remaining := next((other for other in self.cards.values() if other.driver_id == card.driver_id), None):
+                self._by_driver[card.driver_id] = remaining.id_tag
 
     async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
         """Return a card with which the driver may charge, and whose identifier has at most that length.

@@ -259,3 +259,13 @@ async def test_a_reservation_moves_to_another_card_of_its_driver(place: Site, ki
             await place.ask("DELETE", f"/v1/cards/{tag}")
             await station.heard("CancelReservation")
         assert "APP" in str(await station.heard("ReserveNow"))
+
+
+@pytest.mark.slow
+async def test_a_driver_keeps_the_spare_card_when_the_first_is_given_away(place: Site, kind: Any) -> None:
+    await place.ask("PUT", "/v1/cards/SPARE", driver_id="ana")
+    await place.ask("PUT", CARD, driver_id="rui")
+    async with connected(place.url, kind=kind) as station:
+        await station.boot()
+        await place.ask("POST", "/v1/reservations", 201, point_id=POINTS[0], driver_id="ana", duration_s=3_600)
+        assert "SPARE" in str(await station.heard("ReserveNow"))
