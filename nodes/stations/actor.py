@@ -1,6 +1,6 @@
-"""One station at its node: answers its calls, with its ``Connectors``, ``Authorization`` and ``Transactions``.
+"""The actor of one station, which answers calls using ``Connectors``, ``Authorization`` and ``Transactions``.
 
-The messages of a station are handled one after the other, also if it connects again meanwhile.
+A station's messages are handled one at a time, even if the station reconnects meanwhile.
 """
 
 import asyncio
@@ -51,25 +51,35 @@ from nodes.util.backoff import backoff
 
 HEARTBEAT_S = 300
 PENDING_S = 10
-"""How often a station that isn't accepted asks again, and so how long it takes until it knows that it is."""
+"""Boot retry interval of a station that isn't accepted, and so the time until it learns that it has been accepted."""
 _WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
 _LOST = "a message was unreadable, and any energy that it reports is lost. See the station's history"
 _VALUES_AT_ONCE = 1_000
-"""A message with more meter values is read in a thread."""
+"""A message with more meter values than this is parsed in a thread."""
 _SET_UP_WAIT_S = 5
-"""Stations wait 20 s or more for the response about a card."""
+"""Longest time that ``Authorize`` waits for the sampling setup. Stations wait 20 s or more for the response."""
 _JITTER_MS = 3_000
-"""By how much the lag of live readings differs. It is steady otherwise, even if the station's clock is wrong."""
+"""Tolerated variation in the lag of live readings.
+
+The lag is otherwise steady, even if the station's clock is wrong.
+"""
 _PAUSE_S = (0.1, 5)
 """First and longest pause before a message is tried again."""
 _READ_TRIES = 9
-"""21 s, which stations wait for an answer."""
+"""Retries of a failed store read while the station is connected. The pauses add up to 21 s, which stations wait."""
 _STOP_TRIES = 5
-"""3 s, in which a hang-up is noticed. With a busy point they take 40 s, because each try repeats its command."""
+"""Retries to store a stop while the station is connected.
+
+The pauses add up to 3 s, in which a hang-up is noticed. With a busy point the retries take 40 s, because each retry
+repeats its command.
+"""
 _ABANDONED_STOP_TRIES = 125
-"""Retries to store a stop after its station has hung up, and may never repeat it. Their pauses add up to ten minutes."""
+"""Retries to store a stop after the station has hung up, and so may never repeat the stop.
+
+The pauses add up to ten minutes.
+"""
 _CONNECTOR_MAX = 999
-"""Only these can be given a point."""
+"""Highest connector number that can be assigned a point."""
 _Report = TransactionReport | StatusReport | Authorize | ChargingNeeds | CertificateRequest | Data | Notice
 _REQUESTED_BY = {
     "GetBaseReport": ("NotifyReport",),
@@ -84,51 +94,51 @@ _REQUESTED_BY = {
     "SignedUpdateFirmware": ("SignedFirmwareStatusNotification",),
     "PublishFirmware": ("PublishFirmwareStatusNotification",),
 }
-"""What a station sends because of a command. It may do so while it is pending (2.0.1, B02.FR.09)."""
+"""By command, the messages that a station sends as a result. A pending station may send them too (2.0.1, B02.FR.09)."""
 _TRIGGERS = ("TriggerMessage", "ExtendedTriggerMessage")
 _TRIGGERED_AS = {
     "StatusNotification": ("StatusNotification", "NotifyEvent"),
     "FirmwareStatusNotification": ("FirmwareStatusNotification", "SignedFirmwareStatusNotification"),
 }
-"""Requested messages that may come under another action, too."""
+"""By triggered message, the actions under which the station may send that message."""
 
 
 class StationHost(Protocol):
-    """What a station needs to know of the others, and whom it tells: the gateway."""
+    """The gateway's interface for a station actor: queries about other stations and sites, and event callbacks."""
 
     def is_charging(self, point_id: str, id_tag: str) -> bool:
         """Whether a card is charging at a point."""
 
     def on_status(self, point_id: str) -> None:
-        """A point's connector has a new state."""
+        """Called when a point's connector has reported a state."""
 
     def on_ready(self, station: Station) -> None:
-        """The station has connected and may charge."""
+        """Called when the station has connected and may charge."""
 
     def on_boot(self, station: Station) -> None:
-        """The station has booted, and may have forgotten its transactions."""
+        """Called when the station has booted, and so may have forgotten its transactions."""
 
     def send_later(self, station_id: str, call: Call) -> None:
-        """Send a call, after the response that is being made."""
+        """Send a call to a station after the response that is currently being built."""
 
     def limit_w(self, point_id: str) -> int | None:
-        """Return what a point's site gives it now; None: it is in no site."""
+        """Return the power that a point's site grants the point now, or None if the point is in no site."""
 
     def on_report(self, actor: "StationActor", report: TransactionReport, payload: Json) -> None:
-        """The station has reported about a transaction, or a connector's readings."""
+        """Called when the station has reported on a transaction, or has sent a connector's readings."""
 
     def on_car_stopped(self, point_id: str) -> None:
-        """The car at a point takes nothing, although it may."""
+        """Called when the car at a point draws no power although it is allowed to."""
 
     def repeat_limit(self, point_id: str) -> None:
-        """Have a point's site send the limit of its transaction."""
+        """Ask a point's site to send the power limit of the point's transaction again."""
 
     def check_history(self) -> None:
-        """Raise ``TryLater`` if the node's data is outdated: it doesn't know what stations have begun."""
+        """Raise ``TryLater`` if the node's data is outdated, and so may lack transactions that stations have begun."""
 
 
 class StationActor:
-    """What a node knows of a station while it runs: its connection, and the state of its connectors."""
+    """Handles one station's calls, and holds its runtime state: the connection and the states of the connectors."""
 
     def __init__(  # noqa: PLR0915 - the docstrings of attributes count
         self,
@@ -146,29 +156,35 @@ class StationActor:
         self.id = station_id
         self.connection: Connection | None = None
         self.authorized_ms = 0
-        """When it was told that a card may charge; 0 once a transaction has begun or ended."""
+        """When the station was told that a card may charge. Reset to 0 once a transaction has begun or ended."""
         self.dialect: Dialect = Dialect16()
-        """That of the last connection."""
+        """The OCPP dialect of the last connection."""
         self.certificate_name: str | None = None
         """Common name of the last connection's client certificate."""
         self.heard_ms = 0
-        """When it last sent something."""
+        """When the station last sent a message."""
         self.ready_ms = 0
-        """Since when it takes calls."""
+        """When the station became ready to take calls."""
         self.reported_ms = 0
-        """When it last reported about a transaction."""
+        """When the station last reported on a transaction."""
         self.queued_ms = 0
-        """When it last sent what may have waited in its queue: a start, a stop, or a reading with less lag than the last."""
+        """When the station last sent a report that may have waited in its queue.
+
+        Such a report is a start, a stop, or a reading with less lag than the previous report.
+        """
         self.lag_ms: int | None = None
-        """How far its clock is behind at most, as its reports about transactions show; None: there was none."""
+        """Upper bound on how far the station's clock is behind, from its transaction reports.
+
+        None before the first report.
+        """
         self._lags_ms: deque[int] = deque(maxlen=3)
         self.is_deleted = False
         self.turn = asyncio.Lock()
-        """Held while one of its messages is handled, and while it is deleted."""
+        """Lock that is held while one of the station's messages is handled, and while the station is deleted."""
         self.setting_up = asyncio.Lock()
-        """Held while the node sets up what the station samples."""
+        """Lock that is held while the node configures the station's sampling."""
         self.knows: Registration | None = None
-        """The registration of which the station has been told on this connection."""
+        """The registration status that the station has been told on this connection."""
         self.connectors = Connectors(station_id, registry, node_actor, clock, ask)
         self.status = self.connectors.status
         self.cards = Authorization(registry, clock, host.is_charging, self.connectors)
@@ -181,17 +197,20 @@ class StationActor:
         history = history or StationHistory(registry, node_actor.journal, store, clock)
         self.recorder = Recorder(history, registry, self.connectors, self.cards, clock)
         self.report_readers: dict[int, Callable[[Json], None]] = {}
-        """By the id of a request: who waits for the parts of its ``NotifyReport``."""
+        """By request id, the callback that receives the parts of the request's ``NotifyReport``."""
         self.status_ms = 0
-        """When it last reported the state of a connector that had none."""
+        """When the station last reported the state of a connector whose state was unknown."""
         self.has_booted = False
-        """Whether it has booted since the node's start. Then it reports all its connectors by itself."""
+        """Whether the station has booted since the node's start. After a boot it reports all its connectors unasked."""
         self.certificate_request: str | None = None
-        """The last one, which its operator has signed by an authority. The node is none."""
+        """The station's last certificate signing request.
+
+        The node is no certificate authority, so the operator has the request signed by one.
+        """
         self._last_connection: Connection | None = None
-        """Also after its end: calls of it may still wait."""
+        """The last connection, kept after it has ended because calls that arrived on it may still be waiting."""
         self._requested: set[str] = set()
-        """Actions that it has been asked to send on this connection."""
+        """Actions that the station has been asked to send on this connection."""
         self._registry = registry
         self._clock = clock
         self._host = host
@@ -204,7 +223,10 @@ class StationActor:
 
     @property
     def is_trusted(self) -> bool:
-        """Whether it may send large messages: it is accepted, has a charge to complete, or was asked for a report."""
+        """Whether the station may send large messages.
+
+        A station may do so if it is accepted, has a charge to complete, or was asked for a report.
+        """
         if self.is_deleted:
             return False
         if self.record.registration is Registration.ACCEPTED or "NotifyReport" in self._requested:
@@ -215,7 +237,10 @@ class StationActor:
         return any(each is not None and each.station_id == self.id for each in sessions)
 
     def connect(self, dialect: Dialect, link: Link, new_id: Callable[[], str]) -> Connection:
-        """Begin a connection. The one before is closed; what has arrived on it is processed first."""
+        """Begin a connection and close the previous one.
+
+        Calls that arrived on the previous connection are processed first.
+        """
         self.make_way()
         self.dialect = dialect
         self.knows = None
@@ -292,10 +317,11 @@ class StationActor:
         return response
 
     async def _answer_patiently(self, dialect: Dialect, action: str, payload: Json) -> Json:
-        """Try again while the node can't take a message.
+        """Answer a call, retrying while the node can't process it.
 
-        A station that waits for the answer will repeat the message. But some hang up after a report and never repeat it, so
-        the node keeps trying for them: without an end while reads fail, and for ten minutes to store a stop.
+        A station that waits for the answer will repeat the message. But some stations hang up after a report and never
+        repeat it, so the node keeps trying for them: indefinitely while reads fail, and for ten minutes to store a
+        stop.
         """
         is_stop = action == "StopTransaction" or payload.get("eventType") == "Ended"
         attempt = 0
@@ -319,9 +345,10 @@ class StationActor:
         return self.connection is not None and dialect is self.dialect
 
     async def answer_invalid(self, dialect: Dialect, action: str, payload: object, error: CallFailed) -> Json:
-        """Answer a call that violates its schema: with that error, unless that is harmless or the station lenient.
+        """Answer a call that violates its schema.
 
-        Energy that it reports is billed either way, because a station drops a message after a few errors.
+        Raises ``error``, unless the call can be repaired and either the violation is harmless or the station is
+        lenient. Energy in a repairable call is billed either way, because a station drops a message after a few errors.
         """
         if self.is_deleted:
             raise TryLater(f"{self.id} was deleted")
@@ -343,11 +370,11 @@ class StationActor:
 
     @property
     def is_ready(self) -> bool:
-        """Whether the station takes calls: it has been answered on this connection, and may charge."""
+        """Whether the station takes calls: it is accepted, and has been answered or stayed quiet on this connection."""
         return self.knows is Registration.ACCEPTED
 
     def be_ready(self, connection: Connection | None) -> None:
-        """From now on the station takes calls, if this is still its connection."""
+        """Mark the station as ready to take calls, if ``connection`` is still its current connection."""
         if connection is self.connection is not None and not self.is_ready:
             self.knows = Registration.ACCEPTED
             self.ready_ms = self._clock.now_ms()
@@ -355,7 +382,7 @@ class StationActor:
 
     @property
     def may_be_charging(self) -> bool:
-        """Whether its reports point to a transaction, also one that has no session yet."""
+        """Whether the station's reports indicate a running transaction, including one that has no session yet."""
         running = (each.connector for each in self.record.pending if each.ended_ms is None)
         is_pending = any(each is not None and self.status.get(each) != "Available" for each in running)
         return is_pending or any(each in IN_USE for each in self.status.values())
@@ -390,8 +417,10 @@ class StationActor:
         return await self._answer_accepted(dialect, message)
 
     async def _answer_not_accepted(self, dialect: Dialect, action: str, message: _Report) -> Json:
-        """Answer a station that is pending or rejected. It may complete its sessions, and send what it was asked for. What else
-        it reports of energy is kept for the operator.
+        """Answer a call from a station that is pending or rejected.
+
+        Such a station may complete its sessions, and a pending station may send what it was asked for. Other energy
+        that a stored station reports is kept for the operator.
         """
         registration = self.record.registration
         is_requested = registration is Registration.PENDING and action in self._requested
@@ -455,7 +484,7 @@ class StationActor:
                 return message.response
 
     async def _until_set_up(self) -> None:
-        """Wait some seconds for a set-up that is under way, so that a charge begins with a reading."""
+        """Wait a few seconds for a sampling setup that is under way, so that a charge begins with a reading."""
         if self.setting_up.locked():
             with suppress(TimeoutError):
                 async with asyncio.timeout(_SET_UP_WAIT_S), self.setting_up:
@@ -490,9 +519,10 @@ class StationActor:
             self._host.on_status(point.id)
 
     async def _agree(self, needs: ChargingNeeds) -> bool:
-        """Tell a car what its transaction may take, if it asks or wants more. Returns whether that was agreed.
+        """Offer a car its transaction's power limit, if the car asks for it or plans to exceed it.
 
-        That is all that its point has, or in a site its share.
+        The limit is the point's maximum power, or in a site the point's share. Returns whether the car's request is
+        accepted.
         """
         point = self.connectors.point(needs.connector)
         if point is None:
@@ -513,7 +543,10 @@ class StationActor:
         return name is not None and needs.planned_w is None
 
     async def _state_needs(self, point: Point, needs: ChargingNeeds) -> None:
-        """Keep a car's departure and energy as its session's needs. The driver's own departure goes first."""
+        """Store a car's departure time and energy as the session's needs.
+
+        A departure time that the session already has, such as the driver's, takes precedence.
+        """
         session = point.session
         if session is None or session.station_id != self.id or (needs.departure_ms is None and not needs.energy_wh):
             return

@@ -1,7 +1,8 @@
-"""The identifiers with which stations start and reserve for drivers who have no card that they can take.
+"""App tags: identifiers with which stations start and reserve for drivers who have no card that the station can take.
 
-Each is random, and made for one reservation at one point; a start without a reservation makes one, too. It is stored with the
-station, because the charge may be reported hours later. ``Authorization`` decides what it is valid for.
+Each tag is random, and is made for one reservation at one point; a start without a reservation creates a reservation,
+too. The tag is stored with the station, because the charge may be reported hours later. ``Authorization`` decides what
+a tag is valid for.
 """
 
 from collections.abc import Iterator, Mapping
@@ -18,16 +19,19 @@ from nodes.stations.actor import StationActor
 from nodes.stations.registry import StationRegistry
 
 _TAGS_MAX = 8
-"""Of one point. A station that is offline gets no new ones, so those of its backlog are among the last."""
+"""Maximum number of tags per point.
+
+An offline station gets no new tags, so the tags in its backlog are among the newest.
+"""
 _ANSWER_MS = 20_000
-"""A start that the node gave up sooner was refused by its station."""
+"""If the node gave up a start sooner than this, the station had refused the start."""
 _CHARS_16 = 20
 _CHARS = 36
-"""The longest identifier of OCPP 1.6, and of later versions."""
+"""Maximum length of an identifier in OCPP 1.6 (``_CHARS_16``) and in later versions."""
 
 
 class AppTags:
-    """Makes and forgets the app identifiers of a node."""
+    """Creates, stores and deletes the app tags of a node."""
 
     def __init__(self, registry: StationRegistry, node_actor: NodeActor, clock: Clock) -> None:
         self._registry = registry
@@ -37,9 +41,10 @@ class AppTags:
     async def card_for(
         self, actor: StationActor, point: Point, reservation_id: str, driver_id: str, *, starts: bool
     ) -> Card:
-        """Return what a station is told as the card of a reservation. ``starts``: in a start. Returns when it is durable.
+        """Return the card or app tag to send to a station for a reservation. An app tag is durable on return.
 
-        A station starts at a reserved connector only with the identifier that it keeps it for.
+        ``starts``: the card is for a remote start. At a reserved connector, a station starts only with the identifier
+        for which the connector is reserved.
         """
         card = await self._registry.card_of(driver_id, _CHARS_16 if actor.dialect.version is Version.V1_6 else _CHARS)
         tag = next((each for each in self._of(actor.id) if each.reservation_id == reservation_id), None)
@@ -56,11 +61,11 @@ class AppTags:
         return Card(id_tag=tag.id_tag, driver_id=driver_id, parent=parent_of(driver_id), is_app=True, created_ms=0)
 
     def on_refused(self, station_id: str, id_tag: str) -> None:
-        """A station has refused a start, so no charge can follow from it."""
+        """Delete the tag of a start that the station has refused, because no charge can follow from that start."""
         self._store(station_id, [each for each in self._of(station_id) if each.id_tag != id_tag])
 
     def on_used(self, station_id: str, point_id: str, id_tag: str | None, transaction_id: str | None) -> None:
-        """A transaction has begun. If it has an app's identifier, that begins no other."""
+        """Bind an app tag to the transaction that has begun with it, so that the tag can't begin another."""
         for tag in self._of(station_id):
             is_it = (tag.id_tag, tag.point_id) == (id_tag, point_id)
             point = self._node_actor.point(point_id) if is_it else None
@@ -71,7 +76,8 @@ class AppTags:
     def replace_app_cards(self, reserved_until_ms: int) -> None:
         """Delete the app cards of earlier versions, whose identifiers follow from their drivers' names.
 
-        Each stays valid for what stations may have been told with it: starts, and reservations that begin until that time.
+        Each identifier stays valid, as an app tag, for what stations may already have been sent: starts, and
+        reservations that begin by ``reserved_until_ms``.
         """
         id_tags = {card.driver_id: card.id_tag for card in self._registry.cards.values() if card.is_app}
         for point_id, (station_id, _) in self._registry.connectors.items():
@@ -85,7 +91,7 @@ class AppTags:
         return () if station is None else station.app_tags
 
     def _keep(self, station_id: str, tag: AppTag) -> None:
-        """Store an identifier, and forget those of its point that nothing can be reported for any more."""
+        """Store a tag, and delete the tags of the same point for which no more reports can come."""
         others = [each for each in self._of(station_id) if each.reservation_id != tag.reservation_id]
         elsewhere = [each for each in others if each.point_id != tag.point_id]
         here = [each for each in others if each.point_id == tag.point_id and self._is_needed(station_id, each)]
@@ -107,7 +113,10 @@ class AppTags:
 
 
 def _under_way(point: Point, id_tags: Mapping[str, str], reserved_until_ms: int) -> Iterator[AppTag]:
-    """Yield what a point's station may have been told with these identifiers, which are given by driver."""
+    """Yield a tag for each start or reservation that a point's station may have been sent with an old app card.
+
+    ``id_tags`` has the identifiers of the old app cards, by driver.
+    """
     for session in (*point.open_sessions.values(), point.ended_session, point.session):
         if session is None or (id_tag := id_tags.get(session.driver_id)) is None:
             continue

@@ -1,4 +1,4 @@
-"""Whether a card may charge at a station, and who pays for what it begins."""
+"""Decides whether a card may charge at a station, and who pays for the card's transaction."""
 
 import hashlib
 import re
@@ -22,11 +22,14 @@ from nodes.stations.pending import STANDBY_WH
 from nodes.stations.registry import StationRegistry, card_answer
 
 BACKLOG_MS = 900_000
-"""A station that has been connected for that time has sent what it stored while it was offline."""
+"""Time after connecting within which a station has sent everything that it stored while offline."""
 _CALLED_OFF_MS = 900_000
-"""Stations wait for a car for a few minutes after a start by app."""
+"""How long a transaction may still follow from a start by app. Stations wait a few minutes for a car."""
 _SAME_CAR_MS = 10_000
-"""So soon after a stop by app, a start is the driver's own, which the stop has overtaken. Later the car is somebody else's."""
+"""Time after a stop by app in which a new transaction still belongs to the driver who stopped.
+
+In that case the stop has overtaken the start. After this time, the car is somebody else's.
+"""
 _UNKNOWN_DRIVER = "card:"
 _CLOCK_MS = 900_000
 """How far a station's clock may be behind."""
@@ -35,7 +38,7 @@ _PARENT_CHARS = 16
 
 
 class Authorization:
-    """The cards of one station."""
+    """Authorizes cards at one station, and determines who pays for each transaction."""
 
     def __init__(
         self,
@@ -44,7 +47,10 @@ class Authorization:
         is_charging: Callable[[str, str], bool],
         connectors: Connectors | None = None,
     ) -> None:
-        """``is_charging`` takes a point's id and a card. Without the station's ``connectors``, no app's identifier is valid."""
+        """Create the authorization of one station.
+
+        ``is_charging`` takes a point's id and a card. Without the station's ``connectors``, no app tag is valid.
+        """
         self.connected_ms = 0
         """When the station last connected."""
         self._registry = registry
@@ -55,10 +61,13 @@ class Authorization:
         self._shown_ms: dict[str, int] = {}
         """When each card was last shown."""
         self._named: dict[str, tuple[str, str]] = {}
-        """By point: the reservation that its station was told last, and the parent that was named with it."""
+        """By point, the id of the last reservation that was sent to the station, and the parent id sent with it."""
 
     def may_be_backlog(self, at_ms: int) -> bool:
-        """Whether a time may be one at which the station was offline. Otherwise an early one comes from a clock that is behind."""
+        """Whether a report with this time may come from the station's offline backlog.
+
+        If not, an early time comes from a clock that is behind.
+        """
         return at_ms < self.connected_ms and self._clock.now_ms() - self.connected_ms < BACKLOG_MS
 
     def show(self, id_tag: str) -> None:
@@ -78,7 +87,7 @@ class Authorization:
             self._registry.note(replace(station, shown_after=shown_after))
 
     async def ask_partners(self, id_tag: str, *, has_begun: bool, point: Point | None = None) -> None:
-        """Have a card checked that isn't this node's, before ``check`` and ``payer`` decide about it."""
+        """Ask partner companies about a card that isn't this node's, before ``check`` and ``payer`` decide."""
         registry = self._registry
         tag = canonical_tag(id_tag)
         is_known = tag in registry.cards or self._app_tags(tag) or tag == ERASED_CARD or registry.is_erased(tag)
@@ -90,8 +99,10 @@ class Authorization:
                 return
 
     def check(self, id_tag: str, point: Point | None) -> CardAnswer:
-        """Return whether a card may charge at a point. One that is charging at another point may not, unless its driver has
-        started here by app or the operator allows it.
+        """Return whether a card may charge at a point.
+
+        A card that is charging at another point may not, unless its driver has started here by app or the operator
+        allows concurrent use.
         """
         if (tag := next((each for each in self._app_tags(id_tag) if self._is_valid(each, point)), None)) is not None:
             status = CardStatus.BLOCKED if self._registry.is_blocked(tag.driver_id) else CardStatus.ACCEPTED
@@ -110,7 +121,10 @@ class Authorization:
         return answer
 
     def unless_restricted(self, answer: CardAnswer, id_tag: str) -> CardAnswer:
-        """Return the answer about a card that names no connector; ``Blocked`` if all points are kept for other drivers."""
+        """Return ``answer``, changed to ``Blocked`` if all points of the station are restricted to other drivers.
+
+        Used for an authorization that names no connector.
+        """
         card = self._registry.shown_card(id_tag, self._station_id)
         if card is None or answer.status is not CardStatus.ACCEPTED or self._connectors is None:
             return answer
@@ -123,14 +137,17 @@ class Authorization:
         return answer if has_booked else replace(answer, status=CardStatus.BLOCKED)
 
     def name_parent(self, held: Reservation) -> str:
-        """Return the parent to tell the station with a reservation. It holds until it is named again, also if a card expires."""
+        """Choose and return the parent id to send to the station with a reservation.
+
+        The choice holds until a parent is chosen for the point again, even if a card expires.
+        """
         self._named.pop(held.point_id, None)
         parent = self.parent_for(held)
         self._named[held.point_id] = held.id, parent
         return parent
 
     def parent_for(self, held: Reservation) -> str:
-        """Return a reservation's parent: the one that was named, that of the driver's card, or else one of its own."""
+        """Return a reservation's parent id: the one already sent, else that of the driver's card, else a derived id."""
         reservation_id, named = self._named.get(held.point_id, ("", ""))
         if reservation_id == held.id:
             return named
@@ -140,9 +157,9 @@ class Authorization:
         return parent_of(held.driver_id) or hashlib.sha256(held.id.encode()).hexdigest()[:_PARENT_CHARS].upper()
 
     def with_reserved_parent(self, answer: CardAnswer, id_tag: str) -> CardAnswer:
-        """Return the answer about a card, with the parent of its driver's reservation at this station.
+        """Return ``answer`` with the parent id of the driver's reservation at this station, if there is a reservation.
 
-        A station keeps a connector for one card and its parent, so this admits all cards of the driver.
+        A station reserves a connector for one card and its parent, so this admits all cards of the driver.
         """
         card = self._registry.card(id_tag)
         if card is None or answer.status is not CardStatus.ACCEPTED or self._connectors is None:
@@ -156,7 +173,10 @@ class Authorization:
         return replace(answer, parent=self.parent_for(min(own, key=lambda held: held.start_ms)))
 
     def payer(self, point: Point, first: PendingTransaction, *, is_shown: bool) -> tuple[str, bool]:
-        """Return who pays for a transaction, and whether its card still stands for that driver. ``is_shown``: at the station."""
+        """Return who pays for a transaction, and whether the transaction's card still stands for that driver.
+
+        ``is_shown``: the card was presented at the station.
+        """
         for tag in reversed(self._app_tags(first.id_tag)):
             if tag.point_id == point.id and (paying := self._app_payer(tag, point, first)) is not None:
                 return paying
@@ -180,7 +200,7 @@ class Authorization:
         return None
 
     def is_before_reservation(self, point: Point, wanted: BeginTransaction, at_ms: int) -> bool:
-        """Whether a charge is from the station's backlog, and too early for the driver's next reservation, which must stay."""
+        """Whether a charge is from the station's backlog, and too early to consume the driver's next reservation."""
         held = point.first()
         if held is None or point.session is not None or held.driver_id not in (wanted.driver_id, *wanted.group):
             return False
@@ -189,14 +209,19 @@ class Authorization:
         return is_early and not is_there and self.may_be_backlog(at_ms + _CLOCK_MS)
 
     def _app_tags(self, id_tag: str | None) -> list[AppTag]:
-        """Return what this station was given an identifier for. Only one of an earlier version may have had several uses."""
+        """Return the station's app tags with this identifier.
+
+        Only an identifier of an earlier version can have several tags.
+        """
         if id_tag is None or self._connectors is None:
             return []
         return [each for each in self._connectors.record.app_tags if each.id_tag == canonical_tag(id_tag)]
 
     def _is_valid(self, tag: AppTag, at: Point | None) -> bool:
-        """Whether an app's identifier is accepted: while its reservation or its transaction lasts. At its point it is also for a
-        start that is reported late, about which ``payer`` decides.
+        """Whether an app tag is accepted, which is the case while its reservation or its transaction lasts.
+
+        At its own point, a tag is also accepted for a start that is reported late. ``payer`` decides who pays for such
+        a start.
         """
         assert self._connectors is not None
         point = next((each for each in self._connectors.points() if each.id == tag.point_id), None)
@@ -208,7 +233,10 @@ class Authorization:
         return tag.reservation_id in point.reservations or (at is not None and tag.started_ms is not None)
 
     def _app_payer(self, tag: AppTag, point: Point, first: PendingTransaction) -> tuple[str, bool] | None:
-        """Return ``payer`` for an app's identifier at its point; None: the transaction is not the one that it was made for."""
+        """Return the result of ``payer`` for an app tag at its point.
+
+        None: the tag wasn't made for this transaction.
+        """
         assert self._connectors is not None
         if tag.transaction_id is not None:
             # A station may repeat a start with another time, which looks like a second transaction.
@@ -236,7 +264,7 @@ class Authorization:
         return (tag.driver_id, False) if is_in_time or may_be_ahead else None
 
     def _former_driver(self, first: PendingTransaction) -> str | None:
-        """Return who had the card when a transaction began, if it has been deleted since and isn't theirs again."""
+        """Return the card's holder at a transaction's start, if the card was deleted since and isn't theirs again."""
         if first.id_tag is None:
             return None
         began_ms = min([first.began_ms, *(at_ms for at_ms, _ in first.readings)])
@@ -247,8 +275,10 @@ class Authorization:
         return None if card is not None and (is_live or card.driver_id == driver_id) else driver_id
 
     def _since_called_off_ms(self, point: Point, first: PendingTransaction) -> int | None:
-        """If a station begins what a driver has started by app and stopped again, return how long after the stop: OCPP has no
-        message to take a start back. None: it doesn't, or the driver has shown the card since.
+        """Return how long after a driver's stop the station began a transaction that the driver had started by app.
+
+        This happens because OCPP has no message to cancel a start. Returns None if the transaction is no such case, or
+        if the driver has shown the card since.
         """
         last = point.ended_session
         tag = first.id_tag
@@ -259,7 +289,7 @@ class Authorization:
         return since_ms if 0 <= since_ms < _CALLED_OFF_MS and not was_shown else None
 
     def _has_called_off(self, ended: Session, id_tag: str) -> bool:
-        """Whether a card's driver has stopped a session before its station began it."""
+        """Whether a card's driver stopped a session before the station began its transaction."""
         card = self._registry.shown_card(id_tag, self._station_id)
         was_called_off = ended.station_id is None and ended.reason == "driver"
         return was_called_off and card is not None and card.driver_id == ended.driver_id

@@ -1,4 +1,4 @@
-"""Keeps each point's ``station_state`` true, so that a point at which nobody can charge isn't offered as free.
+"""Keeps each point's ``station_state`` up to date, so that a point at which nobody can charge isn't offered as free.
 
 The state is an event of the point: it gets a version, and reaches other nodes and clients like every other change.
 """
@@ -18,12 +18,18 @@ _GRACE_S = 20.0
 """How long a station may take to connect again, after a lost connection or the node's start."""
 _CHANGES_AT_ONCE = 10
 _CHANGE_EVERY_S = 30.0
-"""A point's state changes that often in a row, and then once in that time, so that a flapping station can't fill the journal.
-A free point is always taken off at once."""
+"""Rate limit on a point's state changes, so that a flapping station can't fill the journal.
+
+After a burst of ``_CHANGES_AT_ONCE``, one change is written per this interval. A free point is always marked as not
+free at once.
+"""
 _RETRY_S = 1.0
 _SWITCH_OFF_MS = 5_000
 _FLOWS_S = 900.0
-"""Energy that is reported later than that after a session's end shows a car, for longer than stations take between readings."""
+"""How long a point counts as occupied after energy was reported past the end of its session.
+
+This is longer than stations take between readings.
+"""
 _WITH_CAR = (*IN_USE, "Preparing", "Finishing")
 
 
@@ -39,21 +45,24 @@ class StationStates:
         self._clock = clock
         self._ask = ask
         self._awaited: dict[str, object] = {}
-        """Stations that have just lost their connection, each with a token of that loss."""
+        """Stations in the grace period after a lost connection, each with a token that identifies the loss."""
         self._flowing: dict[str, Timer] = {}
-        """Points whose last session takes energy after its end, whatever the connector's state was before."""
+        """Points whose last session draws energy after its end, each with an expiry timer.
+
+        These points count as occupied, whatever the connector's state was before.
+        """
         self._recovered: dict[tuple[str, tuple[str, int] | None], StationState | None] = {}
         """The states that an earlier process has left, by point and its connector."""
         self._unreported: set[str] = set()
         """Stations of an earlier process that have neither booted nor been asked for their connectors' states."""
         self._writing: set[str] = set()
         self._waiting: set[str] = set()
-        """Points whose change is held back."""
+        """Points whose state change is delayed by the rate limit."""
         self._rested_s: dict[str, float] = {}
         """By point: the process time from which it may change ``_CHANGES_AT_ONCE`` times again."""
 
     def start(self) -> None:
-        """Give the stations of an earlier process the time to connect."""
+        """Recover the points' states at the node's start, and give known stations a grace period to reconnect."""
         for station in self._registry.stations.values():
             if station.last_seen_ms is not None:
                 self._unreported.add(station.id)
@@ -64,7 +73,7 @@ class StationStates:
             self.update(point.id)
 
     def on_disconnected(self, station_id: str) -> None:
-        """Leave a station's points as they are for a short time."""
+        """Start the grace period in which the points of a disconnected station keep their states."""
         loss = self._awaited[station_id] = object()
         self._calls.later(_GRACE_S, partial(self._end_grace, station_id, loss))
 
@@ -74,12 +83,12 @@ class StationStates:
             self.update_station(station_id)
 
     def on_reported(self, station_id: str) -> None:
-        """A station has booted, or has had the time to report the states that it was asked for."""
+        """Update the points of a station that has booted, or has had time to report the requested states."""
         self._unreported.discard(station_id)
         self.update_station(station_id)
 
     def on_late_reading(self, point: Point, session_id: str) -> None:
-        """A session that has ended at its point has a new reading, or its station has reported its end."""
+        """Update a point after its ended session got a new reading, or the station reported that session's end."""
         last = point.ended_session
         now_ms = self._clock.now_ms()
         if last is None or last.id != session_id or point.session is not None:
@@ -94,7 +103,7 @@ class StationStates:
             self.update(point.id)
 
     def on_status(self, point_id: str) -> None:
-        """A connector's state is newer than what readings have shown."""
+        """Update a point from its connector's state, discarding what late readings have shown."""
         if (timer := self._flowing.pop(point_id, None)) is not None:
             timer.cancel()
         self.update(point_id)
@@ -151,9 +160,10 @@ class StationStates:
 
 
 def _of_connector(status: str | None, of_station: str | None, before: StationState | None) -> StationState | None:
-    """Return the state that OCPP's states of a connector and of its connected station mean.
+    """Return the ``StationState`` for the OCPP states of a connector and of its connected station.
 
-    A connector's state is unknown after the node's restart, until the station reports it. What it was before holds meanwhile.
+    After the node's restart, a connector's state is unknown until the station reports it. Meanwhile the previous state,
+    ``before``, holds.
     """
     if "Unavailable" in (status, of_station):
         return StationState.UNAVAILABLE

@@ -1,7 +1,8 @@
-"""Tells the sessions of one station whether a car is at its connector before or after the transaction.
+"""Tells the sessions of one station whether a car is at the connector before or after the transaction.
 
-A car that stays plugged in after its driver's stop is *parked*, which is idle time. OCPP 1.6 shows that as ``Finishing``, and
-2.0.1 as ``Occupied``, or as ``EVConnected`` in a transaction that lasts until the cable is pulled. Any other status ends it.
+A car that stays plugged in after its driver's stop is *parked*, which is idle time. OCPP 1.6 shows a parked car as
+``Finishing``. OCPP 2.0.1 shows it as ``Occupied``, or as ``EVConnected`` in a transaction that lasts until the cable is
+pulled. Any other status ends the parking.
 """
 
 from collections.abc import Mapping
@@ -16,20 +17,27 @@ from nodes.stations.authorization import Authorization
 from nodes.stations.connectors import CHARGING, Connectors
 
 _AT_ONCE_MS = 60_000
-"""A driver's stop, the station's stop and its status are one moment if they are that close."""
+"""A driver's stop, the station's stop and the station's status count as simultaneous within this time."""
 _WITHOUT_CAR = ("Available", "Preparing", "Reserved")
-"""What a station shows that works and waits for a car. ``Preparing`` needs none after a start by app."""
+"""Statuses of a working connector that waits for a car.
+
+After a start by app, a station may show ``Preparing`` without a car.
+"""
 
 
 class Bays:
-    """Turns statuses and stops into the states ``OF_BAY``. Its methods are called in the station's turn."""
+    """Turns statuses and stops into the charge states ``OF_BAY``. Callers hold the station's ``turn`` lock."""
 
     def __init__(
         self, connectors: Connectors, cards: Authorization, clock: Clock, stopping: Mapping[str, str], wait_s: int
     ) -> None:
-        """``stopping``: by point, the session that a card has stopped. ``wait_s``: the longest time that is billed."""
+        """Create the bay tracker of one station.
+
+        ``stopping``: by point, the session that a card has stopped. ``wait_s``: the longest parking time that is
+        billed.
+        """
         self.statuses: dict[str, StatusReport] = {}
-        """By point, the last one on this connection."""
+        """By point, the last status report on this connection."""
         self._connectors = connectors
         self._cards = cards
         self._clock = clock
@@ -39,7 +47,10 @@ class Bays:
         """Points whose connector has reported no status since a driver's stop."""
 
     async def on_status(self, report: StatusReport) -> None:
-        """A connector has reported its status. Of the whole station, only a fault counts."""
+        """Update the bay states from a connector's status.
+
+        From the status of the whole station, only a fault counts.
+        """
         for point in self._connectors.points():
             is_own = report.connector == self._connectors.number_of(point.id)
             if not is_own and (report.connector or report.status in _WITHOUT_CAR):
@@ -60,7 +71,7 @@ class Bays:
                 self._undecided.discard(point.id)
 
     async def on_report(self, report: TransactionReport) -> None:
-        """A report about a transaction has been recorded."""
+        """Update the bay states after a transaction report has been recorded."""
         for point in self._connectors.points():
             before = point.ended_session
             session = _last_at(point)
@@ -101,7 +112,7 @@ class Bays:
                 await self._park(session, stop.at_ms)
 
     async def _park(self, session: Session, shown_ms: int | None) -> None:
-        """Begin the time after a stop. If the station shows the car only later, it counts from then."""
+        """Begin the parking time after a stop. If the station shows the car only later, the time counts from then."""
         stop_ms = _stop_ms(session)
         is_at_once = (shown_ms or self._clock.now_ms() - session.clock_error_ms) <= stop_ms + _AT_ONCE_MS
         await self._tell(session, ChargeState.PARKED, _stop_time(session, stop_ms) if is_at_once else shown_ms)
@@ -122,10 +133,13 @@ def _last_at(point: Point) -> Session | None:
 
 
 def _stop_ms(session: Session) -> int:
-    """Return when a station has ended a transaction under a tariff, by its own clock."""
+    """Return when the station ended a transaction that has a tariff, by the station's clock."""
     return session.curve[-1][0] if session.curve else 0
 
 
 def _stop_time(session: Session, at_ms: int) -> int:
-    """Return when the driver stopped: by app that is some seconds before the station does, which must not break an idle time."""
+    """Return when the driver stopped the charge.
+
+    A stop by app comes some seconds before the station's stop, and that gap must not interrupt an idle time.
+    """
     return max(at_ms - _AT_ONCE_MS, min(at_ms, session.ended_ms or at_ms))

@@ -14,7 +14,7 @@ from nodes.stations.actor import StationActor
 
 
 class StationCalls:
-    """The base class of ``StationGateway``: what its components use of it."""
+    """Sends calls to stations and runs background tasks: the part of ``StationGateway`` that its components use."""
 
     def __init__(self, clock: Clock, epoch: int) -> None:
         self.actors: dict[str, StationActor] = {}
@@ -39,12 +39,12 @@ class StationCalls:
         return f"{self._epoch}-{self._calls}"
 
     def new_number(self) -> int:
-        """Return a number for a request. It fits OCPP's integers, and is unlike the small ones that operators choose."""
+        """Return a request number that fits OCPP's integers and differs from operators' small numbers."""
         self._calls += 1
         return (self._epoch % 1_000 + 1) * 1_000_000 + self._calls % 1_000_000
 
     async def is_running(self, actor: StationActor, connector: int, session: Session) -> bool | None:
-        """Ask a station whether a session's transaction goes on. None: it doesn't say.
+        """Ask a station whether a session's transaction is still running. None: the station doesn't say.
 
         OCPP 1.6 has no such question. There the station is asked to report the connector's state.
         """
@@ -58,7 +58,10 @@ class StationCalls:
         return is_ongoing if isinstance(is_ongoing, bool) else None
 
     async def call(self, station_id: str, call: Call) -> bool:
-        """Send a call to a station. Returns whether it has accepted; if it hasn't, there is a warning."""
+        """Send a call to a station, and return whether the station accepted it.
+
+        A refusal or an error causes a warning.
+        """
         response = await self._response_to(station_id, call)
         if not isinstance(response, dict):
             return False
@@ -67,17 +70,20 @@ class StationCalls:
         return status in ACCEPTING
 
     async def outcome(self, station_id: str, call: Call) -> bool | None:
-        """Send a call to a station. Returns whether it has accepted; None: it may have, but didn't answer."""
+        """Send a call to a station, and return whether the station accepted it.
+
+        None: there was no answer, so the station may have accepted the call.
+        """
         status = await self.status_of(station_id, call)
         return None if status is None else status in ACCEPTING
 
     async def status_of(self, station_id: str, call: Call) -> str | None:
-        """Send a call to a station. Returns the status in its response, or the code of its error; None: it didn't answer."""
+        """Send a call to a station, and return the response's status or the error's code. None: there was no answer."""
         response = await self._response_to(station_id, call)
         return status_in(response) if isinstance(response, dict) else response
 
     async def _response_to(self, station_id: str, call: Call) -> Json | str | None:
-        """Return a station's response to a call, or why there is none; None: it didn't answer."""
+        """Return a station's response to a call, or a text that names the error. None: the station didn't answer."""
         actor = self.actors.get(station_id)
         action, payload = call
         if actor is None or (connection := actor.connection) is None:
@@ -97,7 +103,7 @@ class StationCalls:
         self.later(0, send)
 
     def later(self, delay_s: float, do: Callable[[], Coroutine[Any, Any, None]]) -> None:
-        """Do something after that time, unless the node stops."""
+        """Run ``do`` in a background task after ``delay_s``, unless the node stops first."""
         if self._is_closed:
             return
         self._calls += 1

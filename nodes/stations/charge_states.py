@@ -1,4 +1,7 @@
-"""Tells the sessions of one station whether their vehicles charge and, where they have a tariff, whether that is known."""
+"""Tells the sessions of one station whether their vehicles are charging.
+
+Sessions with a tariff are also told when the state is unknown because the station is offline.
+"""
 
 from collections.abc import Iterator
 
@@ -13,39 +16,48 @@ from nodes.ports import Clock
 from nodes.stations.connectors import Connectors
 
 _STATES = {"Charging": ChargeState.CHARGING, "SuspendedEV": ChargeState.IDLE}
-"""By OCPP's word. All others are a pause."""
+"""Charge states by OCPP status. Every other status is a pause."""
 _BY_LIMIT = "SuspendedEVSE"
 _TRANSACTIONS_MAX = 1_000
-"""More than a station has connectors. The end of some transactions is never reported."""
+"""Maximum size of ``last_reported``, needed because the end of some transactions is never reported.
+
+The limit is more than a station has connectors.
+"""
 _STEP_MS = 2_000
-"""A smaller step of the node's clock waits for the next one."""
+"""Threshold for skipping a forward step of the node's clock. A smaller step is added to the next step."""
 
 
 class ChargeStates:
     """Turns statuses (OCPP 1.6), charging states (2.0.1) and lost connections into ``ReportChargeState``.
 
-    Its methods are called in the station's turn, and raise ``TryLater``.
+    Callers hold the station's ``turn`` lock. The methods may raise ``TryLater``.
     """
 
     def __init__(self, connectors: Connectors, clock: Clock) -> None:
         self.silent_ms: int | None = 0
-        """When the station was last heard before its present connection; 0: not by this process. None: it has spoken since."""
+        """When the station was last heard before its present connection.
+
+        0: this process hasn't heard the station. None: the station has sent a message on the present connection.
+        """
         self.last_reported: dict[str, str] = {}
-        """By transaction, the last ``chargingState`` (2.0.1) since the node started; empty if its reports had none."""
+        """By transaction, the last ``chargingState`` (2.0.1) since the node started; empty if no report had a state."""
         self._connectors = connectors
         self._clock = clock
         self._suspended: dict[int, StatusReport] = {}
-        """By connector, its last status if that is a suspension: it may have overtaken the start of its transaction."""
+        """By connector, the last status if it is a suspension, which may have overtaken the transaction's start."""
         self._origin_ms = clock.now_ms() - round(1000 * clock.monotonic_s())
         """The civil time at process time 0, without the steps forward that no report has shown yet."""
 
     def on_connected(self, heard_ms: int) -> None:
-        """The station has a new connection."""
+        """Note that the station has a new connection, and when it was last heard before."""
         if self.silent_ms is None:
             self.silent_ms = heard_ms
 
     async def on_silence(self, heard_ms: int) -> None:
-        """The station has no connection. What it would report is lost, or may come with a wrong time."""
+        """Tell the sessions that the station is offline.
+
+        State changes meanwhile are lost, or may come with a wrong time.
+        """
         for point, session in self.sessions():
             await self._tell(point, session, ChargeState.OFFLINE, heard_ms, is_silent=True)
         for point, session in self.at_bays():
@@ -53,7 +65,10 @@ class ChargeStates:
             await self._tell(point, session, state, heard_ms, is_silent=True)
 
     async def on_first_message(self, *, is_boot: bool) -> None:
-        """The station speaks on a new connection. If it boots, it may have been without power since it was last heard."""
+        """Tell the sessions that the station is back, at its first message on a new connection.
+
+        If that message is a boot, the station may have been without power since it was last heard.
+        """
         heard_ms = self.silent_ms or 0
         await self.on_silence(heard_ms)
         for point, session in self.sessions():
@@ -65,9 +80,9 @@ class ChargeStates:
         self.silent_ms = None
 
     async def skip_clock_step(self, at_ms: int) -> None:
-        """Keep a step forward of the node's own clock out of the bills, before a report with that time is recorded.
+        """Keep a forward step of the node's clock out of the bills. Called before a report at ``at_ms`` is recorded.
 
-        The step gets into a report whose time is missing or ahead, and is replaced by its arrival.
+        The step affects a report whose time is missing or in the future, because the arrival time replaces that time.
         """
         if not getattr(self._clock, "runs_in_process_time", False):  # a laboratory's clock may be faster
             return
@@ -84,7 +99,10 @@ class ChargeStates:
         self._origin_ms += step_ms
 
     async def on_status(self, report: StatusReport, *, is_16: bool) -> None:
-        """A connector has reported its status. Of the whole station, and in 2.0.1, only a fault says anything of a charge."""
+        """Update the charge states from a connector's status.
+
+        In OCPP 2.0.1, and in the status of the whole station, only a fault says anything about a charge.
+        """
         if report.fault is None and not (is_16 and report.connector):
             return
         self._suspended.pop(report.connector, None)
@@ -97,7 +115,7 @@ class ChargeStates:
                 await self._tell_status(point, session, report)
 
     async def on_report(self, report: TransactionReport, transaction_id: str) -> None:
-        """A report about a transaction has been recorded."""
+        """Update the charge state after a transaction report has been recorded."""
         before = self.last_reported.pop(transaction_id, "")
         if report.phase is not Phase.ENDED:
             self.last_reported[transaction_id] = report.charging_state or before
@@ -115,12 +133,12 @@ class ChargeStates:
                 await self._tell_status(point, session, status)
 
     def is_suspended(self, session: Session) -> bool:
-        """Whether the station's last word about a running session is that the car or the station has paused it."""
+        """Whether the station last reported a running session as paused, by the car or by the station."""
         state = self.last_reported.get(session.transaction_id or "") or self._connectors.status_of(session.point_id)
         return session.ended_ms is None and state in ("SuspendedEV", _BY_LIMIT, "EVConnected")
 
     def sessions(self) -> Iterator[tuple[Point, Session]]:
-        """Yield each point's latest session of this station, if that has a tariff and its time counts."""
+        """Yield each point's latest session at this station, if the session has a tariff and its time still counts."""
         return ((point, session) for point, session in self._running() if session.tariff_id is not None)
 
     def _running(self) -> Iterator[tuple[Point, Session]]:

@@ -1,8 +1,8 @@
 """Follows a station's clock during charges under a tariff, so that only time that has passed is billed.
 
-A report's *lag* is its arrival minus its time. It is the error of the station's clock plus the time in the station's queue, so
-the least lag of a charge bounds that error, and the session keeps it. A backlog after a time offline never goes below it. A
-lag that does has one of two causes:
+A report's *lag* is its arrival time minus its timestamp. The lag is the error of the station's clock plus the time in
+the station's queue. So the least lag of a charge bounds the clock's error, and the session stores that lag. A backlog
+after a time offline never has a smaller lag. A smaller lag has one of two causes:
 
 - The charge began offline, and the station is catching up. Its lags shrink as fast as its times advance, and the meter shows
   that the time has passed. The station's times count.
@@ -27,14 +27,17 @@ from nodes.stations.pending import STANDBY_WH
 from nodes.stations.warnings import StationWarnings
 
 _RIGHT_MS = 60_000
-"""A clock within that is right, and a smaller step is none."""
+"""Tolerance of a station's clock: a smaller error or step is ignored."""
 _JITTER_MS = 2_000
-"""By how much steady lags differ: most stations write whole seconds."""
+"""Tolerated variation of a steady lag. Most stations write whole seconds."""
 _APART_MS = 900
 _DOUBTFUL_MS = 1_200_000
-"""More than stations leave between two samples, so that the backlog of a car that takes nothing raises no doubt."""
+"""A gap without energy in a backlog is doubted only if it is longer than this.
+
+Stations leave less time between two samples, so the backlog of a car that draws nothing raises no doubt.
+"""
 _LONGEST_IDLE_MS = 86_400_000
-"""Up to that, a backlog's time without energy is believed if the station has reported an idle car."""
+"""Longest time without energy in a backlog that is believed if the station has reported an idle car."""
 _STANDBY_W = 100
 
 
@@ -48,12 +51,12 @@ class StationClock:
         self._clock = clock
 
     async def on_start(self, session: Session, report: TransactionReport) -> None:
-        """A report has begun a session. A right clock causes no event, now or later."""
+        """Record the lag of the report that has begun a session. A correct clock causes no event, now or later."""
         if session.tariff_id is not None and (lag_ms := self._clock.now_ms() - _time_of(report)) > _RIGHT_MS:
             await self._note(session, lag_ms)
 
     async def adjusted(self, session: Session, report: TransactionReport) -> TransactionReport:
-        """Return a report that is about to be recorded, after bringing it and its session to the same clock."""
+        """Return a report that is about to be recorded, after aligning its times and the session's times."""
         is_end = report.phase is Phase.ENDED
         if session.tariff_id is None or not session.is_open or not (report.readings or is_end):
             return report
@@ -76,7 +79,10 @@ class StationClock:
             rise_wh = 0
 
         def is_empty(span_ms: int) -> bool:
-            """Whether the energy fits the rest of the gap. If less than none is left, the node's clock was set."""
+            """Whether the meter shows no energy for ``span_ms``, because the energy fits the rest of the gap.
+
+            A span that is longer than the gap means that the node's clock was set.
+            """
             possible_wh = plausible_energy_wh(session.max_power_w, gap_ms - span_ms + _RIGHT_MS, None)
             return span_ms < gap_ms + _JITTER_MS and rise_wh <= possible_wh + energy_limit_wh(_STANDBY_W, span_ms)
 
@@ -93,9 +99,10 @@ class StationClock:
         return report
 
     def _taken_out(self, session: Session, step_ms: int, at_ms: int) -> dict[str, int]:
-        """Return the members of the event that keep a step without energy from being billed.
+        """Return the event fields that keep a clock step without energy from being billed.
 
-        What may be the energy of a backlog keeps its times, and so its prices: there the step is skipped.
+        Energy that may come from a backlog keeps its times, and so its prices. In that case the step is skipped instead
+        of moving the earlier times.
         """
         minutes = step_ms // 60_000
         since_ms, state = session.last_of(OF_VEHICLE)
@@ -123,7 +130,10 @@ def _time_of(report: TransactionReport) -> int:
 
 
 def _moved(report: TransactionReport, by_ms: int) -> TransactionReport:
-    """Return a report with later times. Of its readings the last one stays: the others may be from before the step."""
+    """Return a report with its times moved forward.
+
+    Only the last reading is kept, because the others may be from before the clock's step.
+    """
     readings = tuple((at_ms + by_ms, register_wh) for at_ms, register_wh in report.readings[-1:])
     samples = tuple(each._replace(at_ms=each.at_ms + by_ms) for each in report.samples[-1:])
     return replace(report, at_ms=_time_of(report) + by_ms, readings=readings, samples=samples)

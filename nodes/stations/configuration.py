@@ -22,7 +22,7 @@ from nodes.stations.operator import StationOperator
 
 _KEYS_MAX = 5_000
 _VALUE_CHARS = 2_500
-"""The longest that OCPP allows."""
+"""Maximum length of a value, which is the longest that OCPP allows."""
 _NAME = r"[^][/@#]+"
 _KEY = re.compile(
     rf"({_NAME})(?:\[({_NAME})\])?(?:@(\d{{1,4}})(?::(\d{{1,4}}))?)?/({_NAME})(?:\[({_NAME})\])?(?:#(\w+))?", re.ASCII
@@ -38,7 +38,10 @@ _REFUSALS = {
 
 
 class Configuration:
-    """Asks stations for their configuration. The node keeps no copy, because it can be changed at the station, too."""
+    """Reads and changes the configuration of stations.
+
+    The node keeps no copy, because the configuration can be changed at the station, too.
+    """
 
     def __init__(self, gateway: StationGateway, operator: StationOperator) -> None:
         self._gateway = gateway
@@ -82,7 +85,7 @@ class Configuration:
         return problem(STATION_REFUSED, detail, station_status=status)
 
     async def _read_report(self, actor: StationActor) -> Answer:
-        """OCPP 2.0.1 sends the variables afterwards, in parts."""
+        """Read the configuration of an OCPP 2.0.1 station, which sends its variables in parts after the response."""
         items: list[Json] = []
         request_id = self._gateway.new_number()
         ended = asyncio.Event()
@@ -111,7 +114,10 @@ class Configuration:
         return _listed(items[:_KEYS_MAX], is_complete=ended.is_set() and len(items) <= _KEYS_MAX)
 
     async def _ask(self, station_id: str, action: str, payload: Json) -> Json | Answer:
-        """Return the station's response, or the problem. As an operator's command, so that a new password is noted."""
+        """Send a call, and return the station's response or a problem.
+
+        The call is sent as an operator's command, so that a new password is stored.
+        """
         answer = await self._operator.command(station_id, action, payload)
         if answer.status != 200:
             return answer

@@ -1,4 +1,4 @@
-"""The connectors of one station: their states, their charging points, and commands to these."""
+"""The connectors of one station: their states, their charging points, and commands to those points."""
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import (
@@ -23,7 +23,7 @@ from nodes.stations.registry import StationRegistry
 from nodes.util.backoff import backoff
 
 _FAULT = "station: "
-"""Begins the description of a fault that a station reported, and takes back."""
+"""Prefix of a fault that a station has reported. The station's reports clear only faults with this prefix."""
 _TRIES = 5
 _BUSY = (429, 503, 504)
 _PAUSE_S = (0.2, 3.2)
@@ -34,14 +34,17 @@ CHARGING = ("Charging", "SuspendedEV", "SuspendedEVSE")
 IDLE = ("Available", "Reserved", "Preparing", "Finishing", "Unavailable")
 """States of a connector that has no transaction."""
 _OF_EVSE = ("Occupied", "Reserved", "Available", "Faulted", "Unavailable")
-"""An EVSE has the first of these states that one of its plugs has."""
+"""States of an EVSE by priority: an EVSE has the first of these states that any of its plugs has."""
 _PLUGS_MAX = 16
 _WAITED_MS = 20_000
-"""Stations wait longer than this for a car. An earlier return to ``Available`` is that of the driver before."""
+"""Minimum age of a start by app before a return to ``Available`` ends its session.
+
+Stations wait longer than this for a car, so an earlier return belongs to the previous driver.
+"""
 
 
 class Connectors:
-    """What a node knows of a station's connectors while it runs."""
+    """Tracks the states and faults of one station's connectors, and sends commands to their points."""
 
     def __init__(
         self, station_id: str, registry: StationRegistry, node_actor: NodeActor, clock: Clock, ask: Ask
@@ -55,7 +58,7 @@ class Connectors:
         self._clock = clock
         self._ask = ask
         self._faults: dict[int, str] = {}
-        """What the station says is wrong with them."""
+        """The fault that the station has reported, by connector."""
         self._plugs: dict[int, dict[int, StatusReport]] = {}
         """The last report of each plug, by EVSE."""
 
@@ -72,7 +75,10 @@ class Connectors:
         return [point for point in points if point is not None]
 
     def point(self, connector: int | None) -> Point | None:
-        """Return the point of a connector. None stands for the station's only connector, if it has no others."""
+        """Return the point of a connector.
+
+        ``connector=None`` means the station's only connector, if it has just one.
+        """
         if connector is None:
             known = {each.connector for each in self.record.connectors} | (self.status.keys() - {0})
             if len(known) != 1:
@@ -82,7 +88,7 @@ class Connectors:
         return None if point_id is None else self._node_actor.point(point_id)
 
     def number_of(self, point_id: str) -> int | None:
-        """Return the connector that a point is."""
+        """Return the number of a point's connector."""
         return next((each.connector for each in self.record.connectors if each.point_id == point_id), None)
 
     def status_of(self, point_id: str) -> str | None:
@@ -91,7 +97,7 @@ class Connectors:
         return None if connector is None else self.status.get(connector)
 
     async def report(self, report: StatusReport) -> list[Point]:
-        """Keep a connector's state. Returns the points that it concerns."""
+        """Record a connector's state, and return the points that the state affects."""
         if 0 < report.plug <= _PLUGS_MAX:
             plugs = self._plugs.setdefault(report.connector, {})
             plugs[report.plug] = report
@@ -113,13 +119,16 @@ class Connectors:
         return concerned
 
     def on_boot(self) -> None:
-        """Forget that the whole station was unavailable or faulty: some report only their connectors after a restart."""
+        """Forget that the whole station was unavailable or faulty.
+
+        Some stations report only their connectors after a restart.
+        """
         if self.status.get(0) in ("Unavailable", "Faulted"):
             self.status[0] = "Available"
             self._faults.pop(0, None)
 
     async def _drop_unused(self, point: Point) -> None:
-        """End a session that was started by app, and for which the station waits no longer."""
+        """End a session that was started by app, once the station has stopped waiting for the car."""
         session = point.session
         if (
             session is not None
@@ -129,8 +138,9 @@ class Connectors:
             await self._ask(Request(point.id, DropSession(session.id)))
 
     async def _apply_fault(self, point: Point, connector: int) -> None:
-        """Take a point out of order while its connector is faulty. A transaction that still runs is ended by the station, not
-        by its fault.
+        """Put a point out of order while its connector is faulty, and clear the fault afterwards.
+
+        The fault waits while a transaction runs, because only the station ends a transaction.
         """
         fault = self._faults.get(connector) or self._faults.get(0)
         is_charging = point.session is not None and point.session.station_id == self.id
@@ -140,7 +150,7 @@ class Connectors:
             await self.clear_fault(point)
 
     async def clear_fault(self, point: Point) -> None:
-        """Take back a fault that a station has reported."""
+        """Clear a point's fault, if a station has reported that fault."""
         if point.fault is not None and point.fault.startswith(_FAULT):
             await self.command(point.id, ClearFault())
 
@@ -151,7 +161,7 @@ class Connectors:
             await self._apply_fault(point, connector)
 
     async def release_points(self) -> None:
-        """End its active sessions at their last reading, and take back its faults. Raises ``TryLater``.
+        """End the station's active sessions at their last reading, and clear its faults. Raises ``TryLater``.
 
         The sessions get no ``stop_reason``, so a station that is added again can still complete their bills.
         """
@@ -170,7 +180,10 @@ class Connectors:
         point_id: str,
         command: BeginTransaction | ReportTransaction | ReportChargeState | NoteClock | ReportFault | ClearFault,
     ) -> Answer:
-        """Send a command to a point. A busy node is asked again; then the station has to repeat its message."""
+        """Send a command to a point, retrying while the node is busy.
+
+        Raises ``TryLater`` if the command still fails, so that the station repeats its message.
+        """
         request = Request(point_id, command, _key_of(command))
         answer = await self._ask(request)
         for attempt in range(_TRIES):

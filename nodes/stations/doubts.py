@@ -8,25 +8,28 @@ from nodes.domain.stations.readings import Reading
 from nodes.stations.pending import STANDBY_WH
 
 _LOWEST_V = 100
-"""No grid and no car's battery has less."""
+"""Voltage for estimating the least power from a current. No grid and no car battery has a lower voltage."""
 _TOLERANCE_WH = 500
 _TOLERANCE_SHARE = 0.1
-"""How much less than the power shows a register may count: both together. Many stations only estimate their power."""
+"""By how much a register may count less than the power readings add up to: this share plus ``_TOLERANCE_WH``.
+
+Many stations only estimate their power.
+"""
 
 
 @dataclass(slots=True)
 class PowerTotal:
-    """The least energy that the power readings of a session add up to."""
+    """A lower bound on a session's energy, integrated from its power readings."""
 
     point_id: str
     _last_ms: int
-    """At first the session's start."""
+    """Time of the last reading that was counted; initially the session's start."""
     energy_wh: float = 0.0
     _last_w: int = 0
     _last_gap_ms: int = 0
 
     def add(self, readings: Iterable[Reading]) -> None:
-        """Count further readings. Repeated ones are left out."""
+        """Add further readings to the total. Repeated readings are skipped."""
         for reading in readings:
             gap_ms = reading.at_ms - self._last_ms
             power_w = _least_power_w(reading)

@@ -28,17 +28,21 @@ from nodes.util.upgrade_required import upgrade_required
 PATH = "/ocpp/"
 _STATION_ID = re.compile(STATION_ID_PATTERN)
 _WRONG_PASSWORDS = RateLimit(per_s=0.2, burst=10)
-"""Of one address: checking a password takes 15 ms."""
+"""Rate limit on wrong passwords per address. Checking a password takes 15 ms."""
 _OF_ONE_STATION = RateLimit(per_s=1 / 60, burst=5)
-"""Wrong passwords of one station at an address. Less, so that it doesn't lock out the others behind the same router."""
+"""Rate limit on wrong passwords per station and address.
+
+It is lower than the limit per address, so that one station doesn't lock out the others behind the same router.
+"""
 _CHECKS_MAX = 4
-"""Passwords that are checked at the same time. Fewer than the bursts above, so that many stations behind one address can
-connect at once.
+"""Maximum number of concurrent password checks.
+
+It is below the bursts above, so that many stations behind one address can connect at once.
 """
 _WARNINGS = RateLimit(per_s=0.1, burst=20)
-"""Refusals in the log: stations try again every few seconds."""
+"""Rate limit on logging refused connections, because stations retry every few seconds."""
 _UNSENT_MAX = 100
-"""Messages to a station that doesn't read; then the connection is closed."""
+"""Maximum number of unsent messages to a station that doesn't read. Beyond that, the connection is closed."""
 _REFUSED = 1008
 """WebSocket close code: policy violation."""
 _TOO_LARGE = 1009
@@ -46,7 +50,7 @@ _UNTRUSTED_PAUSE_S = 0.005
 _UNTRUSTED_BYTES_PER_S = 128 * 1024
 """A station that isn't trusted is read slowly: with a pause after each message, and at this rate."""
 _MAKE_WAY_S = 10.0
-"""How long a handshake waits until the station's connection before has been read to its end."""
+"""How long a handshake waits for the station's previous connection to be read to its end."""
 
 _log = logging.getLogger(__name__)
 
@@ -61,7 +65,7 @@ class StationEndpoint:
         self._refused = refused
         self._clock = clock
         self._reading: dict[str, asyncio.Future[None]] = {}
-        """By station: done when its last connection has been read to its end."""
+        """By station, a future that is done when the station's last connection has been read to its end."""
         self._rates = RateLimiter(clock, names_max=10_000)
         self._checks = asyncio.Semaphore(_CHECKS_MAX)
 
@@ -108,7 +112,7 @@ class StationEndpoint:
         await self._serve(name, version, scope, receive, send)
 
     async def _admit(self, station_id: str, scope: Scope) -> tuple[int, str]:
-        """Return 200, or the status and reason of a refusal."""
+        """Authenticate a connecting station. Returns 200, or the HTTP status and reason of a refusal."""
         headers = dict(scope["headers"])
         if _is_browser(headers):  # a page of any site could make its visitors' browsers play a station
             return 403, "browsers can't connect as stations"
@@ -129,7 +133,7 @@ class StationEndpoint:
         return await self._check_password(station, password, _address(scope))
 
     async def _check_password(self, station: Station, password: bytes, address: str) -> tuple[int, str]:
-        """Return 200, or the status and reason of a refusal."""
+        """Check a station's password under the rate limits. Returns 200, or the HTTP status and reason of a refusal."""
         of_station = f"{address} {station.id}"
         async with self._checks:
             try:
@@ -193,7 +197,7 @@ class StationEndpoint:
 
 
 class _WebSocketLink:
-    """Sends messages in order. ``Link`` is synchronous, ASGI isn't."""
+    """A ``Link`` that queues messages and sends them in order, because ``Link`` is synchronous and ASGI isn't."""
 
     def __init__(self, send: Send) -> None:
         self._send = send
@@ -232,8 +236,10 @@ class _WebSocketLink:
 
 
 def _station_id(raw_path: bytes) -> str:
-    """Return the station that a path names, or an empty text. It is the last segment (1.6 J, 3.1.1): stations append their id
-    to what was entered, which may end with a slash or the id, and some put a segment of their own before it.
+    """Return the station id in a path, or an empty string.
+
+    The id is the last segment (1.6 J, 3.1.1). Stations append their id to the configured URL, which may end with a
+    slash or the id, and some stations put a segment of their own before the id.
     """
     _, _, rest = raw_path.partition(PATH.encode())
     name = _decoded(unquote_to_bytes(rest.rstrip(b"/").rpartition(b"/")[2])).strip(" ")
@@ -248,8 +254,10 @@ def _decoded(data: bytes) -> str:
 
 
 def _is_browser(headers: dict[bytes, bytes]) -> bool:
-    """Whether a web page opens the connection. ``Origin`` alone doesn't show it: the WebSocket libraries of many stations send
-    one, too. Pages can neither change nor leave out the browser's other headers.
+    """Whether a web page is opening the connection.
+
+    ``Origin`` alone doesn't show that, because the WebSocket libraries of many stations send the header, too. Pages can
+    neither change nor omit the browser's other headers.
     """
     looks_like_one = headers.get(b"user-agent", b"").startswith(b"Mozilla/") or b"accept-language" in headers
     return b"origin" in headers and looks_like_one
@@ -260,7 +268,10 @@ def _address(scope: Scope) -> str:
 
 
 def _certificate_name(scope: Scope) -> str | None:
-    """Return the common name of the client's certificate: empty unless it has exactly one. None: there is no certificate."""
+    """Return the common name of the client's certificate, or None if there is no certificate.
+
+    The name is empty unless the certificate has exactly one common name.
+    """
     certificate = scope.get("extensions", {}).get(CLIENT_CERTIFICATE)
     if certificate is None:
         return None

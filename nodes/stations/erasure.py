@@ -1,4 +1,4 @@
-"""Takes an erased driver out of what a node keeps of its stations and cards in memory."""
+"""Removes an erased driver from the station and card data that a node keeps in memory."""
 
 from dataclasses import replace
 
@@ -9,7 +9,10 @@ from nodes.stations.gateway import StationGateway
 
 
 def erase_at_stations(gateway: StationGateway, person: Person) -> None:
-    """Forget the person's cards, and what stations have reported with them. Stations' rows are written anew."""
+    """Forget the person's cards, and what stations have reported with those cards.
+
+    Changed stations are stored again.
+    """
 
     def pending(each: PendingTransaction) -> PendingTransaction:
         driver_id = person.driver(each.refused_driver, is_early=each.began_ms < person.until_ms)

@@ -1,4 +1,4 @@
-"""How charging stations plug into a node."""
+"""The feature that adds charging stations to a node."""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
@@ -60,7 +60,7 @@ class StationsFeature(StationGateway, Feature):
         self.start()
 
     def on_halt(self) -> None:
-        """Note that the node has run until now, for the stations' uptime."""
+        """Record that the node has run until now, for computing the stations' uptime."""
         self.history.save()
 
     def on_hang_up(self) -> None:

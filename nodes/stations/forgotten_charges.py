@@ -1,8 +1,8 @@
 """Ends sessions whose station has forgotten the transaction, or never reports its end.
 
-Such a session ends at its last reading, which frees the point, and stays open: a late report still completes its bill. So a
-wrong conclusion costs no energy. It is drawn slowly all the same, because states overtake a backlog, and some stations
-report ``Available`` for a moment while they charge.
+Such a session ends at its last reading, which frees the point, and stays open: a late report still completes its bill.
+So a wrong conclusion loses no energy. The node still waits before it concludes, because states overtake a backlog, and
+some stations report ``Available`` for a moment while they charge.
 
 The signs are a connector that becomes ``Available``, ``Reserved``, ``Preparing``, ``Finishing`` or ``Unavailable``, a boot
 after which it isn't reported as charging, and in 2.0.1 a new connection. The node then asks: for the state in OCPP 1.6, by
@@ -23,11 +23,14 @@ from nodes.stations.calls import StationCalls
 from nodes.stations.connectors import CHARGING, IDLE
 
 _CHECK_INTERVAL_S = 10
-"""How often a doubted session is looked at. The end of a transaction mostly follows its connector's state at once."""
+"""Interval between checks of a doubted session. A transaction's end usually follows the connector's state at once."""
 _SILENT_S = 30
-"""How long a doubted session lasts without a reading."""
+"""Time without a reading after which a doubted session is ended."""
 _CONTRADICTED_S = 900
-"""After a reading that contradicts the state, it lasts for three of its intervals between readings, but at most that long."""
+"""Longest wait for a further reading, after a reading has contradicted the connector's state.
+
+Below this limit, the wait is three of the session's intervals between readings.
+"""
 
 
 @dataclass(slots=True)
@@ -37,22 +40,22 @@ class _Doubt:
     session: Session
     since_ms: int
     status: str | None
-    """The connector's state that is the sign. None: the station has booted or reconnected."""
+    """The connector state that raised the doubt. None: the station has booted or reconnected."""
     is_asked: bool = False
     silent_s: int = 0
     """For how long the station has been connected without reporting a reading."""
     interval_s: float = 0
-    """Between the last two readings, if the station has taken the last one since the sign."""
+    """Time between the last two readings, if the station took the last reading after the doubt arose."""
 
 
 class ForgottenCharges:
-    """The active sessions of a node that their stations seem not to know."""
+    """Watches active sessions that their stations seem to have forgotten, and ends those sessions."""
 
     def __init__(self, calls: StationCalls, clock: Clock) -> None:
         self._calls = calls
         self._clock = clock
         self._doubts: dict[str, _Doubt] = {}
-        """By point."""
+        """The current doubts, by point."""
 
     def is_doubted(self, point: Point) -> bool:
         """Whether the transaction of a point's session seems to be over."""
@@ -60,7 +63,7 @@ class ForgottenCharges:
         return doubt is not None and doubt.session is point.session
 
     def on_status(self, actor: StationActor, connector: int, point: Point) -> None:
-        """A connector has reported its state."""
+        """Raise or drop the doubt about a point's session, according to the state that the connector has reported."""
         status = actor.status.get(connector)
         if status in CHARGING:
             self._doubts.pop(point.id, None)
@@ -68,17 +71,23 @@ class ForgottenCharges:
             self._doubt(actor, connector, point, status)
 
     def on_boot(self, actor: StationActor, connector: int, point: Point) -> None:
-        """The station has booted. Some resume their transactions, and some boot with every connection."""
+        """Doubt a point's session after a boot.
+
+        A boot is no proof: some stations resume their transactions, and some boot with every connection.
+        """
         if not self.is_doubted(point):
             self._doubt(actor, connector, point, None)
 
     def on_ready(self, actor: StationActor, connector: int, point: Point) -> None:
-        """The station has reconnected. In OCPP 2.0.1 it reports only changed states, so a lost report is not repeated."""
+        """Doubt the session of an occupied connector after a reconnect.
+
+        In OCPP 2.0.1 a station reports only changed states, so a lost report is not repeated.
+        """
         if actor.status.get(connector) == "Occupied":
             self.on_boot(actor, connector, point)
 
     def on_started(self, actor: StationActor, connector: int, point: Point) -> None:
-        """A transaction has begun. If it is from the backlog, the connector's state is newer."""
+        """Doubt a new session that comes from the backlog while the connector's newer state is ``Available``."""
         if point.session is None or actor.status.get(connector) != "Available":
             return
         has_no_time = point.session.started_ms == actor.reported_ms  # its clock is wrong, so the arrival counts
@@ -115,7 +124,10 @@ class ForgottenCharges:
                     await self._ask(actor, connector, point, doubt)
 
     async def _ask(self, actor: StationActor, connector: int, point: Point, doubt: _Doubt) -> None:
-        """Ask the station. If one of OCPP 2.0.1 doesn't tell, a plugged-in car is taken to charge."""
+        """Ask the station whether the transaction still runs.
+
+        If an OCPP 2.0.1 station doesn't say, a plugged-in car is assumed to be charging.
+        """
         doubt.is_asked = True
         is_running = await self._calls.is_running(actor, connector, doubt.session)
         if is_running is None:
@@ -125,7 +137,10 @@ class ForgottenCharges:
 
 
 def _reading(session: Session) -> tuple[int | None, ...]:
-    """Return what changes with a reading. Under a tariff, a session also changes while its meter stands still."""
+    """Return the session's values that change with a reading.
+
+    Under a tariff, other values also change while the meter stands still.
+    """
     return session.metered_ms or session.started_ms, session.meter_stop_wh, session.reading_wh
 
 
@@ -135,7 +150,7 @@ def _is_forgotten(doubt: _Doubt) -> bool:
 
 
 def _interval_s(doubt: _Doubt, before_ms: int) -> float:
-    """Return the time from the reading before to the last one; 0 if that was only overtaken by the sign."""
+    """Return the time between the last two readings; 0 if the sign of the doubt merely overtook the last reading."""
     read_ms = doubt.session.metered_ms or 0
     return (read_ms - before_ms) / 1000 if read_ms > doubt.since_ms + _CHECK_INTERVAL_S * 1000 else 0
 

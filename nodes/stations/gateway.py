@@ -50,7 +50,7 @@ from nodes.stations.withdrawals import CardWithdrawals
 __all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "StationGateway"]
 
 QUIET_MS = 10_000
-"""A station that connects again needn't boot. One that says nothing for that time is ready to take calls."""
+"""Time after which a silent station counts as ready to take calls. A station that reconnects needn't boot."""
 _REPORT_S = 5.0
 """How long a station may take to send a state that it was asked for."""
 
@@ -58,8 +58,8 @@ _REPORT_S = 5.0
 class StationGateway(StationCalls):
     """Connects stations with the points of a node.
 
-    What stations report becomes commands to points (``StationActor``), and so does what they leave unsaid
-    (``ForgottenCharges``, ``StationStates``). What happens to points becomes calls to stations (``Instructions``).
+    Stations' reports become commands to points (``StationActor``), and so do conclusions from missing reports
+    (``ForgottenCharges``, ``StationStates``). Events of points become calls to stations (``Instructions``).
     """
 
     def __init__(
@@ -75,8 +75,10 @@ class StationGateway(StationCalls):
         *,
         is_blocked: Callable[[str], bool],
     ) -> None:
-        """``ask`` sends commands to points. ``check_history`` raises a ``RequestError`` if the node's data is outdated.
-        ``random_bytes`` returns that many bytes that nobody can guess. Nothing is sent while a ``lease`` isn't valid.
+        """Create the gateway and its components.
+
+        ``ask`` sends commands to points. ``check_history`` raises a ``RequestError`` if the node's data is outdated.
+        ``random_bytes`` returns the given number of unpredictable bytes. Nothing is sent while a ``lease`` isn't valid.
         ``is_blocked`` tells whether an operator has blocked a driver.
         """
         super().__init__(clock, node_actor.epoch)
@@ -108,7 +110,7 @@ class StationGateway(StationCalls):
         node_actor.start_repeated.add(self.instructions.on_start_repeated)
 
     def share_power(self, power: PowerControl) -> None:
-        """Report to the node's sites what happens to their stations."""
+        """Connect the sites' power control, which from now on is told about the stations' events."""
         self._power = power
         self.profiles.slot_of.register(power.slot)
 
@@ -167,7 +169,10 @@ class StationGateway(StationCalls):
             self._power.repeat(point_id)
 
     def start(self) -> None:
-        """Give stations the time to connect, and drivers who had started by app the time to plug in."""
+        """Start the components.
+
+        Stations get time to connect, and drivers who had started by app get time to plug in.
+        """
         self._states.start()
         self.history.start()
         self.withdrawals.start()
@@ -187,14 +192,17 @@ class StationGateway(StationCalls):
         super().close()
 
     async def _report_silence(self, actor: StationActor) -> None:
-        """Stop the idle fees of a station that has no connection. If its points are busy, its next message does that."""
+        """Stop the idle fees of a disconnected station.
+
+        If the points are busy, the station's next message stops the fees.
+        """
         async with actor.turn:
             if actor.connection is None and not actor.is_deleted:
                 with suppress(TryLater):
                     await actor.states.on_silence(actor.heard_ms)
 
     def connect(self, station_id: str, version: Version, link: Link, certificate_name: str | None = None) -> Connection:
-        """Begin a connection. An older one of the same station is closed. Raises ``NodeBusy``.
+        """Begin a connection, and close an older connection of the same station. Raises ``NodeBusy``.
 
         A station that has presented a certificate needs it from then on: OCPP allows no way back to a lower security profile.
         """
@@ -225,7 +233,7 @@ class StationGateway(StationCalls):
         self._sampling.forget(station_id)
 
     def _after_quiet(self, actor: StationActor, connection: Connection) -> None:
-        """A station has had the time to boot and to report by itself."""
+        """Mark an accepted station as ready, once it has had time to boot and to report by itself."""
         if connection.ended.done() or actor.record.registration is not Registration.ACCEPTED:
             return
         actor.be_ready(connection)
@@ -233,7 +241,10 @@ class StationGateway(StationCalls):
             self.later(0, partial(self._ask_statuses, actor, connection, actor.record))
 
     async def _ask_statuses(self, actor: StationActor, connection: Connection, station: Station) -> None:
-        """Ask for the states that the node lost in its restart: a station that connects again reports only what changes."""
+        """Ask for the connector states that the node lost in its restart.
+
+        A reconnecting station reports only changes.
+        """
         while 0 < (wait_ms := actor.status_ms + QUIET_MS - self._clock.now_ms()) <= QUIET_MS:
             await self._clock.sleep_s(wait_ms / 1000)  # it is reporting them, one by one
         connectors = [each.connector for each in station.connectors]
@@ -251,7 +262,7 @@ class StationGateway(StationCalls):
             self._states.on_reported(actor.id)
 
     def disconnected(self, station_id: str, connection: Connection) -> None:
-        """A connection has ended."""
+        """Handle the end of a station's connection."""
         connection.end()
         actor = self.actors.get(station_id)
         if actor is None:  # it was deleted
@@ -270,7 +281,10 @@ class StationGateway(StationCalls):
             self.registry.note(replace(actor.record, last_seen_ms=self._clock.now_ms()))
 
     async def delete(self, actor: StationActor) -> None:
-        """Free a station's points and forget it. The caller holds its ``turn``. Raises ``NodeBusy``."""
+        """Free a station's points and forget the station.
+
+        The caller holds the actor's ``turn``. Raises ``NodeBusy``.
+        """
         _hang_up(actor)  # so that nothing starts by app
         try:
             await actor.connectors.release_points()
@@ -285,7 +299,7 @@ class StationGateway(StationCalls):
         await self.registry.delete(actor.id)
 
     def on_cards_changed(self, driver_id: str) -> None:
-        """Tell stations again of a driver's reservations: they keep a connector for one card."""
+        """Send a driver's reservations to the stations again, because a station reserves a connector for one card."""
         self.instructions.on_cards_changed(driver_id)
 
     def is_offline(self, point_id: str) -> bool:
@@ -294,7 +308,7 @@ class StationGateway(StationCalls):
         return point_id in self.registry.closed if place is None else self.actor(place[0]).connection is None
 
     def _why_not_ready(self, point: Point) -> str | None:
-        """Return why a start by app would not reach a car at a station that is connected, if it wouldn't."""
+        """Return why a start by app would not reach a car at a connected station, or None if it would."""
         if self._forgotten.is_doubted(point):
             return "the station hasn't reported the end of the last charge; try again in half a minute"
         if point.station_state is StationState.UNAVAILABLE and point.out_of_service is None:
@@ -311,7 +325,7 @@ class StationGateway(StationCalls):
         return (station_id for station_id, actor in self.actors.items() if actor.connection is not None)
 
     def actor(self, station_id: str) -> StationActor:
-        """Return what the node knows of a station while it runs."""
+        """Return a station's actor, creating the actor on first use."""
         if station_id not in self.actors:
             self.actors[station_id] = StationActor(
                 station_id,
@@ -327,7 +341,7 @@ class StationGateway(StationCalls):
         return self.actors[station_id]
 
     def on_ready(self, station: Station) -> None:
-        """A station has connected and been accepted, or its operator has changed it: tell it what it has to know."""
+        """Bring a station up to date after it has connected and been accepted, or after its operator has changed it."""
         if (actor := self.actors.get(station.id)) is not None:
             self._sampling.on_ready(actor)
         for each in station.connectors:
@@ -348,7 +362,7 @@ class StationGateway(StationCalls):
                 self._forgotten.on_boot(*place)
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
-        """Tell stations what has happened to their points."""
+        """Pass the points' committed events to the components that instruct and watch the stations."""
         connectors = self.registry.connectors
         if not connectors:
             return
@@ -371,8 +385,10 @@ class StationGateway(StationCalls):
                 self.instructions.update(point_id)
 
     def is_charging(self, point_id: str, id_tag: str) -> bool:
-        """Whether a card is charging at a point. Where the station is away, or shows the connector as available, the transaction
-        may have ended long ago, and its end is reported later.
+        """Whether a card is charging at a point.
+
+        False if the station is offline or shows the connector as available: the transaction may have ended long ago,
+        with its end still to be reported.
         """
         point = self._node_actor.point(point_id)
         station_id, connector = self.registry.connectors[point_id]
@@ -413,7 +429,10 @@ def _reading_of(report: TransactionReport, payload: Json, *, is_ac: bool) -> Rea
 
 
 class _LeasedLink:
-    """A ``Link`` that is closed instead of sending without the lease, so that the station finds the process that serves."""
+    """A ``Link`` that closes instead of sending while the lease is invalid.
+
+    The station then reconnects and finds the process that is serving.
+    """
 
     def __init__(self, link: Link, lease: Lease) -> None:
         self._link = link

@@ -1,8 +1,9 @@
-"""Keeps the history of a node's stations: bounds it, writes it and reads it.
+"""Bounds, writes and reads the history of a node's stations.
 
-Nothing waits for these writes, and a start reads none of them. A new event is written as soon as the journal has room, its
-repetitions within a minute.
-Stations that no operator has stored have a short history in memory, so that strangers can't fill the database.
+Nothing waits for these writes, and the node reads none of them at its start. A new event is written as soon as the
+journal has room, and its repetitions within a minute.
+
+
 """
 
 from collections import OrderedDict
@@ -23,15 +24,15 @@ SKIPPED = "skipped"
 """Code of the entry that counts the events of a flood."""
 PERIODS_MS = {"day": 86_400_000, "week": 7 * 86_400_000, "month": 30 * 86_400_000}
 _NEW_EVENTS = RateLimit(per_s=0.1, burst=30)
-"""Of one kind and station."""
+"""Rate limit on new events, per kind and station."""
 _REPEATS_MS = 600_000
-"""The same event within that time is counted, and gets no entry of its own."""
+"""An event that repeats within this time increments a count instead of getting its own entry."""
 _SPAN_MS = 3_600_000
 _SAVE_S = 60.0
-"""After a crash, at most that much of the node's last run counts as its downtime."""
+"""Interval for recording that the node runs. After a crash, at most this much of the last run counts as downtime."""
 _UNSTORED_MAX = 20
 _WAITING_MAX = 50_000
-"""Records that wait for a slow disk. Beyond that, the oldest are dropped."""
+"""Maximum number of records that wait for a slow disk. Beyond that, the oldest are dropped."""
 _CODE_CHARS = 50
 _DETAIL_CHARS = 300
 
@@ -43,11 +44,11 @@ class _OfStation:
     last: dict[EventKind, StationEvent] = field(default_factory=dict)
     span: OnlineSpan | None = None
     unstored: dict[int, StationEvent] = field(default_factory=dict)
-    """By id, oldest first."""
+    """Events of a station that no operator has stored, by id, oldest first."""
 
 
 class StationHistory:
-    """The events and connected times of all stations."""
+    """The history of all stations: their events, and the periods in which they were connected."""
 
     def __init__(self, registry: StationRegistry, journal: Journal, store: Store, clock: Clock) -> None:
         self.started_ms = clock.now_ms()
@@ -65,7 +66,7 @@ class StationHistory:
         self._timer: Timer | None = None
         self._is_closed = False
         self.save_s = _SAVE_S
-        """Between two notes that the node runs. One that cannot crash needs few."""
+        """Interval between two records that the node is running. A node that cannot crash can use a long interval."""
 
     def add(
         self,
@@ -116,7 +117,7 @@ class StationHistory:
             self._write(event)
 
     def on_connected(self, station_id: str) -> None:
-        """A station's time online begins, or goes on."""
+        """Begin or resume a station's online span."""
         if (known := self._of(station_id)) is None:
             return
         span = known.span
@@ -131,12 +132,12 @@ class StationHistory:
         self._keep_span(known, span)
 
     def on_disconnected(self, station_id: str) -> None:
-        """A station's time online ends."""
+        """End a station's online span."""
         if (known := self._of(station_id)) is not None and known.span is not None:
             self._keep_span(known, replace(known.span, to_ms=self._clock.now_ms()))
 
     def on_stored(self, station_id: str) -> None:
-        """An operator has stored a station: write what it has done before."""
+        """Write the earlier history of a station that an operator has just stored."""
         if (known := self._of(station_id)) is None:
             return
         for event in known.unstored.values():
@@ -147,7 +148,7 @@ class StationHistory:
         self.start()
 
     def forget(self, station_id: str) -> None:
-        """A station is gone. The store deletes its history with it."""
+        """Drop a removed station's history from memory. The store deletes the stored history with the station."""
         if self._stations.pop(station_id, None) is not None and station_id in self._registry.stations:
             self._repeated = {key: each for key, each in self._repeated.items() if each.station_id != station_id}
             for key, each in list(self._waiting.items()):
@@ -165,13 +166,13 @@ class StationHistory:
             known.unstored = {key: change(each) for key, each in known.unstored.items()}
 
     def start(self) -> None:
-        """Note every minute that the node runs, while it has stations."""
+        """Start recording every ``save_s`` that the node is running, for as long as the node has stations."""
         if self._timer is None and self._registry.stations and not self._is_closed:
             self.save()
             self._timer = self._clock.call_later_s(self.save_s, self._on_timer)
 
     def save(self) -> None:
-        """Write the repetitions, and that the node has run until now."""
+        """Write the counts of repeated events, and record that the node has run until now."""
         repeated = self._repeated
         self._repeated = {}
         if self._is_closed or not self._registry.stations:
@@ -181,7 +182,7 @@ class StationHistory:
         self._write(self._run())
 
     def close(self) -> None:
-        """Write what waits, and nothing from now on."""
+        """Write the waiting records, and stop writing."""
         while self._waiting:
             self._journal.register(self._waiting.popitem(last=False)[1])
         self._is_closed = True
@@ -191,7 +192,10 @@ class StationHistory:
     async def read(
         self, station_id: str | None, kinds: tuple[EventKind, ...] = (), limit: int = 50, before: int | None = None
     ) -> list[StationEvent]:
-        """Return the events of a station or of all, newest first. ``before``: only those with a lower id."""
+        """Return the events of one station or of all stations, newest first.
+
+        ``before``: only events with a lower id.
+        """
         await self._flushed()
         stored = await self._store.read_long(
             queries.list_station_events, EventQuery(station_id=station_id, kinds=kinds, before=before, limit=limit)
@@ -204,7 +208,7 @@ class StationHistory:
         return [events[key] for key in sorted(events, reverse=True)[:limit]]
 
     async def uptimes(self, station_id: str) -> dict[str, Uptime]:
-        """Return how the last day, week and month of a station divide."""
+        """Return a station's uptime for the last day, week and month."""
         await self._flushed()
         spans, runs = await self._store.read_long(queries.find_online_times, station_id)
         if (known := self._stations.get(station_id)) is not None and (span := known.span) is not None:
@@ -236,7 +240,10 @@ class StationHistory:
             self._write(self._run())
 
     def _write(self, record: _Record) -> None:
-        """Add a record to the journal when that has room. Stations don't slow down with the disk, as requests do."""
+        """Add a record to the journal, or queue the record until the journal has room.
+
+        Unlike requests, stations aren't slowed down by a slow disk.
+        """
         if not self._waiting:
             if self._journal.has_room:
                 self._journal.register(record)
@@ -247,7 +254,10 @@ class StationHistory:
             self._waiting.popitem(last=False)
 
     def _write_waiting(self) -> None:
-        """Fill the open segment. One record is added even to a full one, so that requests can't keep all out."""
+        """Move waiting records into the journal's open segment.
+
+        One record is added even to a full segment, so that requests can't starve the history.
+        """
         while self._waiting:
             self._journal.register(self._waiting.popitem(last=False)[1])
             if self._waiting and not self._journal.has_room:

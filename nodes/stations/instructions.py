@@ -1,4 +1,4 @@
-"""What stations have to do when something happens to their points: start, stop, keep a connector, switch it off."""
+"""Instructs stations when their points change: start, stop, reserve a connector, or switch a connector off."""
 
 import math
 from collections.abc import Callable
@@ -25,9 +25,9 @@ RESERVE_AHEAD_MS = 900_000
 PLUG_IN_S = 180.0
 """How long a driver who starts by app has to plug in. Stations wait one or two minutes (``ConnectionTimeOut``)."""
 _DRIVER_WAITS_S = 180.0
-"""After that, a start isn't sent again: its driver may have left, and would pay for the next car."""
+"""A start that is older than this isn't sent again: its driver may have left, and would pay for the next car."""
 _REPEAT_S = 2.0
-"""A driver's repeated starts reach the station at most that often."""
+"""Minimum interval at which a driver's repeated starts are sent to the station."""
 
 
 @dataclass(slots=True)
@@ -35,23 +35,23 @@ class _Told:
     """What a station has been told about a point."""
 
     is_inoperative: bool | None = False
-    """None: unknown, because it refused, or its answer was lost."""
+    """Whether the connector was switched off. None: unknown, because the station refused or its answer was lost."""
     session_id: str | None = None
-    """The session that it was to begin."""
+    """The session that the station was told to begin."""
     reservation: tuple[str, int, int] | None = None
-    """The reservation that it keeps, its number there, and until when it keeps it."""
+    """The reservation that the station holds: its id, its number at the station, and its expiry time."""
     has_old_card: bool = False
-    """Whether the card of that reservation may have been changed or deleted."""
+    """Whether the card of ``reservation`` may have been changed or deleted."""
     may_have_forgotten: bool = False
-    """Whether it has connected again since it was told of that reservation."""
+    """Whether the station has reconnected since it was told of ``reservation``."""
     refused: str | None = None
-    """The reservation that it can't keep, until its connector has another state."""
+    """The id of a reservation that the station refused. It is sent again when the connector reports a state."""
     timer: Timer | None = None
-    """Fires when it has to know the next reservation."""
+    """Fires when the next reservation has to be sent to the station."""
 
 
 class Instructions:
-    """Compares what each station was told about a point with the point, and tells it the rest, one call after the other."""
+    """Compares each point with what its station has been told, and sends the differences, one call at a time."""
 
     def __init__(
         self,
@@ -75,18 +75,18 @@ class Instructions:
         self._app_tags = app_tags
         self._told: dict[str, _Told] = {}
         self._is_outdated: dict[str, bool] = {}
-        """By point that is being updated: whether it has changed again meanwhile."""
+        """For each point that is being updated, whether the point has changed again meanwhile."""
         self._maybe_started: dict[str, str] = {}
         """By point, the last session whose start the station may have received."""
         self._repeated: dict[str, tuple[str, float]] = {}
-        """By point, the last session that its driver has started again, and the process time of that."""
+        """By point, the last session that its driver has started again, and the process time of the repeated start."""
 
     def on_recovered(self, point_id: str, session_id: str) -> None:
-        """An earlier process of the node may have sent the start of a session."""
+        """Note that an earlier process of the node may have sent the start of a session."""
         self._maybe_started[point_id] = session_id
 
     def on_ready(self, point_id: str, *, may_be_inoperative: bool) -> None:
-        """Tell a station again what it has to know: it may have lost it, or missed changes while it was away."""
+        """Send a point's instructions again, because the station may have lost them or missed changes while offline."""
         told = self._told.get(point_id) or _Told()
         self.forget(point_id)
         is_inoperative = None if may_be_inoperative else False
@@ -95,7 +95,10 @@ class Instructions:
         self.update(point_id)
 
     def on_start_repeated(self, point: Point) -> None:
-        """A driver has started the point's session again. If the station hasn't begun it, it may have stopped waiting."""
+        """Send a start again that the driver has repeated, if the station hasn't begun the session.
+
+        The station may have stopped waiting for the car.
+        """
         session = point.session
         told = self._told.get(point.id)
         if session is None or session.station_id is not None or told is None:
@@ -106,12 +109,15 @@ class Instructions:
             self.update(point.id)
 
     def _since_repeated_s(self, session: Session) -> float:
-        """Return how long ago a session's driver has started it again; infinity if never."""
+        """Return how long ago a session's driver repeated the start; infinity if the driver never did."""
         session_id, at_s = self._repeated.get(session.point_id, (None, 0.0))
         return self._clock.monotonic_s() - at_s if session_id == session.id else math.inf
 
     def on_status(self, point_id: str) -> None:
-        """A connector has a new state, so it may be able to keep a reservation now, or be charging after all."""
+        """Retry a refused reservation or a pending stop after a connector has reported a state.
+
+        The connector may be able to hold the reservation now, or may be charging after all.
+        """
         if (told := self._told.get(point_id)) is not None and told.refused is not None:
             told.refused = None
             self.update(point_id)
@@ -119,7 +125,7 @@ class Instructions:
             self.update(point_id)
 
     def on_cards_changed(self, driver_id: str) -> None:
-        """Tell stations again of a driver's reservations: they keep a connector for one card."""
+        """Send a driver's reservations to the stations again, because a station reserves a connector for one card."""
         for held in self._node_actor.reservations_of(driver_id):
             told = self._told.get(held.point_id)
             # Without a reservation, its ReserveNow may be under way with the old card.
@@ -175,9 +181,10 @@ class Instructions:
             self._registry.note(replace(station, inoperative=tuple(sorted(connectors))))
 
     async def _tell_session(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
-        """Let the station begin a session that was started through the API.
+        """Send the remote start for a session that was started through the API.
 
-        If the connection breaks, the start is sent again on the next one. The station may reject that because it has the first.
+        If the connection breaks, the start is sent again on the next connection. The station may reject the second
+        start because it has received the first.
         """
         session = point.session
         if session is None or session.station_id is not None or told.session_id == session.id:
@@ -222,7 +229,7 @@ class Instructions:
         await self._drop(point, session)
 
     async def _excuse(self, point: Point, session: Session) -> None:
-        """Note that it may be the station's fault if a session has no car, so that it is no no-show."""
+        """Note that the station may be at fault if a session gets no car, so that the driver isn't a no-show."""
         if point.session is session and session.is_awaited:
             await self._ask(Request(point.id, ReportChargeState(session.id, ChargeState.CLEARED)))
 
@@ -232,7 +239,10 @@ class Instructions:
             await self._ask(Request(point.id, DropSession(session.id)))
 
     async def _take_back_reservation(self, actor: StationActor, point: Point, told: _Told) -> None:
-        """Free a connector that is kept for a reservation which is cancelled or moved, or before which another driver charges."""
+        """Cancel a reservation at the station if it was cancelled or moved, or if another driver charges before it.
+
+        A reservation whose card may have changed is cancelled, too.
+        """
         wanted = self._soon(point, told)
         kept = told.reservation
         has_old_card = told.has_old_card
@@ -245,7 +255,7 @@ class Instructions:
                 await self._calls.call(actor.id, actor.dialect.cancel_reservation(kept[1]))
 
     async def _tell_reservation(self, actor: StationActor, connector: int, point: Point, told: _Told) -> None:
-        """Let the station keep the connector for a reservation that begins soon."""
+        """Have the station reserve the connector for a reservation that begins soon."""
         await self._take_back_reservation(actor, point, told)
         wanted = self._soon(point, told)
         if told.may_have_forgotten:
@@ -268,7 +278,7 @@ class Instructions:
             actor.warnings.warn(f"{not_kept}: ReserveNow {why}. Other drivers' cards are refused, but they can plug in")
 
     def _soon(self, point: Point, told: _Told) -> Reservation | None:
-        """Return the reservation that the station has to know now. If one comes later, it is looked for again then."""
+        """Return the reservation that the station has to know now. For a later reservation, a timer is set."""
         if told.timer is not None:
             told.timer.cancel()
         first = point.first()

@@ -58,28 +58,31 @@ from nodes.stations.pending import STANDBY_WH
 from nodes.store.queries import list_bookings
 
 _CLOCK_MS = 60_000
-"""How far two times of one station may contradict their order."""
+"""Tolerance within which two timestamps of one station may be out of order."""
 _Readings = tuple[tuple[int, int], ...]
 _RECENT = 20
-"""Sessions of a point that a late stop is compared with."""
+"""Number of a point's recent sessions that a late stop is compared with."""
 
 
 @statically_frozen
 class Match:
-    """A report, or a part of it, and what it belongs to. With neither ``session`` nor ``cause``: a charge that is new."""
+    """A report, or a part of a report, and the charge that it belongs to.
+
+    A match with neither ``session`` nor ``cause`` is a new charge.
+    """
 
     name: str
     """The id under which the node knows the transaction."""
     report: TransactionReport
     session: Session | None = None
     cause: UnassignedCause | None = None
-    """Why it belongs to no charge."""
+    """The reason why the report belongs to no charge."""
     former: Session | None = None
     """The charge that had the same id before, or whose end the report follows."""
 
 
 class Matcher:
-    """Matches the reports of one station."""
+    """Matches the reports of one station to charges."""
 
     def __init__(self, connectors: Connectors, cards: Authorization, node_actor: NodeActor, store: Store) -> None:
         self._id = connectors.id
@@ -90,10 +93,13 @@ class Matcher:
         self._sample_ids: dict[str, tuple[str, str]] = {}
         """By point: the session that was sampled last, and the id that the sample had."""
         self._knows_ids = False
-        """Whether the station has used an id that it was given."""
+        """Whether the station has used a transaction id that the node gave it."""
 
     async def match(self, report: TransactionReport) -> list[Match]:
-        """Return what a report belongs to. It has a second part if it goes on beyond the end of the charge that it names."""
+        """Return the matches of a report.
+
+        There is a second match if the report goes on beyond the end of the charge that it names.
+        """
         if report.transaction_id is None and report.phase is Phase.STARTED:
             return [await self._of_start(report)]
         if report.transaction_id is None:
@@ -112,9 +118,10 @@ class Matcher:
         return await self._up_to_end(named, report)
 
     async def with_connector(self, report: TransactionReport) -> TransactionReport:
-        """Give a sample that only names a closed charge the connector of that: it may be of the next car there.
+        """Return a report, adding the charge's connector to a sample that names only a closed charge.
 
-        Its charging state is the closed charge's, and is dropped.
+        Such a sample may be from the next car at that connector. The sample's charging state belongs to the closed
+        charge, and is dropped.
         """
         if report.phase is not Phase.UPDATED or report.connector is not None or report.transaction_id is None:
             return report
@@ -125,8 +132,10 @@ class Matcher:
         return replace(report, connector=connector, charging_state=None, is_suspended_by_car=False)
 
     def id_at_station(self, session: Session) -> str | None:
-        """Return the id that the station itself uses for a session's transaction, unless it may also mean another running
-        charge: some stations have one id for all. Otherwise the id that it was given.
+        """Return the id that the station itself uses for a session's transaction.
+
+        Returns the id that the node gave if the station's id is unknown, or may also mean another running charge: some
+        stations use one id for all charges.
         """
         name = self.sample_id(session)
 
@@ -144,7 +153,7 @@ class Matcher:
         return name if session_id == session.id else None
 
     async def last_if_open(self, point: Point) -> Session | None:
-        """Return the station's last charge at a point, if it hasn't reported the end of that."""
+        """Return the station's last charge at a point, if the station hasn't reported that charge's end."""
         known = [
             each for each in (point.session, *point.open_sessions.values()) if each and each.station_id == self._id
         ]
@@ -152,7 +161,10 @@ class Matcher:
         return last if last and last.is_open else None
 
     def _used_ids(self) -> dict[str, str | None]:
-        """Return, by session, the id that the station uses for it. Some that know ids forget those of refused charges."""
+        """Return the transaction id that the station uses, by session.
+
+        Some stations that use the node's ids forget the ids of refused charges.
+        """
         used: dict[str, str | None] = {}
         for point in self._connectors.points() if self._knows_ids else ():
             for session in filter(None, (point.session, *point.open_sessions.values())):
@@ -160,10 +172,10 @@ class Matcher:
         return used | dict(self._sample_ids.values())
 
     async def _of_start(self, start: TransactionReport) -> Match:
-        """Give a start of OCPP 1.6 its id, a positive 32-bit integer.
+        """Match a start of OCPP 1.6, and give it a transaction id, a positive 32-bit integer.
 
-        It follows from what the station says, so that one that repeats it, because the answer was lost, gets the same id. If
-        another charge of the station has that id, the next one of the sequence is tried.
+        The id is derived from the start's content, so a start that is repeated after a lost answer gets the same id. If
+        another charge of the station has that id, the next id of the sequence is tried.
         """
         if (name := begun_again(self._connectors, start)) is not None:
             return Match(name, start, await self._session_named(name))
@@ -176,7 +188,10 @@ class Matcher:
             attempt += 1
 
     def _uses_id_again(self, named: Session, event: TransactionReport) -> bool:
-        """Whether an event of OCPP 2.0.1 is of a later transaction with the same id: some stations count anew at each boot."""
+        """Whether an event of OCPP 2.0.1 belongs to a later transaction with the same id.
+
+        Some stations restart their ids at each boot.
+        """
         last_ms = max(named.started_ms, named.metered_ms or 0, 0 if named.is_open else named.ended_ms or 0)
         pending = next((each for each in self._connectors.record.pending if each.id == named.transaction_id), None)
         if pending is not None and not named.is_open and pending.began_ms > named.started_ms:
@@ -195,7 +210,10 @@ class Matcher:
         return named.energy_wh > 0 and (not named.is_open or (start_wh == 0 and bool(event.readings)))
 
     def _names_other_connector(self, named: Session, report: TransactionReport) -> bool:
-        """Whether a report of OCPP 1.6 has the id of one connector's charge, and is of another's: some stations keep one id."""
+        """Whether a report of OCPP 1.6 has the id of one connector's charge, but belongs to another connector's charge.
+
+        Some stations remember only one id.
+        """
         if not named.is_open or not report.readings:
             return False
         at_ms, register_wh = report.readings[-1]
@@ -235,8 +253,10 @@ class Matcher:
         return [found]
 
     def _refused_before(self, session: Session, stop: TransactionReport, closed: list[Session]) -> Session | None:
-        """Return the refused charge before a running one, if a stop without an id may be its second: the station knows the ids
-        of accepted charges, and the connector still charges. Registers don't show that where both charges begin at the same.
+        """Return the refused charge before a running charge, if a stop without an id may end the refused one again.
+
+        That is possible if the station knows the ids of accepted charges, and the connector is still charging.
+        Registers can't tell the charges apart if both begin at the same value.
         """
         is_charging = session.reason is None and self._connectors.status_of(session.point_id) in IN_USE
         if not (self._knows_ids and is_charging and stop.transaction_id in NO_IDS):
@@ -247,7 +267,7 @@ class Matcher:
         return last if last is not None and last.reason == NOT_RESERVED and may_be_refused else None
 
     def _pending_ended_by(self, stop: TransactionReport, session: Session | None) -> str | None:
-        """Return the transaction without a session that a stop ends, unless that session fits better."""
+        """Return the id of the pending transaction that a stop ends, unless ``session`` fits the stop better."""
         for each in reversed(self._connectors.record.pending):
             has_card = stop.id_tag is None or canonical_tag(stop.id_tag) == canonical_tag(each.id_tag or stop.id_tag)
             if not has_card or each.ended_ms is not None or not each.readings or stop.stop_wh is None:
@@ -258,7 +278,7 @@ class Matcher:
         return None
 
     def _of_samples(self, report: TransactionReport, point: Point | None, former: Session | None = None) -> Match:
-        """Match samples that name no running charge with the one of their connector."""
+        """Match samples that name no running charge to the charge that runs at their connector."""
         session = None if point is None else self._running(point)
         if session is not None and session is not former:
             if report.transaction_id is not None:
@@ -277,7 +297,10 @@ class Matcher:
         return Match(report.transaction_id or "", report, cause=cause, former=former or _last_at(point))
 
     async def _up_to_end(self, session: Session, report: TransactionReport) -> list[Match]:
-        """Give a charge what a report says of it. What the meter counted after its end is another's, or nobody's."""
+        """Match a report to a charge, up to the charge's end.
+
+        What the meter counted afterwards belongs to another charge, or to none.
+        """
         name = session.transaction_id or ""
         point = self._node_actor.point(session.point_id)
         if point is None or session is point.session or report.phase is Phase.STARTED:
@@ -308,8 +331,10 @@ class Matcher:
         return [Match(name, own, session), self._of_samples(replace(rest, signed=()), point, session)]
 
     def _ended_under_old_id(self, closed: Session, whole: TransactionReport, later: _Readings) -> Session | None:
-        """Return the running charge that a stop with the id of a closed one ends. That takes its card, or its connector's state:
-        otherwise it may be a second stop of the closed one. ``later``: its readings that the closed bill doesn't have.
+        """Return the running charge that is ended by a stop with the id of a closed charge.
+
+        The stop's card or the connector's state must support the match, because otherwise the stop may be a second stop
+        of the closed charge. ``later``: the stop's readings that the closed bill doesn't have.
         """
         stop = replace(whole, readings=later)
         session, _ = ended_by(self._connectors, stop) if stop.seq_no is None else (None, None)
@@ -325,7 +350,7 @@ class Matcher:
         return session if closed_at is None or self._running(closed_at) is None else None
 
     def _is_second_stop(self, stop: TransactionReport, closed: Session, running: Session) -> bool:
-        """Whether a stop is of the closed charge beyond doubt: the running one has another id, or another start."""
+        """Whether a stop certainly belongs to the closed charge, because the running charge has another id or start."""
         if stop.seq_no is not None or self.sample_id(running) not in (None, stop.transaction_id):
             return True
         first_ms, first_wh = stop.readings[0]
@@ -333,7 +358,10 @@ class Matcher:
         return has_old_start and (first_wh != running.meter_start_wh or first_ms < running.started_ms)
 
     def _running(self, point: Point) -> Session | None:
-        """Return the charge that goes on at a point, as far as the node knows. It may be over for the point."""
+        """Return the charge that the station is running at a point, as far as the node knows.
+
+        The point may have ended the session already.
+        """
         if point.session is not None and point.session.station_id == self._id:
             return point.session
         known = (point.ended_session, *point.open_sessions.values())
@@ -363,13 +391,14 @@ class Matcher:
 
 
 def start_key(report: TransactionReport) -> str | None:
-    """Return ``Session.start_key``; None if the report is no start of OCPP 1.6."""
+    """Return the ``Session.start_key`` of a report, or None if the report is not a start of OCPP 1.6."""
     return hashlib.sha256(report.wording.encode()).hexdigest()[:16] if report.wording else None
 
 
 def follows(session: Session, began_ms: int, start_wh: int | None) -> bool:
-    """Whether a charge of the same connector began after a session. Its time may not show it, because a clock stands still
-    or was set back; a total register does.
+    """Whether a charge of the same connector began after a session.
+
+    The times may not show the order, because a clock stands still or was set back. A cumulative register does show it.
     """
     before_wh = session.meter_start_wh
     if before_wh and start_wh is not None and start_wh > before_wh:
@@ -384,7 +413,7 @@ def _new_transaction_id(station_id: str, report: TransactionReport, attempt: int
 
 
 def _is_start_of(session: Session, start: TransactionReport) -> bool:
-    """Whether a start is the one that began a session. Of older sessions, only card and register are known."""
+    """Whether ``start`` is the report that began a session. For older sessions, only card and register are known."""
     if session.start_key is not None:
         return session.start_key == start_key(start)
     register_wh = start.readings[0][1] if start.readings else 0
@@ -394,8 +423,10 @@ def _is_start_of(session: Session, start: TransactionReport) -> bool:
 
 
 def _has_lost_its_start(report: TransactionReport, point: Point | None) -> bool:
-    """Whether a report is of a charge whose start the node doesn't have: its id may be one that the node gave, and its readings
-    come after the point's last bill.
+    """Whether a report belongs to a charge whose start the node doesn't have.
+
+    That is the case if the report's id may be one that the node gave, and its readings come after the point's last
+    bill.
     """
     name = report.transaction_id or ""
     if name in NO_IDS or not 0 < int(name) < 2**31 or point is None or not report.readings:
@@ -443,7 +474,7 @@ def _before_end(closed: Session, report: TransactionReport) -> tuple[Transaction
 
 
 def _next_after(session: Session, known: Iterable[Session | None]) -> Session | None:
-    """Return the first charge that began at the point after that one, both at the station and in the order of reports."""
+    """Return the point's first charge after ``session``, both at the station and in the order of reports."""
     later = [
         each
         for each in known
@@ -457,7 +488,7 @@ def _next_after(session: Session, known: Iterable[Session | None]) -> Session | 
 
 
 def _order(session: Session) -> int:
-    """Return the number of the point's event that made a session."""
+    """Return the sequence number of the point's event that created a session."""
     return int(session.id.rpartition("-")[2])
 
 

@@ -1,7 +1,7 @@
 """The last OCPP messages of a station, in both directions.
 
-They are in memory only: writing each would double the node's writes, and put secrets into backups. They are kept as they were
-sent, and their secrets are hidden when they are read, so that a message costs no more than an append.
+The messages are kept in memory only: writing each would double the node's writes, and put secrets into backups.
+Messages are kept as they were sent, and secrets are hidden on reading, so that a message costs no more than an append.
 """
 
 from collections.abc import Iterator
@@ -15,12 +15,12 @@ from nodes.ocpp.secrets import HIDDEN, has_secret, shown_fragment, shown_json, s
 
 MESSAGES_MAX = 100
 MESSAGE_BYTES_MAX = 4_096
-"""Longer messages are cut."""
+"""Maximum stored size of a message. Longer messages are truncated."""
 STATION_BYTES_MAX = 64 * 1024
 NODE_BYTES_MAX = 24 * 1024 * 1024
-"""Shared equally by a node's stations: each of 5,000 has room for about a dozen messages."""
+"""Memory for all message logs, shared equally by the stations. Each of 5,000 has room for about a dozen messages."""
 _ENTRY_BYTES = 180
-"""What Python needs for an entry besides its text."""
+"""Python's memory overhead per entry, besides the text."""
 _TYPES = {2: "call", 3: "result", 4: "error"}
 
 
@@ -39,11 +39,11 @@ class MessageLog:
 
     def __init__(self) -> None:
         self._entries: list[tuple[int, bool, int, str | bytes]] = []
-        """Time, whether the node has sent it, whole size, and text. Oldest first."""
+        """For each message, oldest first: the time, whether the node sent it, its full size, and its text."""
         self._bytes = 0
 
     def add(self, at_ms: int, data: str | bytes, is_sent: bool, stations: int) -> None:
-        """Keep a message. ``stations``: how many share the node's memory."""
+        """Add a message to the log. ``stations``: the number of stations that share the node's memory."""
         entries = self._entries
         kept = data[:MESSAGE_BYTES_MAX]
         entries.append((at_ms, is_sent, len(data), kept))

@@ -1,9 +1,10 @@
-"""Finds the charge of a start or stop of OCPP 1.6 whose transaction id says nothing: it is missing, made up or mangled.
+"""Finds the charge for a start or stop of OCPP 1.6 whose transaction id is missing, made up or mangled.
 
-Stations send -1 or 0 if they never heard the id. Such a stop is compared with all open charges of the station, refused ones
-included, and the first difference in ``_Evidence`` decides. It ends no charge if two fit equally well (``_best``), if it repeats
-a closed charge's stop or may do so (``_repeated``, ``_may_be_repeated``), or if too little speaks for it (``_suffices``): it is
-older than the charge, or at a station with several connectors only its card fits, or it says ``DeAuthorized`` of an accepted one.
+Stations send -1 or 0 if they never received the id. Such a stop is compared with all open charges of the station,
+refused charges included, and the first difference in ``_Evidence`` decides. The stop ends no charge if two charges fit
+equally well (``_best``), if it repeats a closed charge's stop or may do so (``_repeated``, ``_may_be_repeated``), or if
+the evidence is too weak (``_suffices``). The evidence is too weak if the stop is older than the charge, if only the
+card fits at a station with several connectors, or if the stop says ``DeAuthorized`` of an accepted charge.
 """
 
 from collections.abc import Mapping, Sequence
@@ -19,28 +20,28 @@ from nodes.stations.connectors import IN_USE, Connectors
 from nodes.stations.pending import STANDBY_WH
 
 NO_IDS = ("-1", "0")
-"""What stations send that never heard the id of their transaction."""
+"""Transaction ids that stations send if they never received the real id."""
 _CHARGE_WH = 100_000
-"""Meters that count each charge from 0 seldom show more."""
+"""Register value that meters which count each charge from 0 seldom exceed."""
 _CLOCK_MS = 60_000
-"""How far two times of one station may contradict their order."""
+"""Tolerance within which two timestamps of one station may be out of order."""
 _REFUSED = "DeAuthorized"
 
 
 class _Evidence(NamedTuple):
-    """What speaks for a stop being that of a charge, the strongest first."""
+    """The evidence that a stop belongs to a charge, with the strongest field first."""
 
     has_its_start: bool
     """The stop's own samples begin with the charge's start."""
     register_fits: bool
     card: int
-    """1: the same; -1: another; 0: the stop has none."""
+    """1: the stop has the charge's card; -1: the stop has another card; 0: the stop has no card."""
     is_latest: bool
-    """No other charge began at its connector between its start and the stop."""
+    """No other charge began at the connector between this charge's start and the stop."""
     is_timely: bool
     """The node had not found the charge to be over before the stop's time."""
     id: int
-    """1: the station uses the stop's id for the charge; -1: another; 0: unknown."""
+    """1: the station uses the stop's id for the charge; -1: the station uses another id; 0: unknown."""
     register_is_equal: bool
     refusal_agrees: bool
     """A refused charge ends as ``DeAuthorized`` or without energy; others don't."""
@@ -49,8 +50,10 @@ class _Evidence(NamedTuple):
 
 
 def begun_again(connectors: Connectors, start: TransactionReport) -> str | None:
-    """Return the id of the running transaction that a start repeats with another time. A new one can't begin at the same
-    register after energy has flowed, unless the meter counts each from 0.
+    """Return the id of the running transaction that a start repeats with another time.
+
+    A new transaction can't begin at the same register after energy has flowed, unless the meter counts each transaction
+    from 0.
     """
     point = connectors.point(start.connector)
     session = None if point is None else point.session
@@ -66,9 +69,10 @@ def ended_by(
     closed: Sequence[Session] = (),
     sample_ids: Mapping[str, str | None] | None = None,
 ) -> tuple[Session, Point] | tuple[None, None]:
-    """Return the session that a stop ends, or has ended before, if there is no doubt which it is.
+    """Return the session that a stop ends or has already ended, and its point, if the match is beyond doubt.
 
-    ``closed``: recent sessions that are no longer in memory. ``sample_ids``: by session, the id that the station uses for it.
+    ``closed``: recent sessions that are no longer in memory. ``sample_ids``: by session, the transaction id that the
+    station uses.
     """
     points = {point.id: point for point in connectors.points()}
     in_memory = (each for point in points.values() for each in (point.session, *point.open_sessions.values()))
@@ -89,8 +93,10 @@ def ended_by(
 
 
 def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Sequence[Session]) -> Session | None:
-    """Return the closed session that a stop is of, by its start or its register. Low registers may be equal by chance, and the next charge of the
-    connector begins at the same register: then the time has to be equal, too.
+    """Return the closed session whose stop is being repeated, judging by the start or the register.
+
+    Low registers may be equal by chance, and the connector's next charge begins at the same register. In these cases
+    the time has to be equal, too.
     """
     register_wh = _register_of(stop)
     begun = _begun_as(stop, [*running, *closed])
@@ -138,8 +144,10 @@ def _evidence(
 
 
 def _begun_as(stop: TransactionReport, sessions: Sequence[Session]) -> list[Session]:
-    """Return the charges whose start may be a stop's first sample. One that took nothing has the same register as the next,
-    so the nearest time decides, unless the station's clock is too wrong for that.
+    """Return the charges whose start may be a stop's first sample.
+
+    A charge without energy has the same start register as the next charge. So the nearest time decides, unless the
+    station's clock is too wrong for that.
     """
 
     def distance_ms(session: Session) -> int:
@@ -151,8 +159,10 @@ def _begun_as(stop: TransactionReport, sessions: Sequence[Session]) -> list[Sess
 
 
 def _has_start_of(stop: TransactionReport, session: Session) -> bool:
-    """Whether a stop's own samples begin with a charge's start. Many charges begin at 0: then the time has to be equal, too,
-    or they include its last sample.
+    """Whether a stop's own samples begin with a charge's start.
+
+    Many charges begin at register 0. In that case the time has to be equal too, or the samples must include the
+    charge's last sample.
     """
     if len(stop.readings) < 2:
         return False
@@ -162,15 +172,16 @@ def _has_start_of(stop: TransactionReport, session: Session) -> bool:
 
 
 def _is_due(connectors: Connectors, session: Session) -> bool:
-    """Whether a charge's end is expected: its connector is no longer in use, or the node has ended it."""
+    """Whether a charge's end is expected: the connector is no longer in use, or the node has ended the charge."""
     if session.reason not in (None, NOT_RESERVED):
         return True
     return connectors.status_of(session.point_id) not in (None, *IN_USE)
 
 
 def _may_be_repeated(stop: TransactionReport, session: Session, evidence: _Evidence, closed: Sequence[Session]) -> bool:
-    """Whether a stop in a charge's first minute may as well repeat that of a closed one. Closing the charge in error would lose
-    its energy; leaving it open loses none.
+    """Whether a stop in a charge's first minute may equally be the repeated stop of a closed charge.
+
+    Closing the new charge in error would lose its energy; leaving the charge open loses none.
     """
     has_just_begun = session.reason is None and stop.at_ms < session.started_ms + _CLOCK_MS
     is_known = any(each.meter_stop_wh == (_register_of(stop) or 0) and _card(stop, each) >= 0 for each in closed)
@@ -180,7 +191,7 @@ def _may_be_repeated(stop: TransactionReport, session: Session, evidence: _Evide
 def _suffices(
     connectors: Connectors, stop: TransactionReport, session: Session, evidence: _Evidence, closed: Sequence[Session]
 ) -> bool:
-    """Whether a stop may be that of a charge, if no other fits better."""
+    """Whether the evidence suffices to match a stop to a charge, provided that no other charge fits better."""
     register_wh = _register_of(stop) or 0
     start_wh = session.meter_start_wh or 0
     is_unread = register_wh in (0, start_wh)
@@ -205,7 +216,10 @@ def _suffices(
 
 
 def _best(stop: TransactionReport, fitting: Sequence[tuple[Session, _Evidence]]) -> Session | None:
-    """Return the charge with the strongest evidence. Among equals that have samples, that whose last one is nearest by far."""
+    """Return the charge with the strongest evidence.
+
+    In a tie between charges that all have energy, the charge whose last sample is by far the nearest wins.
+    """
     strongest = max((evidence for _, evidence in fitting), default=None)
     best = [session for session, evidence in fitting if evidence == strongest]
     if len(best) < 2:

@@ -1,4 +1,4 @@
-"""What an operator does with stations and cards: list, accept, delete, send commands. The API's routes call it."""
+"""An operator's operations on stations and cards: list, accept, delete, send commands. The API's routes call them."""
 
 from collections.abc import AsyncIterator, Mapping, Sequence
 from dataclasses import replace
@@ -37,9 +37,15 @@ from nodes.util.long_work import paced
 from nodes.util.names import folded
 
 BOOT_AGAIN_S = 3.0 * PENDING_S
-"""Stations ask again by themselves after ``PENDING_S``; some don't, and are triggered."""
+"""Wait before a boot is triggered at a station whose registration has changed.
+
+Stations should boot again by themselves after ``PENDING_S``, but some don't.
+"""
 REPORTED_MS = 10_000
-"""A station sends what it has stored without pauses. After that time without a report, it has no more."""
+"""Time without a report after which a station has no more stored reports.
+
+Stations send their backlog without pauses.
+"""
 _REFUSED_CARDS = 10
 _HEARTBEAT = "TriggerMessage", {"requestedMessage": "Heartbeat"}
 _BOOT = "TriggerMessage", {"requestedMessage": "BootNotification"}
@@ -59,7 +65,7 @@ class StationOperator:
         return list(map(self._json, self._sorted_stations()))
 
     async def each_station(self) -> AsyncIterator[Json]:
-        """As ``stations``, in steps."""
+        """Yield the same items as ``stations``, letting other tasks run in between."""
         async for station in paced(self._sorted_stations()):
             yield self._json(station)
 
@@ -67,7 +73,7 @@ class StationOperator:
         return [station for _, station in sorted({**self._registry.unknown, **self._registry.stations}.items())]
 
     def station_version(self, station_id: str) -> int:
-        """Return the version of what an operator has decided about a station; 0: nothing yet."""
+        """Return the version of a station's registration and connectors; 0 if the station isn't stored."""
         station = self._registry.stations.get(station_id)
         return 0 if station is None else version_of((station.registration, station.connectors))
 
@@ -99,7 +105,10 @@ class StationOperator:
         lenient: bool | None = None,
         meter_keys: Sequence[str] | None = None,
     ) -> Answer:
-        """Change a station, or add one. An empty ``certificate_name``: it needs no certificate any more."""
+        """Change or add a station.
+
+        An empty ``certificate_name`` means that the station no longer needs a certificate.
+        """
         if (flaw := self._flaw(station_id, connectors or {}, certificate_name)) is not None:
             return flaw
         given = {"lenient": lenient, "meter_keys": None if meter_keys is None else tuple(dict.fromkeys(meter_keys))}
@@ -147,7 +156,7 @@ class StationOperator:
         return self.station(station_id)
 
     async def delete(self, station_id: str, *, is_forced: bool = False) -> Answer:
-        """Delete a station, and return it as it was. ``is_forced``: even if it may have energy to report."""
+        """Delete a station, and return its last state. ``is_forced``: delete even if it may have energy to report."""
         if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
         actor = self._gateway.actor(station_id)
@@ -219,8 +228,9 @@ class StationOperator:
     def cards(
         self, after: str, limit: int, search: str = "", driver_id: str | None = None, id_tags: Sequence[str] = ()
     ) -> Json:
-        """Return a page of cards, except those that the node has made for apps. ``search``: part of the identifier or of the
-        driver's name.
+        """Return a page of cards, without the cards that the node has made for apps.
+
+        ``search``: part of the identifier or of the driver's name.
         """
         cards = self._registry.cards
         part_of_tag = canonical_tag(search)
@@ -246,7 +256,10 @@ class StationOperator:
         return json
 
     async def put_card(self, card: Card, *, if_new: bool = False) -> Answer:
-        """Add or change a card. ``if_new``: change none; the same card again is a repeated request."""
+        """Add or change a card.
+
+        With ``if_new``, no existing card is changed, and an identical card counts as a repeated request.
+        """
         if card.status is CardStatus.CONCURRENT_TX:
             return _invalid("status", "expected ACCEPTED, BLOCKED, EXPIRED or INVALID")
         known = self._registry.cards.get(card.id_tag)
@@ -286,7 +299,7 @@ class StationOperator:
         return None
 
     def _unreported(self, actor: StationActor) -> str | None:
-        """Return why a station may have energy that it hasn't reported, if it may."""
+        """Return why a station may have unreported energy, or None if there is no such reason."""
         for point in self._node_actor.points():
             for session in (point.session, *point.open_sessions.values()):
                 if session is not None and session.station_id == actor.id:
@@ -305,12 +318,12 @@ class StationOperator:
         return None
 
     async def _allow_password(self, station_id: str, new_hash: str, status: str | None) -> None:
-        """Let a station use a new password, which it has answered with that status."""
+        """Store a new password that was sent to a station. ``status`` is the station's answer, if there was one."""
         if (station := self._registry.find(station_id)) is not None:
             await self._registry.save(replace(station, **_new_password(station, new_hash, status)))
 
     def _restart_for_password(self, actor: StationActor) -> None:
-        """Restart a station that uses its new password only afterwards, unless that may end or lose a charge."""
+        """Restart a station that needs a restart to use its new password, unless that may end or lose a charge."""
         is_in_use = actor.may_be_charging or self._point_in_use(actor) is not None
         if is_in_use or is_delivering(actor, self._clock.now_ms()):
             actor.warnings.warn(NEEDS_RESTART)
@@ -318,13 +331,13 @@ class StationOperator:
             self._gateway.send_later(actor.id, actor.dialect.restart())
 
     async def _boot_again(self, station_id: str) -> None:
-        """Let a station learn its new registration, if it hasn't asked for it by itself."""
+        """Trigger a boot so that a station learns its new registration, unless the station knows it already."""
         actor = self._gateway.actors.get(station_id)
         if actor is not None and actor.knows is not actor.record.registration:
             await self._gateway.call(station_id, _BOOT)
 
     def _flaw(self, station_id: str, connectors: Mapping[str, str], certificate_name: str | None) -> Answer | None:
-        """Return the problem of a connector's point or of the certificate's name, if there is one."""
+        """Validate the connectors' points and the certificate name. Returns the problem, or None if both are valid."""
         if certificate_name is None and station_id in self._registry.unknown:
             certificate_name = self._registry.unknown[station_id].certificate_name
         holder = self._registry.certificate_holder(certificate_name) if certificate_name else None
@@ -381,8 +394,10 @@ class StationOperator:
 
 
 def _new_password(station: Station, new_hash: str, status: str | None) -> dict[str, Any]:
-    """Return the changes for a password that was sent to a station. The old one stays valid until the station uses the new
-    one. A first password is demanded at once, unless the station may not use it yet.
+    """Return the changes to a station's record after a password was sent to the station.
+
+    The old password stays valid until the station uses the new one. A first password is required at once, unless the
+    station may not be using it yet.
     """
     if station.password_hash is None and status == "Accepted":
         return {"password_hash": new_hash, "next_password_hash": None}

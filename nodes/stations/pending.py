@@ -6,17 +6,17 @@ from nodes.domain.stations.station import PendingTransaction
 from nodes.ocpp.messages import CardUse, Phase, TransactionReport
 
 STANDBY_WH = 20
-"""What a meter may count while a car only waits."""
+"""Energy that a meter may count while a car is only waiting."""
 _PENDING_MAX = 100
-"""Of one station. One with a hundred connectors may have as many."""
+"""Maximum number of pending transactions per station. A station with a hundred connectors may have that many."""
 _READINGS_MAX = 8
-"""Readings that are stored: the first and the last ones give the energy."""
+"""Maximum number of stored readings per transaction. The first and the last readings give the energy."""
 _SIGNED_MAX = 3
-"""Signed values that are stored: the first ones and the last."""
+"""Maximum number of stored signed values per transaction. The first values and the last value are kept."""
 
 
 def joined(before: PendingTransaction | None, transaction_id: str, report: TransactionReport) -> PendingTransaction:
-    """Return what is known of a transaction with one more report."""
+    """Return a pending transaction with one more report merged into it."""
     if before is None and report.phase is Phase.UPDATED and report.id_tag is None and not report.signed:
         readings = tuple(sorted(set(report.readings)))  # the usual sample, without the copies below
         return PendingTransaction(
@@ -43,7 +43,7 @@ def joined(before: PendingTransaction | None, transaction_id: str, report: Trans
 
 
 def authorizes(report: TransactionReport) -> bool:
-    """Whether a report's card is to charge in a transaction that has begun before."""
+    """Whether a report presents a card that is to charge in a transaction that has already begun."""
     return report.phase is Phase.UPDATED and report.card_use in (CardUse.SHOWN, CardUse.REMOTE)
 
 
@@ -54,13 +54,16 @@ def counted_wh(transaction: PendingTransaction) -> int:
 
 
 def needs_no_card(transaction: PendingTransaction, last: TransactionReport) -> bool:
-    """Whether a station charges without a card: it says so, or energy flows and no event that could name one is missing."""
+    """Whether a station charges without a card.
+
+    Either the station says so, or energy flows and no event that could name a card is missing.
+    """
     is_charging = transaction.next_seq_no == (last.seq_no or 0) + 1 and counted_wh(transaction) > STANDBY_WH
     return transaction.id_tag is None and (last.card_use is CardUse.NOT_NEEDED or is_charging)
 
 
 def is_whole(transaction: PendingTransaction, last: TransactionReport) -> bool:
-    """Whether a report is the end, and all before it have come."""
+    """Whether ``last`` is the transaction's end, and all earlier reports have arrived."""
     return last.phase is Phase.ENDED and transaction.next_seq_no == (last.seq_no or 0) + 1
 
 

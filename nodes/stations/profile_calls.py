@@ -13,22 +13,28 @@ _TOP_LEVEL = Setting("ChargeProfileMaxStackLevel", "SmartChargingCtrlr", "Profil
 _MOST_PROFILES = Setting("MaxChargingProfilesInstalled", "SmartChargingCtrlr", "Entries")
 _UNITS = Setting("ChargingScheduleAllowedChargingRateUnit", "SmartChargingCtrlr", "RateUnit")
 _SCHEDULE_S = 7 * 86_400
-"""A foreign profile may apply only on some days."""
+"""Duration of the requested composite schedule: a week, because a foreign profile may apply only on some days."""
 _REPORT_ID = 999_999
-"""Below those of ``StationCalls.new_number``. A station is asked for one such report at a time."""
+"""Request id for ``GetReport``, below the ids of ``StationCalls.new_number``.
+
+One id suffices, because a station is asked for one such report at a time.
+"""
 
 
 class ProfileCalls(SettingCalls):
     """Calls about profiles on one connection."""
 
     def criteria(self, connector: int, purpose: str) -> Json:
-        """Return what clears a connector's profiles of one purpose. An installer's maximum for the station stays."""
+        """Return the payload that clears a connector's profiles of one purpose.
+
+        An installer's maximum for the station stays.
+        """
         if self.is_16:
             return {"connectorId": connector, "chargingProfilePurpose": purpose}
         return {"chargingProfileCriteria": {"evseId": connector, "chargingProfilePurpose": purpose}}
 
     def by_id(self, number: int) -> Json:
-        """Return what clears one profile."""
+        """Return the payload that clears the profile with this id."""
         return {"id" if self.is_16 else "chargingProfileId": number}
 
     async def set(self, payload: Json) -> Outcome:
@@ -40,7 +46,10 @@ class ProfileCalls(SettingCalls):
         return statuses.get(status_in(response), Outcome.UNKNOWN)
 
     async def clear(self, payload: Json) -> Outcome:
-        """Send ``ClearChargingProfile``. Its other status, ``Unknown``, says that there was no such profile."""
+        """Send ``ClearChargingProfile``.
+
+        The status ``Unknown`` means that there was no such profile, and counts as accepted.
+        """
         response = await self._call(("ClearChargingProfile", payload))
         if isinstance(response, Outcome):
             return response
@@ -52,7 +61,10 @@ class ProfileCalls(SettingCalls):
         return "A" * bool(names & {"current", "a"}) + "W" * bool(names & {"power", "w"})
 
     async def schedule(self, connector: int, ampere_w: int) -> list[int]:
-        """Return the limits that a connector's profiles give in the next days, in watts; none if the station doesn't say."""
+        """Return the limits of a connector's composite schedule for the next days, in watts.
+
+        The list is empty if the station doesn't say.
+        """
         asked = {"connectorId" if self.is_16 else "evseId": connector, "duration": _SCHEDULE_S}
         response = await self._call(("GetCompositeSchedule", asked))
         match isinstance(response, dict) and (response.get("chargingSchedule") or response.get("schedule")):
@@ -66,7 +78,7 @@ class ProfileCalls(SettingCalls):
         return count_in(await self.value(_TOP_LEVEL))
 
     async def most_profiles(self) -> int | None:
-        """Return for how many profiles the station has room; None: it doesn't say.
+        """Return how many profiles the station can hold; None if the station doesn't say.
 
         In 2.0.1 the variable's value is the present count. The maximum is its ``maxLimit``, which only a report has.
         """

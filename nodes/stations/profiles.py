@@ -1,17 +1,20 @@
-"""Brings the limits of a site to its stations, as charging profiles of OCPP 1.6 and 2.0.1.
+"""Sends the power limits of a site to its stations, as charging profiles of OCPP 1.6 and 2.0.1.
 
-Each connector has two, with fixed ids: a ``TxDefaultProfile``, and a ``TxProfile`` for the running transaction. Neither
-expires, because a station without a profile offers full power. Both are sent again after a boot or a new connection.
+Each connector has two profiles with fixed ids: a ``TxDefaultProfile``, and a ``TxProfile`` for the running transaction.
+Neither expires, because a station without a profile offers full power. Both are sent again after a boot or a new
+connection.
 
-A profile is first sent in the form that the station has last accepted, and then in the others: ``Absolute`` or ``Relative``, at
-stack level 0 or 1, in A or W. An ``Absolute`` schedule begins a day ago, or earlier if the station's timestamps are days behind.
-A grant that falls has a second period, which is moved if they are more than a minute behind.
+A profile is first sent in the form that the station last accepted, and then in the other forms: ``Absolute`` or
+``Relative``, at stack level 0 or 1, in A or W. An ``Absolute`` schedule begins a day ago, or earlier if the station's
+timestamps are days behind. A grant that falls has a second period, which is moved if the timestamps are more than a
+minute behind.
 
-Foreign profiles stay until the station has accepted the default, and beyond that if they don't override it.
+Foreign profiles stay until the station has accepted the node's default, and beyond that if they don't override it.
 
-The site's controller decides when: cuts at once, unless they free power for nobody; raises only by 1 A or more, and a minute
-after the last change. It repeats a call that fails after 5 s, 20 s, 1, 5 and then every 15 minutes, the last two only while a
-car is at the site. Other profiles are cleared again at a point that keeps disobeying.
+The site's controller decides when profiles are sent. Cuts are sent at once, unless they free power for nobody. Raises
+are sent only if they are 1 A or more, and a minute after the last change. A failed call is repeated after 5 s, 20 s, 1
+minute, 5 minutes and then every 15 minutes, the last two only while a car is at the site. Foreign profiles are cleared
+again at a point that keeps exceeding its limit.
 """
 
 import asyncio
@@ -32,8 +35,11 @@ from nodes.util.hooks import Hook
 
 PROFILE_ACTIONS = ("SetChargingProfile", "ClearChargingProfile")
 _BACKDATED_S = 86_400
-"""A profile whose start is still to come by the station's clock doesn't limit anything. Clocks that show local time are
-wrong by hours. One that is known to be further behind gets an earlier start."""
+"""How far in the past a schedule starts.
+
+A profile limits nothing while its start is in the future by the station's clock, and clocks that show local time are
+wrong by hours. A station whose clock is known to be further behind gets an earlier start.
+"""
 _RELINKED_MS = 10_000
 
 
@@ -42,18 +48,21 @@ class _Known:
     """What this process has read of a station's settings."""
 
     turn: asyncio.Lock = field(default_factory=asyncio.Lock)
-    """Held while a default is set and other profiles are cleared."""
+    """Lock that is held while a default profile is set and other profiles are cleared."""
     units: str | None = None
-    """``A``, ``W`` or both; empty if it doesn't say; None: it wasn't asked."""
+    """The units that the station takes: ``A``, ``W`` or both. Empty: the station doesn't say. None: not asked yet."""
     shows_default: bool = False
-    """Whether its schedule has shown the node's default. Some show no limit without a transaction."""
+    """Whether the station's schedule has shown the node's default.
+
+    Some stations show no limit without a transaction.
+    """
     sample_s: int | None = None
     sampling_since_ms: int | None = None
-    """The ``ready_ms`` at which its sampling was last set: a restart may reset it."""
+    """The ``ready_ms`` at which the station's sampling was last set up. A restart may reset the sampling."""
 
 
 class Profiles:
-    """See ``nodes.sites.slot.Stations``."""
+    """Implements ``nodes.sites.slot.Stations`` with OCPP charging profiles."""
 
     def __init__(
         self, registry: StationRegistry, actors: dict[str, StationActor], sampling: Sampling, clock: Clock
@@ -172,10 +181,11 @@ class Profiles:
             return await link.clear(link.by_id(2 * connector + 1)) if outcome is Outcome.ACCEPTED else outcome
 
     async def _set_as_default(self, link: ProfileCalls, slot: Slot, share: Share) -> Outcome:
-        """Set a default. If the station refuses every form, it may want the one that it has cleared first.
+        """Set a connector's default profile. If the station refuses every form, clear the old default and try again.
 
-        A station that refuses all profiles would lose its limit for good. So that order is taken only if it has accepted one of
-        the node's before, or says that it has room for one only; and a foreign limit is read first, to be put back.
+        After clearing, a station that refuses all profiles would have lost its limit for good. So the old default is
+        cleared only if the station has accepted a profile of the node before, or says that it has room for only one
+        profile. The old limit is read first, so that it can be put back.
         """
         if (outcome := await self._set(link, slot, share, None)) is not Outcome.REFUSED:
             return outcome
@@ -196,7 +206,7 @@ class Profiles:
         return outcome
 
     async def _override_others(self, link: ProfileCalls, slot: Slot, power_w: int) -> Outcome:
-        """Make the accepted default the one in force: by the highest stack level, or else by clearing all defaults."""
+        """Make the accepted default override foreign profiles, by the top stack level or by clearing all defaults."""
         connector = _place(slot)[1]
         form = slot.traits.form
         share = Share.of(power_w)
@@ -213,12 +223,16 @@ class Profiles:
         return await self._set_as_default(link, slot, share)
 
     async def _clear_defaults(self, link: ProfileCalls, slot: Slot) -> None:
-        """Clear a connector's defaults, and those for all connectors if it is the only one: the others may rest on them."""
+        """Clear a connector's default profiles.
+
+        The defaults for all connectors are cleared too if the station has only one connector. Otherwise the other
+        connectors may depend on them.
+        """
         for each in (0, slot.wiring.connector) if len(link.actor.record.connectors) == 1 else (slot.wiring.connector,):
             await link.clear(link.criteria(each, "TxDefaultProfile"))
 
     async def _is_in_force(self, link: ProfileCalls, slot: Slot, limit_w: float) -> bool | None:
-        """Whether the station's schedule shows no more than that; None: it doesn't say."""
+        """Whether the station's schedule stays within ``limit_w``; None if the station doesn't say."""
         if not (held_w := await link.schedule(slot.wiring.connector, slot.ampere_w)):
             return None
         is_in_force = max(held_w) < limit_w + slot.ampere_w
@@ -233,7 +247,7 @@ class Profiles:
         transaction_id: str | None,
         forms: list[ProfileForm] | None = None,
     ) -> Outcome:
-        """Send a profile in one form after the other, until the station doesn't refuse it."""
+        """Send a profile in one form after another, until the station doesn't refuse a form."""
         for form in forms or self._forms(slot):
             outcome = await link.set(self._profile(link, slot, form, share, transaction_id))
             if outcome is Outcome.ACCEPTED:
@@ -263,7 +277,7 @@ class Profiles:
     def _periods(
         self, link: ProfileCalls, slot: Slot, form: ProfileForm, share: Share
     ) -> tuple[int, list[tuple[int, int]]]:
-        """Return a schedule's start, and its periods as seconds since then and watts."""
+        """Return a schedule's start, and its periods as pairs of seconds since the start and watts."""
         lag_ms = link.actor.lag_ms
         session = slot.session
         lag_s = (lag_ms or 0) // 1000

@@ -24,7 +24,7 @@ from nodes.store.queries import all_records, first_record, records
 
 
 class Loaded(NamedTuple):
-    """All are sorted by id."""
+    """The records that are loaded at the node's start. Each list is sorted by id."""
 
     stations: list[Station]
     cards: list[Card]
@@ -42,7 +42,10 @@ def load(start: Start) -> Loaded:
 
 
 def find_transaction(connection: Connection, station_id: str, transaction_id: str) -> Session | None:
-    """Return the session of a station's transaction; the last one if it has used an id again."""
+    """Return the session of a station's transaction.
+
+    If the station has reused the id, the latest session is returned.
+    """
     query = select(SessionRow).where(SessionRow.station_id == station_id, SessionRow.transaction_id == transaction_id)
     return first_record(connection, Session, query.order_by(col(SessionRow.started_ms).desc()).limit(1))
 

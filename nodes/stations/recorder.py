@@ -1,4 +1,4 @@
-"""Decides which of one station's messages and calls become events of its history, and says them in words."""
+"""Decides which of one station's messages and calls become events of its history, and describes events in English."""
 
 from nodes.domain.point import Point
 from nodes.domain.stations.history import EventKind, StationEvent
@@ -16,12 +16,12 @@ from nodes.stations.message_log import MessageLog
 from nodes.stations.registry import StationRegistry
 
 _NO_FAILURE = (*ACCEPTING, "", "AcceptedCanceled", "Unlocked", "Unknown", "NoProfiles", "NotFound", "EmptyResultSet")
-"""Statuses of responses. The last four say that there was nothing to clear or to report."""
+"""Response statuses that are no failure. The last four say that there was nothing to clear or to report."""
 _WITH_CARDS = ("Authorize", "StartTransaction", "TransactionEvent")
 _FIRMWARE = ("FirmwareStatusNotification", "SignedFirmwareStatusNotification", "PublishFirmwareStatusNotification")
 _CONNECTOR_MAX = 999
 _FAULTS_MAX = 100
-"""Plugs whose fault is remembered."""
+"""Maximum number of plugs whose fault is remembered, and of entries that are read from one ``NotifyEvent``."""
 _TEXT_CHARS = 1_000
 _CARD_TEXTS = {
     "unknown": "it is not registered",
@@ -75,7 +75,7 @@ def _in_english(event: StationEvent) -> str:
 
 
 class Recorder:
-    """Watches one station. It is the ``_Tap`` of its connections."""
+    """Records one station's messages and events. The recorder is the ``_Tap`` of the station's connections."""
 
     __slots__ = ("_cards", "_clock", "_connectors", "_faults", "_history", "_registry", "messages")
 
@@ -94,10 +94,10 @@ class Recorder:
         self._cards = cards
         self._clock = clock
         self._faults: dict[tuple[int, int], str | None] = {}
-        """By connector and plug, as last reported."""
+        """The last reported fault, by connector and plug."""
 
     def add(self, kind: EventKind, code: str, *details: object, connector: int | None = None) -> None:
-        """Add an event whose texts may be the station's."""
+        """Add an event, hiding secrets in texts that may come from the station."""
         detail = ", ".join(shown_text(str(each)[:_TEXT_CHARS]) for each in details if each)
         self._history.add(self._connectors.id, kind, shown_text(code[:_TEXT_CHARS]), detail, connector=connector)
 
@@ -124,16 +124,16 @@ class Recorder:
         self.add(EventKind.COMMAND, action, *why)
 
     def on_invalid(self, action: str, payload: object, error: CallFailed) -> None:
-        """A message violates OCPP, and is refused."""
+        """Record a message that was refused because it violates OCPP."""
         self.add(EventKind.MESSAGE, action, error.code, "" if has_secret(payload) else error.description)
 
     def on_not_accepted(self, action: str, payload: Json) -> None:
-        """A call is refused, because the station isn't accepted."""
+        """Record the card of a call that was refused because the station isn't accepted."""
         if action in _WITH_CARDS:
             self._on_card(payload, None)
 
     def on_answered(self, action: str, payload: Json, response: Json) -> None:
-        """A call that fits its schema is answered."""
+        """Record the events in a call that fits its schema and has been answered."""
         if action in _WITH_CARDS:
             card = response.get("idTagInfo") or response.get("idTokenInfo")
             if card is not None and card["status"] != "Accepted":
@@ -171,7 +171,7 @@ class Recorder:
         self.add(EventKind.FAULT, fault, payload.get("info"), payload.get("vendorErrorCode"), connector=place[0])
 
     def _on_monitored(self, event: Json) -> None:
-        """Add what OCPP 2.0.1 reports in place of error codes: a component's alarm."""
+        """Add a fault event for a component's alarm, which OCPP 2.0.1 reports in place of error codes."""
         name = event["variable"]["name"]
         if event["trigger"] != "Alerting" and name not in ("Problem", "Tripped", "Overload"):
             return
@@ -185,7 +185,10 @@ class Recorder:
             self.add(EventKind.FAULT, component, *texts, connector=connector)
 
     def _on_card(self, payload: Json, status: str | None) -> None:
-        """Add a card that got that status; None: the station got an error."""
+        """Add an event for a card that was refused with ``status``.
+
+        None: the station got an error instead of a status.
+        """
         token = payload.get("idToken", {})
         id_tag = payload.get("idTag") or token.get("idToken")
         if not id_tag or payload.get("eventType") == "Ended":
@@ -199,7 +202,10 @@ class Recorder:
         self._history.add(self._connectors.id, EventKind.CARD, why, connector=connector, id_tag=shown)
 
     def _why_refused(self, id_tag: str, status: str | None, point: Point | None, *, is_start: bool) -> str:
-        """Return a key of ``_CARD_TEXTS``. OCPP's own statuses don't tell: a taken point makes a card ``Blocked``."""
+        """Return why a card was refused, as a key of ``_CARD_TEXTS``.
+
+        OCPP's own statuses don't tell the reason: an occupied point, too, makes a card ``Blocked``.
+        """
         if status is None or self._connectors.record.registration is not Registration.ACCEPTED:
             return "station-not-accepted"
         card = self._registry.shown_card(id_tag, self._connectors.id)

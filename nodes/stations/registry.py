@@ -1,4 +1,7 @@
-"""The stations and cards that a node knows: in memory, and durable before anybody is told."""
+"""The registry of a node's stations and cards.
+
+They are held in memory, and are durable before a change is confirmed.
+"""
 
 import asyncio
 import hashlib
@@ -19,12 +22,15 @@ from nodes.store.journal import Journal
 from nodes.util.hooks import Observers
 
 STATIONS_MAX = 5_000
-"""Stations of one node, accepted or not."""
+"""Maximum number of stored stations per node, accepted or not."""
 UNKNOWN_MAX = 200
-"""Stations that have connected and that nobody has accepted. They are kept in memory only, so that strangers can't fill the
-database; one that stays away makes room for the next."""
+"""Maximum number of stations that have connected and that no operator has stored.
+
+Such stations are kept in memory only, so that strangers can't fill the database. A disconnected one makes room for the
+next.
+"""
 CARDS_MAX = 200_000
-"""About 300 bytes each."""
+"""Maximum number of cards per node. Each card takes about 300 bytes."""
 
 
 class OtherCards(Protocol):
@@ -32,13 +38,16 @@ class OtherCards(Protocol):
 
     @property
     def has_partners(self) -> bool:
-        """Whether a card may be another company's, or have been one."""
+        """Whether a card may belong, or may have belonged, to another company."""
 
     def card(self, id_tag: str, station_id: str | None, /) -> Card | None:
-        """Return a card as its last ``check`` has left it; None: no company claims it."""
+        """Return a card as of its last ``check``, or None if no company claims the card."""
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None, /) -> None:
-        """Ask the companies about a card. ``has_begun``: its station has let it charge already, at that point if it is known."""
+        """Ask the companies about a card.
+
+        ``has_begun``: the station has already let the card charge, at ``point_id`` if the point is known.
+        """
 
 
 class LatePayer(Protocol):
@@ -61,10 +70,10 @@ class StationRegistry:
         *,
         is_blocked: Callable[[str], bool],
     ) -> None:
-        """``random_bytes`` returns that many bytes that nobody can guess."""
+        """Create the registry. ``random_bytes`` returns the given number of unpredictable bytes."""
         self.stations = {station.id: station for station in stations}
         self.unknown: dict[str, Station] = {}
-        """Stations that nobody has accepted, in the order in which they came."""
+        """Stations that no operator has stored, in the order in which they first connected."""
         self.cards: dict[str, Card] = {}
         self._deletions: dict[str, tuple[CardDeletion, ...]] = {}
         self.erased_cards: set[str] = set()
@@ -76,21 +85,24 @@ class StationRegistry:
         self.on_point: Observers[[str]] = Observers()
         """Called with the id of a point whose station was changed or deleted by its operator."""
         self.on_card: Observers[[Card, bool]] = Observers()
-        """Called with a card that is saved or deleted, before that is written."""
+        """Called with a card that is being saved or deleted, before the change is written."""
         self.is_blocked = is_blocked
         """Whether an operator has blocked a driver."""
         self.on_changed: Observers[[Card | None, Card | None]] = Observers()
         """Called with a card before and after it is saved or deleted."""
         self.other_cards: list[OtherCards] = []
+        """Sources of other companies' cards, to which features add themselves. The first that knows a card decides."""
         self.late_payers: list[LatePayer] = []
-        """Asked about a charge that is reported late, and whose card is unknown or refused by now."""
-        """A feature that knows other companies' cards adds itself. The first that knows a card decides."""
+        """The companies to ask about a charge that is reported late, and whose card is by now unknown or refused."""
         self._journal = journal
         self._clock = clock
         self._random_bytes = random_bytes
         self._by_driver: dict[str, str] = {}
         self._verified: dict[str, bytes] = {}
-        """Digests of passwords that have matched, by station: after a restart a thousand stations connect at once."""
+        """By station, the digest of a password that has matched.
+
+        This cache matters after a restart, when a thousand stations connect at once.
+        """
         for station in self.stations.values():
             self._index(station)
         for card in cards:
@@ -106,9 +118,10 @@ class StationRegistry:
         return self.stations.get(station_id) or self.unknown.get(station_id)
 
     def welcome(self, station_id: str, connected: Iterable[str], forget: Callable[[str], object]) -> Station:
-        """Return a station that connects; a new one is ``PENDING``. Raises ``NodeBusy`` if too many such are connected.
+        """Return the record of a connecting station, creating a ``PENDING`` record for a new station.
 
-        ``forget`` is called with the id of one that makes room.
+        Raises ``NodeBusy`` if too many unknown stations are connected. ``forget`` is called with the id of an unknown
+        station that is dropped to make room.
         """
         known = self.find(station_id)
         if known is not None:
@@ -124,7 +137,7 @@ class StationRegistry:
         return station
 
     def note(self, station: Station) -> None:
-        """Keep what a station reports of itself. Doesn't wait for the disk."""
+        """Update a station's record, for example with what the station reports of itself. Doesn't wait for the disk."""
         if station.id in self.unknown:
             self.unknown[station.id] = station
         elif station != self.stations[station.id]:
@@ -132,7 +145,7 @@ class StationRegistry:
             self._journal.register(station)
 
     async def save(self, station: Station) -> Station:
-        """Keep a station as its operator wants it. Returns when that is durable."""
+        """Store a station with its operator's changes. Returns when the record is durable."""
         if station.id not in self.stations and len(self.stations) >= STATIONS_MAX:
             raise NodeBusy(f"this node has {STATIONS_MAX} stations, which is its limit")
         self.unknown.pop(station.id, None)
@@ -163,7 +176,7 @@ class StationRegistry:
         await self._journal.flushed(self._journal.register(replace(station, is_deleted=True)))
 
     async def delete_card(self, card: Card) -> None:
-        """Forget a card, except whose it was. Returns when that is durable."""
+        """Delete a card, keeping only the record of who held it. Returns when the deletion is durable."""
         del self.cards[card.id_tag]
         self._take_from_driver(card)
         deletions = (*card.deletions, CardDeletion(self._clock.now_ms(), card.driver_id))
@@ -173,13 +186,13 @@ class StationRegistry:
         await self._journal.flushed(self._journal.register(replace(card, is_deleted=True, deletions=deletions)))
 
     def delete_app_cards(self) -> None:
-        """Forget the cards that earlier versions made for apps, and whose they were."""
+        """Delete the cards that earlier versions made for apps, without keeping who held them."""
         for card in [each for each in self.cards.values() if each.is_app]:
             del self.cards[card.id_tag]
             self._journal.register(replace(card, is_deleted=True))
 
     def erase(self, person: Person) -> None:
-        """Forget a person's cards, also that they were theirs. The erasure changes their rows."""
+        """Forget a person's cards, and that the person held them. The erasure itself changes the stored rows."""
         self.erased_cards.update(map(card_digest, person.cards))
         for id_tag in sorted(person.cards):
             self.cards.pop(id_tag, None)
@@ -199,18 +212,18 @@ class StationRegistry:
                 self._by_driver.setdefault(card.driver_id, card.id_tag)
 
     def is_erased(self, id_tag: str | None) -> bool:
-        """Whether a card was an erased driver's, and hasn't been registered again. Then it must not be stored."""
+        """Whether a card was an erased driver's, and hasn't been registered again. Such a card must not be stored."""
         if id_tag is None or not self.erased_cards:
             return False
         return canonical_tag(id_tag) not in self.cards and card_digest(canonical_tag(id_tag)) in self.erased_cards
 
     def former_driver(self, id_tag: str, at_ms: int) -> str | None:
-        """Return whose card it was at that time, if it has been deleted since."""
+        """Return the driver who held a card at ``at_ms``, if the card has been deleted since."""
         deletions = self._deletions.get(canonical_tag(id_tag), ())
         return next((each.driver_id for each in deletions if at_ms < each.at_ms), None)
 
     async def save_card(self, card: Card) -> Card:
-        """Keep a card in its new state. Returns when it is durable."""
+        """Store a new or changed card. Returns when the card is durable."""
         if card.id_tag not in self.cards and len(self.cards) >= CARDS_MAX:
             raise NodeBusy(f"this node has {CARDS_MAX} cards, which is its limit")
         former = self.cards.get(card.id_tag)
@@ -231,9 +244,9 @@ class StationRegistry:
                 self._by_driver[card.driver_id] = remaining.id_tag
 
     async def card_of(self, driver_id: str, chars_max: int = 36) -> Card:
-        """Return a card with which the driver may charge, and whose identifier has at most that length.
+        """Return a card with which the driver may charge, and whose identifier has at most ``chars_max`` characters.
 
-        For a driver who has none it is a new, random one. That isn't stored here: see ``nodes.stations.app_tags``.
+        A driver without such a card gets a new, random card, which isn't stored here: see ``nodes.stations.app_tags``.
         """
         if (card := self.valid_card_of(driver_id, chars_max)) is not None:
             return card
@@ -242,7 +255,7 @@ class StationRegistry:
         return Card(id_tag=id_tag, driver_id=driver_id, is_app=True, created_ms=self._clock.now_ms())
 
     def valid_card_of(self, driver_id: str, chars_max: int = 36) -> Card | None:
-        """Return the driver's first valid card whose identifier has at most that length."""
+        """Return the driver's first valid card whose identifier has at most ``chars_max`` characters."""
         if (id_tag := self._by_driver.get(driver_id)) is None:
             return None
         now_ms = self._clock.now_ms()
@@ -258,7 +271,7 @@ class StationRegistry:
         return None if card is None else card.at(self._clock.now_ms())
 
     def shown_card(self, id_tag: str, station_id: str | None = None) -> Card | None:
-        """Return a card that a station shows: this node's, or else a partner's as it was last checked."""
+        """Return a card that was presented at a station: this node's card, or else a partner's as last checked."""
         if (own := self.card(id_tag)) is not None:
             return own
         for others in self.other_cards:
@@ -323,5 +336,5 @@ class StationRegistry:
 
 
 def card_answer(card: Card | None) -> CardAnswer:
-    """Return what a station is told about a card; None: it is unknown."""
+    """Return the answer to a station about a card. ``card`` is None if the card is unknown."""
     return CardAnswer(CardStatus.INVALID) if card is None else CardAnswer(card.status, card.expires_ms, card.parent)

@@ -1,9 +1,10 @@
-"""Stops the transactions of sessions that have ended at their points, and repeats that until the station has stopped.
+"""Stops the transactions of sessions that have ended at their points, and retries until the station has stopped.
 
-What has to be stopped follows from the points' sessions, so it outlasts a restart of the node.
+The transactions to stop are derived from the points' sessions, so pending stops survive a restart of the node.
 
-If a charge's samples have another id than the station was given, the stops alternate between both. A stop isn't repeated once
-the station shows that it has no such transaction, or begins the next one, unless more energy is reported.
+If a charge's samples have another id than the station was given, the stops alternate between both ids. A stop isn't
+repeated once the station shows that it has no such transaction, or begins the next transaction, unless more energy is
+reported.
 """
 
 from collections.abc import Callable
@@ -20,9 +21,9 @@ from nodes.stations.connectors import IDLE
 from nodes.util.hooks import Observers
 
 _SWITCH_OFF_S = 5
-"""How long a station takes to switch off. Energy that it reports later shows that it hasn't."""
+"""How long a station takes to switch off. Energy that is reported later shows that the station hasn't stopped."""
 _PAUSES_S = (15, 30, 60, 120, 300)
-"""Between attempts. The last one is repeated."""
+"""Pauses between attempts. The last pause is repeated."""
 
 
 @dataclass(slots=True)
@@ -37,11 +38,11 @@ class _Stop:
     is_unknown: bool = False
     """Whether the station has said that it has no such transaction."""
     reading_wh: int = 0
-    """The session's last reading after the last attempt, also if that isn't billed."""
+    """The session's reading after the last attempt, even if that reading isn't billed."""
 
 
 class RemoteStops:
-    """The stops that the stations of a node haven't confirmed."""
+    """Sends and repeats the remote stops that a node's stations haven't confirmed."""
 
     def __init__(self, calls: StationCalls, clock: Clock, on_due: Callable[[str], None]) -> None:
         """``on_due`` is called with the id of a point whose stop has to be repeated."""
@@ -51,7 +52,7 @@ class RemoteStops:
         self._on_due = on_due
         self._clock = clock
         self._stops: dict[str, _Stop] = {}
-        """By point."""
+        """The unconfirmed stops, by point."""
 
     def is_pending(self, point_id: str) -> bool:
         """Whether a point has a stop that its station hasn't confirmed."""
@@ -104,7 +105,10 @@ class RemoteStops:
 
 
 def _id_to_stop(actor: StationActor, session: Session, attempt: int) -> str:
-    """Return the id for a stop. If a station's samples have another id than it was given, it may know either: they alternate."""
+    """Return the transaction id for an attempt to stop.
+
+    If a station's samples have another id than it was given, the station may know either id, so the attempts alternate.
+    """
     assert session.transaction_id is not None
     return (
         session.transaction_id if attempt % 2 else actor.transactions.id_at_station(session) or session.transaction_id
@@ -112,11 +116,11 @@ def _id_to_stop(actor: StationActor, session: Session, attempt: int) -> str:
 
 
 def _needs_stop(stop: _Stop, actor: StationActor, connector: int) -> bool:
-    """Whether a station has to be told (again), given its connector's state.
+    """Whether a stop has to be sent or repeated, given the connector's state.
 
-    A station of OCPP 2.0.1 may keep a transaction that it has stopped until the cable is pulled, and is ``Occupied`` meanwhile.
-    The stop is still repeated if the transaction's last state is ``Charging``, or if it has had no report since the node
-    started: the next reading, which would show that energy flows, may come much later.
+    A station of OCPP 2.0.1 may keep a stopped transaction until the cable is pulled, and is ``Occupied`` meanwhile. The
+    stop is still repeated if the transaction's last state is ``Charging``, or if the transaction has had no report
+    since the node started: the next reading, which would show that energy flows, may come much later.
     """
     if not stop.attempts or stop.session.reading_wh != stop.reading_wh:
         return True
@@ -127,8 +131,10 @@ def _needs_stop(stop: _Stop, actor: StationActor, connector: int) -> bool:
 
 
 def _still_charging(point: Point, station_id: str) -> Session | None:
-    """Return the session that ended at a point while its station goes on, if there is one. When the station has begun the next
-    transaction, the one before is over, even if its end was never reported.
+    """Return the session that has ended at a point while the station is still charging, if there is one.
+
+    Once the station has begun the next transaction, the previous transaction is over, even if its end was never
+    reported.
     """
     if point.session is not None and point.session.station_id is not None:
         return None

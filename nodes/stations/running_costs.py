@@ -1,6 +1,6 @@
-"""Tells stations of OCPP 2.0.1 a cost that grows with time alone (I02.FR.01).
+"""Sends a running cost that grows with time alone to stations of OCPP 2.0.1 (I02.FR.01).
 
-The response to each ``TransactionEvent`` has the cost. But many stations send none while a full car stands idle.
+The response to each ``TransactionEvent`` has the cost, but many stations send no events while a full car is idle.
 """
 
 from functools import partial
@@ -23,10 +23,13 @@ class RunningCosts:
         self._calls = calls
         self._clock = clock
         self._watched: dict[str, Connection] = {}
-        """By station. A connection on which the call has failed stays here, so that it isn't tried again."""
+        """The watched connections, by station.
+
+        A connection on which the call has failed stays here, so that the call isn't tried again.
+        """
 
     def watch(self, actor: StationActor) -> None:
-        """A session of the station has changed."""
+        """Start sending costs on a station's connection, if not yet started. Called when a session has changed."""
         connection = actor.connection
         if connection is None or connection.version is Version.V1_6 or self._watched.get(actor.id) is connection:
             return

@@ -24,11 +24,20 @@ _ENDED = Setting("", "SampledDataCtrlr", "TxEndedMeasurands")
 _INTERVAL = Setting("MeterValueSampleInterval", "SampledDataCtrlr", "TxUpdatedInterval")
 _ENABLED = Setting("", "SampledDataCtrlr", "Enabled")
 _ATTEMPTS_MAX = 2
-"""How often a setting is sent in vain. Some firmware restarts each time, and a connection may also break by chance."""
+"""Maximum number of failed attempts to send a setting.
+
+Some firmware restarts each time, but a connection may also break by chance.
+"""
 _CHANGES_PER_HOUR = 12
-"""Ends the loop with firmware that restarts later than ``_HARMLESS_AFTER_S``, and loses the setting."""
+"""Maximum number of changes per station and hour.
+
+The limit ends the loop with firmware that restarts later than ``_HARMLESS_AFTER_S`` and loses the setting.
+"""
 _HARMLESS_AFTER_S = 20
-"""A station that still answers that long after a change has not restarted because of it. Some lose settings in every boot."""
+"""A station that still answers this long after a change has not restarted because of the change.
+
+Some stations lose settings in every boot.
+"""
 
 
 @dataclass(slots=True)
@@ -36,11 +45,11 @@ class _Known:
     """What this process knows of a station's settings."""
 
     has_register: bool = False
-    """Whether the register was seen to since the station's last boot, which may have reset it."""
+    """Whether the register was set up since the station's last boot. A boot may reset the setting."""
     attempts: Counter[tuple[Setting, str]] = field(default_factory=Counter)
-    """Changes that aren't known to have done no harm, by setting and the measurand that they were for."""
+    """Number of changes that aren't known to have been harmless, by setting and by the measurand they were for."""
     firmware: str | None = None
-    """The version that ``attempts`` are about."""
+    """The firmware version that ``attempts`` refers to."""
     changed_s: deque[float] = field(default_factory=lambda: deque(maxlen=_CHANGES_PER_HOUR))
     """When settings were last sent, in process time."""
 
@@ -49,7 +58,7 @@ class _Known:
 
 
 class Sampling:
-    """Changes the settings of all stations. It remembers failures across connections and boots."""
+    """Changes the sampling settings of all stations, and remembers failures across connections and boots."""
 
     def __init__(self, calls: StationCalls, clock: Clock) -> None:
         self._calls = calls
@@ -57,11 +66,11 @@ class Sampling:
         self._known: defaultdict[str, _Known] = defaultdict(_Known)
 
     def forget(self, station_id: str) -> None:
-        """Try all settings of a station anew."""
+        """Forget what is known of a station's settings, so that all settings are tried again."""
         self._known.pop(station_id, None)
 
     def on_boot(self, station_id: str) -> None:
-        """A station has booted."""
+        """Note that a station has booted, so that its register is set up again."""
         self._known[station_id].has_register = False
 
     def on_ready(self, actor: StationActor) -> None:
@@ -70,9 +79,9 @@ class Sampling:
             self._calls.later(0, partial(self._set_up, SettingCalls(actor, actor.connection)))
 
     async def set_up_for_site(self, link: SettingCalls) -> int | None:
-        """Have a station report often enough, and its currents too: only these show an overload of one phase.
+        """Have a station report often enough, and include currents, since only currents show an overload of one phase.
 
-        Returns its interval in seconds.
+        Returns the station's sampling interval in seconds.
         """
         interval_s = None
         with suppress(TimeoutError, Disconnected):
@@ -91,7 +100,10 @@ class Sampling:
         return interval_s
 
     async def _set_up(self, link: SettingCalls) -> None:
-        """Set up 2.0.1 at once, before its first charge. 1.6 is billed without samples, so no charge is put at risk."""
+        """Set up the register: in OCPP 2.0.1 at once, before the first charge; in 1.6 once the station is idle.
+
+        OCPP 1.6 is billed without samples, so there is no need to put a charge at risk.
+        """
         actor = link.actor
         while link.is_16 and not (has_delivered(actor, self._clock.now_ms()) and is_idle(actor)):
             await self._clock.sleep_s(QUIET_S)
@@ -104,7 +116,10 @@ class Sampling:
                 return
 
     async def _add_register(self, link: SettingCalls) -> None:
-        """Have a station report its register, unless that was seen to. Raises ``TimeoutError`` and ``Disconnected``."""
+        """Have a station report its register, unless that is set up already.
+
+        Raises ``TimeoutError`` and ``Disconnected``.
+        """
         known = self._known[link.actor.id]
         if known.has_register:
             return
@@ -144,7 +159,10 @@ class Sampling:
         return accepted
 
     async def _confirm(self, link: SettingCalls, accepted: list[Setting], measurand: str, ready_ms: int) -> None:
-        """Don't count changes that a station has survived. It is asked, because a dead connection may look open."""
+        """Stop counting changes as attempts if the station has survived them.
+
+        The station is queried, because a dead connection may look open.
+        """
         with suppress(TimeoutError, Disconnected):
             await link.read(accepted[0])
             if link.actor.ready_ms == ready_ms:
@@ -164,7 +182,7 @@ def _warn(link: SettingCalls, failed: dict[Setting, str], measurand: str) -> Non
 
 
 def _for_register(setting: Setting, value: str) -> str:
-    """Return the value that a setting needs, so that the register is reported. It keeps what the operator has set."""
+    """Return the value that a setting needs so that the register is reported, keeping what the operator has set."""
     if setting is _ENABLED:
         return "true" if value.lower() == "false" else value
     if setting is _INTERVAL:

@@ -68,7 +68,7 @@ class StationBody(Body):
     @field_validator("connectors", mode="before")
     @classmethod
     def _count_first(cls, given: object) -> object:
-        """Pydantic would validate all entries before it counts them."""
+        """Reject too many connectors early, because Pydantic would validate all entries before it counts them."""
         if isinstance(given, dict) and len(given) > _CONNECTORS_MAX:
             raise ValueError(f"expected at most {_CONNECTORS_MAX} connectors")
         return given

@@ -14,7 +14,7 @@ _DIGITS_MAX = 9
 
 
 class Setting(NamedTuple):
-    """The key of 1.6, if there is one, and component and variable of 2.0.1."""
+    """The names of a station's setting: the key in OCPP 1.6, if any, and the component and variable in 2.0.1."""
 
     key: str
     component: str
@@ -22,7 +22,7 @@ class Setting(NamedTuple):
 
     @property
     def address(self) -> Json:
-        """As 2.0.1 names it."""
+        """The setting's component and variable, as OCPP 2.0.1 writes them."""
         return {"component": {"name": self.component}, "variable": {"name": self.variable}}
 
 
@@ -73,7 +73,7 @@ class SettingCalls:
         return accepted
 
     async def _accepted(self, verb: str, items: dict[Setting, Json]) -> dict[Setting, Json]:
-        """Get or set variables in one call, or singly if the station takes fewer. Returns the accepted results."""
+        """Get or set variables in one call, or one by one if that call fails. Returns the accepted results."""
         results: dict[Setting, Json] = {}
         try:
             response = await self.send(f"{verb.title()}Variables", {f"{verb}VariableData": list(items.values())})
@@ -91,12 +91,12 @@ class SettingCalls:
 
 
 def count_in(text: str) -> int | None:
-    """Return the value of a setting that is a count."""
+    """Parse a setting's value as a count. Returns None if the value is no count."""
     digits = text.strip()
     return int(digits) if digits.isdecimal() and len(digits) <= _DIGITS_MAX else None
 
 
 def _items(response: Json, member: str) -> list[Json]:
-    """Return a list in a response. That of a lenient station may be anything."""
+    """Return a list member of a response, or an empty list. A lenient station's response may contain anything."""
     items = response.get(member)
     return items if isinstance(items, list) else []

@@ -1,6 +1,6 @@
 """Verifies a session's signed values, compares them with its energy, and writes them for the Transparenzsoftware.
 
-That happens when somebody asks, so a key may be set after the charge.
+Verification happens on request, so a meter's key may be set after the charge.
 """
 
 import warnings
@@ -19,13 +19,16 @@ _OTHER_CURVES = {
     "secp256k1": ("3056301006072a8648ce3d020106052b8104000a03420004", 128),
     "brainpoolP256r1": ("305a301406072a8648ce3d020106092b240303020801010703420004", 128),
 }
-"""By OCMF's name: what precedes the coordinates in DER, and their hexadecimal digits."""
+"""By OCMF's name of a curve: the DER prefix before the coordinates, and their number of hexadecimal digits."""
 _PLAIN_CHARS = 512
-"""OCPI's limit."""
+"""Maximum length of ``plain_data`` in OCPI."""
 
 
 def checked(session: Session, values: Sequence[SignedValue], meter_keys: Sequence[str]) -> Json:
-    """Return the values with their verdicts. Blocks: a millisecond for each value and key, and half a second the first time."""
+    """Verify a session's signed values, and return them with their verdicts.
+
+    Blocks for a millisecond per value and key, and for half a second on the first call.
+    """
     in_order = sorted(values, key=lambda each: (each.at_ms, each.context != _BEGIN))
     items = [_checked(each, meter_keys) for each in in_order]
     verdicts = {each["verdict"] for each in items}
@@ -42,7 +45,10 @@ def checked(session: Session, values: Sequence[SignedValue], meter_keys: Sequenc
 
 
 def _checked(value: SignedValue, meter_keys: Sequence[str]) -> Json:
-    """Check one value. A key that came with it counts only if the operator has set none: a forger would send their own."""
+    """Verify one signed value.
+
+    A key that came with the value counts only if the operator has set no key, because a forger would send their own.
+    """
     keys = list(dict.fromkeys((*meter_keys, *(value.operator_keys or "").split())))
     source = "operator"
     if not keys and (sent := sent_key(value)) is not None:
@@ -80,7 +86,10 @@ def _verify(record: str | None, keys: Sequence[str]) -> tuple[Verdict, str | Non
 
 
 def _on_its_curve(key: str, record: str) -> str:
-    """Return a key for the curve that a record names: a bare point doesn't say which of the curves of its size it is on."""
+    """Return a key encoded for the curve that a record names.
+
+    A bare point doesn't say on which of the curves of its size it lies.
+    """
     for name, (header, digits) in _OTHER_CURVES.items():
         if f"ECDSA-{name}-" in record and len(key) - digits in range(46, 58):
             return header + key[-digits:]
@@ -88,8 +97,10 @@ def _on_its_curve(key: str, record: str) -> str:
 
 
 def _signed_wh(records: Iterable[str], billed_wh: int) -> int | None:
-    """Return end minus beginning, which may be in one record or two. A meter may sign several registers, such as before and
-    after the cable's loss: the one closest to the bill is taken.
+    """Return the signed energy: the end register minus the begin register, which may be in one record or two.
+
+    A meter may sign several registers, such as before and after the cable's loss. The register that is closest to the
+    bill is taken.
     """
     registers = [each for record in records for each in registers_in(record)]
     begins = {each.name: each.wh for each in reversed(registers) if each.is_begin}
@@ -101,7 +112,8 @@ def _signed_wh(records: Iterable[str], billed_wh: int) -> int | None:
 def transparency_xml(values: Sequence[Json]) -> bytes:
     """Return the OCMF records among checked values as the XML file of S.A.F.E.'s Transparenzsoftware.
 
-    That pairs a beginning and an end by ``transactionId``, and wants exactly one of each. Other records stand alone.
+    The Transparenzsoftware pairs a beginning and an end by ``transactionId``, and needs exactly one of each. Other
+    records stand alone.
     """
     records = {each["ocmf"]: each["public_key"] for each in values if each["ocmf"]}
     contexts = {record: _context(record) for record in records}
@@ -147,7 +159,10 @@ def _nature(record: str) -> str:
 
 
 def _context(record: str) -> str | None:
-    """Return whether a record has only the beginning or only the end. Not all stations say that in OCPP."""
+    """Return ``_BEGIN`` or ``_END`` if a record has only the beginning or only the end, and None otherwise.
+
+    Not all stations give the context in OCPP.
+    """
     registers = list(registers_in(record))
     has_begin = any(each.is_begin for each in registers)
     has_end = any(each.is_end for each in registers)

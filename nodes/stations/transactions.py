@@ -1,7 +1,8 @@
 """Turns what one station reports of its transactions into sessions of its points.
 
-A transaction is *pending*, and stored with its station, until its point and an accepted card are known, or it charges
-without one. Then it is a session. Either is on disk before the station is answered.
+A transaction is *pending*, and stored with its station, until its point and an accepted card are known, or until it
+charges without a card. Then the transaction becomes a session. In both cases it is on disk before the station is
+answered.
 """
 
 from dataclasses import replace
@@ -36,21 +37,27 @@ from nodes.stations.warnings import StationWarnings
 from nodes.tariffs.catalog import offer_at
 
 _REFUSED_MS = 7 * 86_400_000
-"""Some stations don't report the end of a transaction that was refused at its start. After that time it is closed, if it took no
-energy.
+"""Time after which a transaction that was refused at its start is closed, if it took no energy.
+
+Some stations don't report the end of such a transaction.
 """
 _PRICED_MAX = 1_500
-"""Readings of one report that a point's actor looks at: more than a day's, by the minute. All are stored."""
+"""Approximate maximum of readings per report that a point's actor processes.
+
+This is more than a day of readings at one per minute. All readings are stored.
+"""
 _RISE_WH = 400
-"""A larger step between two of them may be a jump. Fifty of these together are still believed."""
+"""A larger rise between two readings may be a jump of the register. Fifty such rises together are still plausible."""
 _NO_CARD = "NoAuthorization"
-"""``id_tag`` of a session that needs no card. No card has it, because theirs are in upper case. None would mean that the card
-is still to be reported.
+"""The ``id_tag`` of a session that needs no card.
+
+No card has this identifier, because cards' identifiers are in upper case. None would mean that the card is still to be
+reported.
 """
 
 
 class Transactions:
-    """The transactions of one station. Its reports come one at a time."""
+    """Records the transactions of one station. The station's reports come one at a time."""
 
     def __init__(
         self,
@@ -63,7 +70,7 @@ class Transactions:
         clock: Clock,
     ) -> None:
         self.stopping: dict[str, str] = {}
-        """By point, the last session that a card has stopped. It lasts until the cable is pulled."""
+        """By point, the last session that a card has stopped. The session lasts until the cable is pulled."""
         self.unassigned = Unassigned(connectors, registry, warnings)
         self.matcher = Matcher(connectors, cards, node_actor, store)
         self._station_clock = StationClock(connectors, cards, warnings, clock)
@@ -76,12 +83,12 @@ class Transactions:
         self._store = store
         self._clock = clock
         self._powers: dict[str, PowerTotal] = {}
-        """By session, of the open ones."""
+        """The power totals of the open sessions, by session."""
 
     async def record(self, report: TransactionReport, *, may_begin: bool = True) -> TransactionAnswer:
         """Record a report, whatever has been recorded of its transaction before. Raises ``TryLater`` and ``StoreError``.
 
-        Without ``may_begin`` it can only complete a session; anything else is kept as unassigned.
+        Without ``may_begin``, the report can only complete a session; anything else is kept as unassigned.
         """
         if self._registry.is_erased(report.id_tag):
             report = replace(report, id_tag=ERASED_CARD, signed=())
@@ -101,7 +108,10 @@ class Transactions:
         await self.record(report, may_begin=False)
 
     def id_at_station(self, session: Session) -> str | None:
-        """Return the id that the station itself uses for a session's transaction: it may not be the one that it was given."""
+        """Return the id that the station itself uses for a session's transaction.
+
+        It may differ from the id that the node gave.
+        """
         return self.matcher.id_at_station(session)
 
     def id_in_samples(self, session: Session) -> str | None:
@@ -193,7 +203,7 @@ class Transactions:
         return self._node_actor.journal.add_readings(session, readings, signed, is_end=report.phase is Phase.ENDED)
 
     def _power_of(self, session: Session) -> PowerTotal:
-        """Return what a session's power adds up to. A new session displaces those that are closed."""
+        """Return a session's power total. Adding a new session drops the totals of the point's closed sessions."""
         if (total := self._powers.get(session.id)) is None:
             total = PowerTotal(session.point_id, session.started_ms)
             if session.is_open:
@@ -215,8 +225,10 @@ class Transactions:
             await self._node_actor.flushed()
 
     async def _close_before_unbilled(self, start: Match) -> None:
-        """Close, at its last reading, a bill that the reports of an unbilled charge would be added to: in OCPP 1.6 that of its
-        connector, whose stop would have come first, and in 2.0.1 one with the same id.
+        """Close, at their last reading, the bills to which the reports of an unbilled charge would otherwise be added.
+
+        In OCPP 1.6 these are the bills of the same connector, whose stops would have come first. In 2.0.1 it is the
+        bill with the same transaction id.
         """
         earlier = [start.former]
         if start.report.seq_no is None and (point := self._connectors.point(start.report.connector)) is not None:
@@ -231,8 +243,10 @@ class Transactions:
                 )
 
     async def _give_up_earlier(self, match: Match) -> None:
-        """Stop waiting for transactions that can't be told from a new one: a session with the same id ends at its last
-        reading. In OCPP 1.6, what was pending at the connector stays unassigned.
+        """Stop waiting for earlier transactions that can't be distinguished from a new transaction.
+
+        A session with the same id ends at its last reading. In OCPP 1.6, transactions that were pending at the
+        connector stay unassigned.
         """
         former = match.former
         report = match.report
@@ -351,7 +365,7 @@ class Transactions:
         return wanted, card
 
     async def _report(self, point: Point, known: PendingTransaction, stop_wh: int | None) -> None:
-        """Record readings, and the end."""
+        """Record a transaction's readings, and its end if the end is known."""
         session = transaction_of(point, self._id, known.id)
         if session is None or not (known.readings or known.ended_ms):
             return
@@ -365,7 +379,7 @@ class Transactions:
             await self._connectors.apply_waiting_fault(point)
 
     async def _end_earlier(self, point: Point, first: PendingTransaction) -> None:
-        """End what must be over when a point's next transaction begins."""
+        """End the earlier sessions that must be over when a point's next transaction begins."""
         former = point.session
         start_wh = first.readings[0][1] if first.readings else None
         if former is not None and former.is_open and follows(former, first.began_ms, start_wh):
@@ -382,7 +396,10 @@ class Transactions:
                 )
 
     async def _keep_without_point(self, known: PendingTransaction, report: TransactionReport) -> TransactionAnswer:
-        """Keep a transaction until its point is known, and refuse the card unless that is still to come."""
+        """Keep a transaction whose point is unknown.
+
+        The card is refused, unless a later event may name the connector.
+        """
         is_to_come = known.connector is None and report.seq_no is not None and bool(self._connectors.record.connectors)
         is_waiting = is_to_come and known.next_seq_no is not None and known.ended_ms is None
         if not is_waiting or counted_wh(known) > STANDBY_WH:
@@ -398,30 +415,34 @@ class Transactions:
         await self._node_actor.flushed()
 
     def _check(self, report: TransactionReport, point: Point | None) -> CardAnswer | None:
-        """Return whether a report's card may charge. One that stops may be charging elsewhere."""
+        """Return whether a report's card may charge. A card that stops a transaction may be charging elsewhere."""
         if report.card_use is CardUse.NOT_NEEDED:
             return CardAnswer(CardStatus.ACCEPTED)  # C02.FR.02
         stops = report.phase is Phase.ENDED or report.card_use is CardUse.STOPS
         return None if report.id_tag is None else self._cards.check(report.id_tag, None if stops else point)
 
     def _point_of(self, known: PendingTransaction) -> Point | None:
-        """Return a transaction's point. Without connector and readings, the driver hasn't chosen one yet."""
+        """Return a transaction's point.
+
+        A transaction without connector and readings has none: the driver hasn't chosen yet.
+        """
         return self._connectors.point(known.connector) if known.connector is not None or known.readings else None
 
 
 def _with_known(report: TransactionReport, known: PendingTransaction) -> TransactionReport:
-    """Return a report with what earlier ones have said of its transaction."""
+    """Return a report with the connector, card and readings that are known of its transaction."""
     return replace(report, connector=known.connector, id_tag=known.id_tag, readings=known.readings)
 
 
 def _blocked(card: CardAnswer | None) -> CardAnswer | None:
-    """Return the answer for a card that can't have the point."""
+    """Return the answer for a card that can't use the point: an accepted card becomes blocked."""
     return replace(card, status=CardStatus.BLOCKED) if card is not None and card.status is CardStatus.ACCEPTED else card
 
 
 def _thinned(readings: tuple[tuple[int, int], ...]) -> tuple[tuple[int, int], ...]:
-    """Return about ``_PRICED_MAX`` of a report's readings, in order. Those around a fall or a jump of the register stay, so
-    that the energy is the same.
+    """Thin a report's readings to about ``_PRICED_MAX``, in order.
+
+    The readings around a fall or a jump of the register are kept, so that the energy stays the same.
     """
     if len(readings) <= _PRICED_MAX:
         return readings

@@ -1,4 +1,4 @@
-"""Keeps what a station reports that fits no charge, for its operator: with the station, and not billed."""
+"""Keeps the reports that fit no charge, for the operator. They are stored with the station, and not billed."""
 
 import logging
 from dataclasses import replace
@@ -13,9 +13,9 @@ from nodes.stations.registry import StationRegistry
 from nodes.stations.warnings import StationWarnings
 
 _ENTRIES_MAX = 200
-"""Of one station. Beyond it, the entry with the least energy is only logged."""
+"""Maximum number of entries per station. Beyond that, the entry with the least energy is only logged."""
 _IDLE_WH = 100
-"""What a meter may count between two charges: some include the station's own consumption."""
+"""Energy that a meter may count between two charges. Some meters include the station's own consumption."""
 _WHY = {
     UnassignedCause.NO_CHARGE: "it fits no charge",
     UnassignedCause.AFTER_END: "the charge that it names was over",
@@ -28,7 +28,7 @@ _log = logging.getLogger(__name__)
 
 
 class Unassigned:
-    """The unassigned reports of one station. Readings of one connector are one entry, until a stop or a bill follows."""
+    """The unassigned reports of one station. A connector's readings form one entry, until a stop or a bill follows."""
 
     def __init__(self, connectors: Connectors, registry: StationRegistry, warnings: StationWarnings) -> None:
         self._connectors = connectors
@@ -70,9 +70,9 @@ class Unassigned:
         self._warnings.keep(_described(entry))
 
     def keep_lost_stop(self, former: Session, at_ms: int, start_wh: int) -> None:
-        """Keep what the register of a start is above the connector's last charge, whose stop hasn't come.
+        """Add an entry for the energy between a charge whose stop hasn't come and the connector's next start.
 
-        It isn't billed, because a whole charge may have been lost in between. Doesn't wait for the disk.
+        The energy isn't billed, because a whole charge may have been lost in between. Doesn't wait for the disk.
         """
         connector = self._connectors.number_of(former.point_id)
         entries = self._connectors.record.unassigned
@@ -100,7 +100,7 @@ class Unassigned:
         self._store([*entries, replace(entry, number=number)])
 
     def forget_billed(self, session: Session) -> None:
-        """Forget readings that a session's bill has come to include: they had overtaken its reports."""
+        """Remove entries that a session's bill now includes. Their readings had overtaken the session's reports."""
         station = self._connectors.record
         start_wh = session.meter_start_wh
         stop_wh = session.meter_stop_wh
@@ -134,7 +134,7 @@ class Unassigned:
                 self._warnings.doubt(text, bill_id)
 
     def mark_assigned(self, entry: UnassignedReport, bill_id: str) -> None:
-        """Note that a bill has an entry's energy. Doesn't wait for the disk."""
+        """Note that a bill includes an entry's energy. Doesn't wait for the disk."""
         self._warnings.withdraw(_described(entry))
         self._store(
             [replace(each, bill_id=bill_id) if each == entry else each for each in self._connectors.record.unassigned]
@@ -215,7 +215,7 @@ def _goes_on(entry: UnassignedReport, new: UnassignedReport, report: Transaction
 def _repeats_part(
     entry: UnassignedReport, new: UnassignedReport, report: TransactionReport, former: Session | None
 ) -> bool:
-    """Whether a report counts from where an entry began that an operator has assigned."""
+    """Whether a report repeats or continues an entry that an operator has already assigned to a bill."""
     if entry.bill_id is None or entry.last_wh is None or new.last_wh is None:
         return False
     has_same_start = bool(entry.first_wh) and new.first_wh == entry.first_wh

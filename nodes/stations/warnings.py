@@ -1,4 +1,4 @@
-"""What an operator has to know about a station: refused messages, doubtful bills."""
+"""Warnings to the operator about a station, such as refused messages and doubtful bills."""
 
 import logging
 from collections.abc import Callable
@@ -15,7 +15,10 @@ CARD_REMAINS = "a blocked or deleted card may still charge here offline"
 """Parts of warnings that are withdrawn when their cause is gone."""
 _WITHDRAWN = (CONNECTION_REFUSED, MAKE_LENIENT, NEEDS_RESTART, CARD_REMAINS)
 _LOG_EVERY_MS = 60_000
-"""A station that deviates from the standard does so in every message."""
+"""Minimum interval for logging warnings about messages.
+
+A station that deviates from the standard does so in every message.
+"""
 _LOG_HARMLESS_EVERY_MS = 86_400_000
 
 OpenAlert = Callable[[AlertKind, str, AlertDetails], None]
@@ -32,8 +35,10 @@ class _Warning(NamedTuple):
 class StationWarnings:
     """Keeps the last warning about one station, for the API, and logs it.
 
-    A warning about money is an alert too, because the next warning replaces it.
-    A harmless deviation is shown only while there is no other warning. When a warning is withdrawn, the one before is shown again.
+    A warning about money also opens an alert, because the next warning replaces it.
+
+    A harmless deviation is shown only while there is no other warning. When a warning is withdrawn, the previous
+    warning is shown again.
     """
 
     def __init__(
@@ -44,10 +49,10 @@ class StationWarnings:
         self._registry = registry
         self._clock = clock
         self._warnings: dict[str, _Warning] = {}
-        """The last one with each part of ``_WITHDRAWN``, and the last other one. Oldest first."""
+        """The last warning that contains each part of ``_WITHDRAWN``, and the last other warning. Oldest first."""
         self._harmless: _Warning | None = None
         self._logged_ms: dict[int, int] = {}
-        """By the interval of the kind of warning."""
+        """When a warning was last logged, by the logging interval of its kind."""
 
     @property
     def last(self) -> str | None:
@@ -56,7 +61,7 @@ class StationWarnings:
 
     @property
     def last_ms(self) -> int | None:
-        """When that was last seen."""
+        """When the warning to show last occurred."""
         return None if (shown := self._shown()) is None else shown.at_ms
 
     def keep(self, text: str) -> None:
@@ -80,17 +85,20 @@ class StationWarnings:
         self.alert(text, subject)
 
     def alert(self, text: str, subject: str, kind: AlertKind = AlertKind.DOUBTFUL_BILL) -> None:
-        """Open an alert, unless the station is a stranger. The text must not quote the station."""
+        """Open an alert, unless no operator has stored the station. The text must not quote the station."""
         if self._open_alert is not None and self._id in self._registry.stations:
             self._open_alert(kind, subject, AlertDetails(station_id=self._id, fault=text))
 
     def warn_of_message(self, text: str) -> None:
-        """Keep a warning that may come with every message. It is logged now and then, and never for strangers."""
+        """Keep a warning that may come with every message.
+
+        It is logged at most once a minute, and only for stored stations.
+        """
         self.keep(text)
         self._log_now_and_then(text, _LOG_EVERY_MS)
 
     def warn_of_harmless(self, text: str) -> None:
-        """Keep a deviation that needs no action. It is logged once a day, and never for strangers."""
+        """Keep a deviation that needs no action. It is logged at most once a day, and only for stored stations."""
         self._harmless = _Warning(_printable(text), self._clock.now_ms())
         self._log_now_and_then(text, _LOG_HARMLESS_EVERY_MS)
 

@@ -21,27 +21,39 @@ from nodes.stations.setting_calls import UNSUPPORTED, Setting, SettingCalls
 from nodes.stations.warnings import CARD_REMAINS
 
 _PAUSES_S = (1.0, 10.0, 60.0, 600.0, 3_600.0)
-"""Before each attempt. In the first, further cards are collected, and answers that still accept a card are sent."""
+"""Pause before each attempt.
+
+During the first pause, further cards are collected, and answers that still accept a card are sent.
+"""
 _CACHE = Setting("AuthorizationCacheEnabled", "AuthCacheCtrlr", "Enabled")
 _POLL_S = 10
-"""How often the node looks whether a station has delivered its reports."""
+"""Interval at which the node checks whether a station has delivered its reports."""
 _POLLS_MAX = 60
-"""After that many, one quiet interval will do at a station with a cache. It may be busy, or connect again every minute."""
+"""After this many polls, one quiet poll interval suffices at a station with a cache.
+
+The station may be busy, or may reconnect every minute.
+"""
 _POLLS_WARNED = 360
 """After this many polls, an hour, the operator is warned that ClearCache still waits for the station's reports."""
 _REVIEWED_AT_ONCE = 5_000
-"""Cards, in about 10 ms."""
+"""Number of cards that are reviewed in one step, which takes about 10 ms."""
 _ENTRIES_MAX = 20
-"""Of one ``SendLocalList``. A station that takes fewer gets them one by one."""
+"""Maximum number of entries per ``SendLocalList``. A station that takes fewer gets the entries one by one."""
 _TOKEN_TYPES = ("Central", "eMAID", "KeyCode", "Local", "MacAddress", "ISO15693", "ISO14443")
-"""In OCPP 2.0.1 an entry is identified together with its type, which a card's record doesn't have."""
+"""The token types for which a card is removed.
+
+OCPP 2.0.1 identifies an entry together with its type, which a card's record doesn't have.
+"""
 
 
 class CardWithdrawals:
-    """Withdrawals are numbered, and each station's record has the last number that it has carried out. Both are durable, so
-    a station that is offline is told when it is back.
+    """Withdraws cards from the stations' authorization caches and local lists.
 
-    OCPP can only clear a cache whole. The local list is the operator's, so only these cards are removed from it.
+    Withdrawals are numbered, and each station's record has the last number that the station has carried out. Both are
+    durable, so an offline station is told when it reconnects.
+
+    OCPP can only clear a cache as a whole. The local list is the operator's, so only withdrawn cards are removed from
+    the list.
 
     Firmware without a cache may take ``ClearCache`` for an order to delete its stored transactions, also running ones
     (MicroOcpp 1.2, ``Operations/ClearCache.cpp``). So that call waits until nothing can be lost.
@@ -55,7 +67,7 @@ class CardWithdrawals:
         self._numbers = {each.id: each.number for each in node_actor.recovered(queries.load).withdrawals}
         self._last = max([0, *self._numbers.values(), *(each.withdrawal for each in registry.stations.values())])
         self._plans: dict[str, object] = {}
-        """By station: a token of its last attempt. A newer one replaces it."""
+        """By station, a token that identifies the latest planned attempt. A newer plan replaces the token."""
         self._busy: set[str] = set()
         self._polls: Counter[str] = Counter()
         """By station: how often its ``ClearCache`` was postponed."""
@@ -63,14 +75,17 @@ class CardWithdrawals:
         self._unreviewed: list[str] = []
 
     def start(self) -> None:
-        """Also withdraw the cards that an earlier version has blocked or deleted."""
+        """Review all cards at the node's start, and withdraw those that an earlier version blocked or deleted."""
         self.review()
         for card in self._node_actor.recovered(queries.load).cards:
             if card.is_deleted and not card.is_app and card.id_tag not in self._registry.cards:
                 self.on_card(card, True)
 
     def review(self) -> None:
-        """Look at all cards, because a driver was blocked or unblocked. A start does so too, so a crash loses nothing."""
+        """Review all cards after a driver was blocked or unblocked.
+
+        The node's start does so too, so a crash loses nothing.
+        """
         is_reviewing = bool(self._unreviewed)
         self._unreviewed = list(self._registry.cards)[::-1]
         if not is_reviewing:
@@ -88,7 +103,7 @@ class CardWithdrawals:
         self._review_some()
 
     def on_card(self, card: Card, was_known: bool) -> None:
-        """A card was saved or deleted. What this writes is in the same transaction."""
+        """Add or drop the withdrawal of a card that was saved or deleted, in the same store transaction as the card."""
         journal = self._node_actor.journal
         if self._is_usable(card.at(self._clock.now_ms())):
             if self._numbers.pop(card.id_tag, None) is not None:
@@ -116,7 +131,7 @@ class CardWithdrawals:
         return sorted(each.id for each in seen if each.registration is Registration.ACCEPTED and each.withdrawal < last)
 
     def forget(self, card_digests: Collection[str]) -> None:
-        """Keep these erased cards no longer."""
+        """Delete the withdrawals of these erased cards."""
         for id_tag in self._erased(card_digests):
             del self._numbers[id_tag]
             self._node_actor.journal.register(Withdrawal(id=id_tag, number=0, is_deleted=True))
@@ -127,7 +142,7 @@ class CardWithdrawals:
         ]
 
     def on_ready(self, station_id: str) -> None:
-        """Tell a station what it has missed, if it takes calls."""
+        """Send a station the withdrawals that it has missed, if the station takes calls."""
         actor = self._calls.actors.get(station_id)
         if actor is not None and self._is_behind(actor):
             self._plan(actor, 0)
@@ -187,8 +202,10 @@ class CardWithdrawals:
         return is_removed and is_cleared
 
     async def _clear_cache(self, link: SettingCalls, plan: object, *, is_patient: bool) -> bool:
-        """Clear the cache as soon as that is safe. False: a newer plan or connection has taken over, or it is overdue
-        and the list needs its next attempt.
+        """Clear the station's cache as soon as that is safe.
+
+        Returns False if a newer plan or connection has taken over, or if the clearing is overdue and the local list
+        needs its next attempt.
         """
         actor = link.actor
         enabled = (await link.value(_CACHE)).lower()
@@ -209,7 +226,10 @@ class CardWithdrawals:
         return True
 
     async def _may_clear(self, link: SettingCalls, *, has_cache: bool) -> bool:
-        """Whether a station has delivered its reports. One that doesn't say that it has a cache must also be idle."""
+        """Whether ``ClearCache`` is safe, because the station has delivered its reports.
+
+        A station that doesn't say that it has a cache must also be idle.
+        """
         actor = link.actor
         is_overdue = has_cache and self._polls[actor.id] >= _POLLS_MAX
         quiet_s = _POLL_S if is_overdue else QUIET_S
@@ -223,7 +243,10 @@ class CardWithdrawals:
 
 
 async def _succeeds(link: SettingCalls, name: str, step: Awaitable[bool]) -> bool:
-    """Return the result of a step. If it fails while the station stays connected, there is a warning."""
+    """Return the result of a step, or False if it fails.
+
+    A failure causes a warning if the station is still connected.
+    """
     try:
         return await step
     except (CallFailed, TimeoutError, Disconnected) as error:

@@ -1,4 +1,4 @@
-"""A station's events, messages, uptime and configuration."""
+"""Routes for a station's events, messages, uptime and configuration."""
 
 from collections.abc import Callable, Coroutine
 from typing import Annotated, Any, Literal
@@ -103,7 +103,7 @@ class ConfigurationChange(AnswerModel):
 
 
 def station_history_router(handler: RequestHandler, gateway: StationGateway) -> APIRouter:
-    """Return the routes."""
+    """Return the routes for stations' events, messages, uptime and configuration."""
     api = Operations("stations", "/v1")
     node = handler.node
     operator = StationOperator(gateway, node.actor, node.clock)

@@ -35,12 +35,12 @@ _Read = Callable[[Session], Awaitable[dict[str, Any]]]
 
 
 def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRouter:
-    """Return the routes."""
+    """Return the routes for a session's readings and signed values."""
     api = Operations("sessions", "/v1/sessions")
     node = handler.node
 
     async def ask(http: HttpRequest, session_id: str, named: str | None, part: str, read: _Read) -> Answer:
-        """Answer about a session of this node, or have its owner answer."""
+        """Answer a request about a session, or forward the request to the node that owns the session."""
         driver_id = driver_of(http, named)
         point_id = point_of(session_id)
         if owner_of(point_id) != node.id:

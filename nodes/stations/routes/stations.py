@@ -41,7 +41,10 @@ register_url_convertor("card", _CardConvertor())
 
 
 def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRouter:
-    """Return the routes. Each concerns one node: a station connects to the node that owns its points."""
+    """Return the routes for stations and cards.
+
+    Each route concerns one node, because a station connects to the node that owns its points.
+    """
     api = Operations("stations", "/v1")
     node = handler.node
     operator = StationOperator(gateway, node.actor, node.clock)
