@@ -1,4 +1,7 @@
-"""The scheduler that moves charging to cheap hours, keeps the billed peak low, and leaves room for the cars that are still to come."""
+"""The scheduler ``cheapest``, which moves charging to cheap hours and keeps the billed peak low.
+
+It also leaves room for the cars that are still to come.
+"""
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
@@ -13,46 +16,61 @@ from nodes.sites.situation import Car, Demand, Headroom, ModelSituation, Situati
 _HOUR_S = 3_600.0
 _DAY_S = 86_400.0
 _HORIZON_S = 2 * _DAY_S
-"""A car that stays longer is planned as if it left then. Prices are seldom known further ahead."""
+"""Planning horizon: a car that stays longer is planned as if it left then. Prices are seldom known further ahead."""
 _SPARE_S = 300.0
-"""A plan ends at least this long before a departure, since cars are late to follow it, ..."""
+"""Minimum spare time between the end of a car's plan and its departure, since cars are slow to follow a plan."""
 _LONG_CHARGE_S = 2 * _HOUR_S
-"""... and by what the whole charge takes at full power beyond this, since it then probably fills the battery, ..."""
+"""If a whole charge takes longer than this at full power, the excess is the plan's spare time.
+
+Such a long charge probably fills the battery.
+"""
 _SPARE_MAX_S = _HOUR_S
-"""... up to this. Batteries slow down when nearly full, and on a full connection no car can make up for that."""
+"""Maximum spare time. Batteries slow down when nearly full, and on a full connection no car can make up for that."""
 _MANY_CARS = 60
-"""With more, plans end at half hours, so that the program grows with the cars and not with their square."""
+"""With more cars than this, plans end at half hours, so that the program grows linearly and not quadratically."""
 _DEVIATIONS = 3.0
-"""A busy day brings the expected energy and so many standard deviations, which weigh most where few cars come, ..."""
+"""Standard deviations by which a busy day exceeds the expected energy. They weigh most where few cars come."""
 _BUSY_MIN = 1.5
-"""... and at least so many times the expected energy, since arrivals are not independent of each other."""
+"""Minimum ratio of a busy day's energy to the expected energy, since arrivals are not independent of each other."""
 _CERTAINTY = 0.9
-"""How much the savings of an expected car count beside those of one that is there."""
+"""Weight of an expected car's savings, relative to those of a car that is present."""
 _RECENT_S = 2 * _HOUR_S
-"""Without a similar day, cars like those of this last time are expected to take all free points, in three times as long."""
+"""Period of recent arrivals that is extrapolated if no past day is similar.
+
+Cars like the recent ones are expected to take all free points within three such periods.
+"""
 _RECENT_FACTOR = 1.5
-"""If the free points are not known, they come at this many times their rate, since a rush may only have begun."""
+"""Factor on the recent arrival rate if the number of free points is unknown, since a rush may only have begun."""
 _IMPATIENCE = 0.001
-"""What an hour's delay costs, as a share of the prices' range: a small saving is not worth the risk of waiting."""
+"""Cost of an hour's delay, as a share of the price range. A small saving is not worth the risk of waiting."""
 _TIME_LIMIT_S = 2.0
-"""For the solver, which takes milliseconds."""
+"""Time limit for the solver, which normally takes milliseconds."""
 _PREFERENCE_S = 900.0
-"""A car that charges gives way only to one that can wait a fifth less, less this time."""
+"""Hysteresis in the order of cars.
+
+A charging car gives way only to a car whose laxity is lower by a fifth plus this time.
+"""
 _NEARLY_DUE_S = 2 * _HOUR_S
-"""A little energy that is late would raise the billed peak if it had to come at once. So this near to a plan's end, ..."""
+"""Time before a plan's end from which only ``_SPARE_KEPT`` of the spare time is kept.
+
+Otherwise a little late energy would have to come at once, and would raise the billed peak.
+"""
 _SPARE_KEPT = 2 / 3
-"""... only this share of its spare time is kept."""
+"""Share of the spare time that is kept when a plan is nearly due (``_NEARLY_DUE_S``)."""
 _SIMILAR_DAYS_SHARE = 1 / 2
-"""A higher peak is billed once, and is expected to save as much as today on this share of the period's remaining days."""
+"""Share of the billing period's remaining days on which a higher peak is expected to save as much as today.
+
+The higher peak is billed only once.
+"""
 
 
 class _Plan(NamedTuple):
-    """What the cars can leave for later, by id, and the most that all cars may take now."""
+    """The energy that each car can leave for later, by id, and the maximum power of all cars together now."""
 
     cheaper_wh: dict[str, float]
-    """For cheaper hours."""
+    """Energy that each car leaves for cheaper hours."""
     can_wait_wh: dict[str, float]
-    """For any later hour. Empty: the planned peak holds nobody back."""
+    """Energy that each car can leave for any later hour. Empty if the planned peak holds no car back."""
     most_w: float = inf
 
 
@@ -98,7 +116,7 @@ def _wanted_w(cars: list[Car], later_wh: dict[str, float], period_s: float) -> l
 
 
 def _give(headroom: Headroom, wanted: list[tuple[Car, float]], most_w: float) -> None:
-    """Give the cars their power in this order, until all cars together have ``most_w``."""
+    """Give the cars their wanted power in the given order, until all cars together have ``most_w``."""
     left_w = most_w - sum(headroom.power_w.values())
     for (car, wanted_w), following in zip_longest(wanted, (car for car, _ in wanted[1:])):
         has_w = headroom.power_w.get(car.id, 0.0)
@@ -121,7 +139,7 @@ def _deadline_s(car: Car, now_s: float) -> float:
 
 
 def _due_s(car: Car, now_s: float, spare_share: float = 1.0, *, is_rounded: bool) -> float:
-    """Return when a car's plan ends. ``is_rounded``: at a half hour."""
+    """Return when a car's plan ends. ``is_rounded``: round the time down to a half hour."""
     deadline_s = _deadline_s(car, now_s)
     charge_s = (car.charged_wh + (car.needed_wh or 0.0)) * _HOUR_S / car.max_w
     spare_s = spare_share * min(max(_SPARE_S, charge_s - _LONG_CHARGE_S), _SPARE_MAX_S)
@@ -131,7 +149,7 @@ def _due_s(car: Car, now_s: float, spare_share: float = 1.0, *, is_rounded: bool
 
 
 def _plan(situation: ModelSituation, cars: list[Car], headroom: Headroom) -> _Plan:
-    """Return the plan for these cars. ``headroom`` has what the other cars take."""
+    """Return the plan for these cars. ``headroom`` already includes what the other cars take."""
     now_s = situation.now_s
     prices = situation.prices
     demand = situation.demand
@@ -237,10 +255,11 @@ def _coming(situation: ModelSituation, cars: list[Car], until_s: float) -> tuple
 
 
 def _expected_visits(situation: Situation, until_s: float) -> list[tuple[list[Visit], float]]:
-    """Return the visits that are expected to begin before ``until_s``, in groups, each with how many times it counts.
+    """Return the visits that are expected to begin before ``until_s``, in groups, each with its weight.
 
-    They are the mean of the last seven days, weighted by how like today each day was so far. So a Saturday or a holiday
-    is told from a working day without a calendar. While that is undecided, busy days weigh more.
+    The forecast is the mean of the last seven days, weighted by how similar to today each day was so far. This
+    distinguishes a Saturday or a holiday from a working day without a calendar. While the kind of day is undecided,
+    busy days weigh more.
     """
     now_s = situation.now_s
     first = bisect_left(situation.past, now_s - 8 * _DAY_S, key=lambda visit: visit.departure_s)
@@ -285,7 +304,10 @@ def _energy_wh(groups: list[tuple[list[Visit], float]]) -> float:
 
 
 def _as_stays(groups: list[tuple[list[Visit], float]], cars: Sequence[Car], from_s: float) -> list[Stay]:
-    """Return visits as stays of cars like the present ones. Those of similar hours are joined, to keep the program small."""
+    """Convert visits to stays of cars like the present cars.
+
+    Visits at similar hours are merged, to keep the program small.
+    """
     shares: dict[int, float] = {}
     for car in cars:
         for index, share in car.loads:

@@ -1,4 +1,4 @@
-"""What is known of a point's station, in words for an electrician."""
+"""Describes what is known of each point's station, in words for an electrician."""
 
 from collections.abc import Collection, Iterator, Sequence
 from math import ceil
@@ -17,7 +17,7 @@ SAMPLE_INTERVAL_S = 60
 
 
 def findings_of(slots: Collection[Slot], rows: Sequence[Row]) -> list[dict[str, Any]]:
-    """Return those of each point with a station, as JSON data."""
+    """Return the findings of each point that has a station, as JSON data."""
     at_one_ampere = (Count(slot.loads, slot.ampere_w) for slot in slots)
     per_ampere_w = safety.left([0.0] * len(rows), at_one_ampere, 0)
     return [
@@ -28,7 +28,7 @@ def findings_of(slots: Collection[Slot], rows: Sequence[Row]) -> list[dict[str, 
 
 
 def _findings(slot: Slot, safe_a: int) -> dict[str, Any]:
-    """``safe_a``: the current that the fuses hold at all points at once."""
+    """Return the findings of one point. ``safe_a``: the current that the fuses hold at all points at once."""
     return {
         "point_id": slot.id,
         "station_id": slot.wiring.station_id,

@@ -8,12 +8,12 @@ from nodes.sites.safety import Count
 from nodes.sites.slot import Slot
 
 _ASK_MS = 60_000
-"""A client asks for its limit within that time of the session's start, and then at least that often."""
+"""A client must ask for its limit within this time of the session's start, and then at least this often."""
 _ACKNOWLEDGE_MS = _ASK_MS + safety.REACTION_MS
 
 
 class ClientLink(Link):
-    """A grant waits in the allotment until the client asks for it."""
+    """The link to a point whose client polls over HTTP. A grant waits in the allotment until the client asks for it."""
 
     transitions = CLIENT_TRANSITIONS
 
@@ -23,7 +23,7 @@ class ClientLink(Link):
         self._forget_later()
 
     def refresh(self, now_ms: int) -> None:
-        """Also note a client that is late."""
+        """Note an arrival or a departure, and also a client that has missed its deadline."""
         super().refresh(now_ms)
         if self.due_ms is not None and self.due_ms <= now_ms:
             self._step(Event.FAILED)
@@ -46,7 +46,7 @@ class ClientLink(Link):
             self.due_ms = self.due_ms or now_ms + _ACKNOWLEDGE_MS
 
     def on_asked(self, applied: int | None) -> None:
-        """The session's client asks for its limit, and follows that grant."""
+        """Handle a client's request for its limit. ``applied`` is the number of the grant that the client follows."""
         slot = self.slot
         self.refresh(self._clock.now_ms())
         if slot.state in (State.UNASKED, State.SILENT):
@@ -79,7 +79,7 @@ class ClientLink(Link):
             self.due_ms = now_ms + _ACKNOWLEDGE_MS
 
     def _forget_later(self) -> None:
-        """Free the power of sessions that have ended, when their clients have had the time to learn that."""
+        """Free the power of ended sessions, after their clients have had time to learn of the end."""
         slot = self.slot
         active = self.slot.point.session
         ended = {grant.session_id for grant in slot.allotment.grants if active is None or grant.session_id != active.id}

@@ -1,4 +1,4 @@
-"""Shares the power of one site: decides, and has each point's link bring it there by the safety rule (``safety``)."""
+"""Shares the power of one site: makes decisions, and has each point's link send them under the ``safety`` rule."""
 
 import asyncio
 import logging
@@ -36,9 +36,9 @@ _log = logging.getLogger(__name__)
 
 
 class SiteController:
-    """The controller of one site. Whatever happens only changes a slot and calls ``wake``; ``_run`` does the rest.
+    """The power controller of one site. Events only change a slot and call ``wake``; ``_run`` does the rest.
 
-    It has a timer only while a car is there, or a call has to be repeated.
+    The controller has a timer only while a car is at the site, or a call has to be repeated.
     """
 
     def __init__(
@@ -63,7 +63,7 @@ class SiteController:
         self._is_stopped = False
 
     def stop(self) -> None:
-        """Send and write nothing more."""
+        """Stop the controller, so that it sends and writes nothing more."""
         self._is_stopped = True
         if self._timer is not None:
             self._timer.cancel()
@@ -71,13 +71,13 @@ class SiteController:
             task.cancel()
 
     def add(self, slot: Slot) -> None:
-        """Take a point in. What it may be drawing is in its allotment."""
+        """Add a point to the site. The slot's allotment says what the point may already be drawing."""
         self.slots[slot.id] = slot
         slot.save = self._save
         self.links[slot.id] = (StationLink if slot.has_station else ClientLink)(slot, self)
 
     def remove(self, slot: Slot) -> None:
-        """Let a point go."""
+        """Remove a point from the site, cancel its tasks and withdraw its warning."""
         del self.slots[slot.id], self.links[slot.id]
         for task, owner in self._tasks.items():
             if owner is slot:
@@ -86,7 +86,7 @@ class SiteController:
             self.stations.warn(slot.wiring.station_id, None, slot.problem)
 
     def wake(self, *, decides: bool = True) -> None:
-        """Send what can be sent; ``decides``: after a new decision."""
+        """Start a pass that sends the limits that can be sent. ``decides``: make a new decision first."""
         self.must_decide |= decides
         if self._running is None and not self._is_stopped:
             self._running = self.spawn(self._run, None)
@@ -101,24 +101,24 @@ class SiteController:
             await asyncio.wait([self._running])
 
     def counts(self) -> dict[str, Count]:
-        """Return what each point counts with."""
+        """Return the power that each point is counted with, by point id."""
         return {name: self._counted(slot) for name, slot in self.slots.items()}
 
     def fits(self, slot: Slot, allotment: Allotment, counts: dict[str, Count], now_ms: int) -> bool:
-        """Whether a point may get that allotment, beside the counts of the others."""
+        """Whether a point may get this allotment, given the counts of the other points."""
         others = [each for name, each in counts.items() if name != slot.id]
         after = safety.count(allotment, slot.max_w, slot.loads)
         return safety.fits(self._counted(slot), after, others, partial(self.limits.lowest, meter=self.meter), now_ms)
 
     def check(self) -> None:
-        """Begin to check each station that is connected, unless that is under way."""
+        """Start a check of each connected station, unless the station is already being checked."""
         for link in self.links.values():
             if isinstance(link, StationLink) and link.slot.is_online and not link.is_checking:
                 link.is_checking = True
                 self.spawn(link.check, link.slot)
 
     def on_session(self, gone: Session | None, now_ms: int) -> None:
-        """A point has another session than that one, or none."""
+        """Note that a point's session has changed. ``gone`` is the previous session, if there was one."""
         self.must_decide = True
         if gone is not None:
             self._past.append(Visit(gone.started_ms / 1000, now_ms / 1000, gone.energy_wh))
@@ -126,8 +126,10 @@ class SiteController:
                 self._past.popleft()
 
     def on_car_stopped(self, slot: Slot) -> None:
-        """The car takes nothing any more. If it can have got its stated energy since the last reading, others needn't wait for
-        the next one.
+        """Handle a car that has stopped drawing power.
+
+        If the car can have received its requested energy since the last reading, it counts as done, so that other cars
+        needn't wait for the next reading.
         """
         now_ms = self.clock.now_ms()
         session = slot.session
@@ -197,9 +199,10 @@ class SiteController:
                 slot.since_ms = now_ms
 
     def _trial_share(self, slot: Slot, now_ms: int) -> Share:
-        """Return a limit by which a point can show that it obeys; its reserved share if the others leave no room for that.
+        """Return a trial limit with which an unmanaged point can show that it obeys.
 
-        It counts with its maximum anyway, but that may be more than the limits hold.
+        If the other points leave no room for the trial, the limit is at most the point's reserved share. The point
+        counts with its maximum anyway, but that maximum may exceed the site's limits.
         """
         trial_w = min(slot.max_w, max(slot.min_w, slot.max_w // 4))
         others = []
@@ -220,7 +223,7 @@ class SiteController:
         return safety.count(slot.allotment, slot.max_w, slot.loads)
 
     def _in_use(self, slot: Slot) -> Count:
-        """Return a point's count, or what its meter shows if that is an excess which isn't proven yet."""
+        """Return a point's count, raised to what its meter shows if the point seems to exceed its limit."""
         counted = self._counted(slot)
         shown = slot.usage.shown
         if shown is None or not slot.usage.is_exceeding:
@@ -248,7 +251,7 @@ class SiteController:
             slot.problem = problem
 
     def _set_timer(self, now_ms: int) -> None:
-        """Wake for the next decision, change of a limit, renewal or repetition."""
+        """Set the timer for the next decision, change of a limit, renewal of a grant, or repetition of a call."""
         if self._timer is not None:
             self._timer.cancel()
         is_in_use = any(slot.session is not None for slot in self.slots.values())
@@ -272,7 +275,7 @@ class SiteController:
         self._timer = None if next_ms == inf else self.clock.call_at_ms(ceil(next_ms), self.wake)
 
     def spawn(self, do: Callable[[], Coroutine[Any, Any, None]], slot: Slot | None) -> asyncio.Task[None]:
-        """Run something until it ends, the controller stops, or that slot leaves the site."""
+        """Run ``do`` in a task until it ends, the controller stops, or ``slot`` leaves the site."""
 
         async def run() -> None:
             try:
@@ -289,10 +292,12 @@ class SiteController:
 
 
 def supply_change(slot: Slot, now_ms: int) -> ReportChargeState | None:
-    """Return the command that tells a slot's session a change of its power, and note that as told. None: there is none.
+    """Return the command that tells a slot's session of a change in its power, or None if there is no change.
 
-    A session under a tariff pays no idle fee while its site gives it too little. Its station's status can't be relied on for
-    that: many report ``SuspendedEV`` under a limit of 0, and HTTP clients nothing.
+    The slot records the new power as told.
+
+    A session under a tariff pays no idle fee while its site gives it too little power. The station's status can't be
+    relied on for that: many stations report ``SuspendedEV`` under a limit of 0, and HTTP clients report nothing.
     """
     session = slot.session
     if session is None or session.tariff_id is None:

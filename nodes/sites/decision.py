@@ -18,26 +18,29 @@ from nodes.sites.schedulers import SCHEDULERS, cheapest, fair
 from nodes.sites.situation import Car, ModelSituation, Scheduler, Situation
 
 TIME_LIMIT_S = 2.0
-"""Real time for one decision: a hundred times what a linear program takes, and little beside a station's reaction."""
+"""Real-time limit for one decision.
+
+It is a hundred times what a linear program takes, and short compared with a station's reaction.
+"""
 _PAUSE_S = 600.0
-"""How long a scheduler that took too long isn't asked; four times as long after each further time in a row."""
+"""How long a scheduler is skipped after it took too long. The pause quadruples with each further timeout in a row."""
 _TOLERANCE_W = 1e-4
 """Rounding errors up to this size aren't held against a scheduler."""
 
 
 class Decision(NamedTuple):
-    """The watts for each car's id (a car that is left out gets 0), and why the scheduler's own result was not used."""
+    """The watts by car id, and the reason if the scheduler's own result was not used. A car that is left out gets 0."""
 
     power_w: dict[str, float]
     problem: str | None = None
 
 
 class _Invalid(Exception):
-    """A scheduler's result breaks a rule. The text continues "The scheduler"."""
+    """A scheduler's result breaks a rule. The message completes a sentence that begins with "The scheduler"."""
 
 
 class _TooLong(BaseException):
-    """Raised inside a scheduler to end it. ``except Exception`` in there doesn't catch it."""
+    """Raised inside a scheduler to abort it. The scheduler's ``except Exception`` doesn't catch this exception."""
 
 
 def decide(scheduler: Scheduler, situation: Situation) -> Decision:
@@ -129,7 +132,7 @@ def _fall_back(situation: Situation, reason: str) -> Decision:
 
 
 def _copy(situation: Situation) -> Situation:
-    """Return the situation with lists of its own, so that a scheduler can't change what it is checked against."""
+    """Return a copy of the situation, so that a scheduler can't change the data that its result is checked against."""
     ahead = [(from_s, tuple(limits_w)) for from_s, limits_w in situation.limits_ahead]
     now_s, period_s, cars, limits_w, _, prices, past, free_points = situation
     copy = Situation(now_s, period_s, list(cars), list(limits_w), ahead, list(prices), list(past), free_points)
@@ -141,7 +144,7 @@ def _copy(situation: Situation) -> Situation:
 
 
 def _checked(result: object, situation: Situation) -> dict[str, float]:
-    """Return the powers above 0. Raises ``_Invalid``."""
+    """Validate a scheduler's result, and return the powers above 0 by car id. Raises ``_Invalid``."""
     if not isinstance(result, (dict, Mapping)):
         raise _Invalid(f"returned {type(result).__name__}, not a dictionary of watts by car id")
     used_w = [0.0] * len(situation.limits_w)
@@ -190,7 +193,10 @@ def _checked_watts(car: Car, value: object) -> float:
 
 @contextmanager
 def _alarm(seconds: float) -> Iterator[None]:
-    """Raise ``_TooLong`` in the block when its time is over; where there are no signals, only after it has ended."""
+    """Raise ``_TooLong`` in the block after ``seconds``.
+
+    Without signals, it is raised only after the block has ended.
+    """
     began = time.monotonic()
     if not hasattr(signal, "setitimer") or threading.current_thread() is not threading.main_thread():
         yield

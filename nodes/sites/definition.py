@@ -28,13 +28,20 @@ MAX_SCHEDULED_LIMITS = 100
 MAX_CURVE_STEPS = 672  # a week in quarters of an hour
 MAX_PRICES = 40_000  # a year in quarters of an hour
 _LEAST_LIMIT_W = 1_000
-"""No car charges with less, and no building's peak is lower: the number was meant in kW."""
+"""Lowest accepted limit.
+
+No car charges with less and no building's peak is lower, so a lower number was meant in kW.
+"""
 _LEAST_SHARE_W = 500
-"""The same for one point, which takes 600 W with 6 A at 100 V."""
+"""Lowest accepted power of one point, for the same reason. A point takes 600 W with 6 A at 100 V."""
 _MOST_CURRENT_A = 6_300
-"""The largest circuit breakers for low voltage."""
+"""Highest accepted current: the rating of the largest low-voltage circuit breakers."""
 _MOST_VOLTAGE_V = 350
-"""Canada's 600 V grids have 347 V. A higher number is that between two phases, which would give 1.7 times the power."""
+"""Highest accepted voltage between a phase and neutral.
+
+Canada's 600 V grids have 347 V. A higher number is the voltage between two phases, which would give 1.7 times the
+power.
+"""
 _OF_POWER = ("circuits", "points", "scheduler", "min_power_w", "schedule", "load", "solar", "meter", "prices")
 _TIME_OF_DAY = re.compile(r"([01]?[0-9]|2[0-3]):[0-5][0-9]|24:00")
 _SCHEDULER_NAME = re.compile(r"[A-Za-z_][A-Za-z0-9_-]{0,63}")
@@ -146,7 +153,7 @@ class Definition(BaseModel):
 
 
 def _with_start_ms(given: Any) -> Any:
-    """Return a mapping with ``start_ms`` for its ``start`` in RFC 3339."""
+    """Return the mapping with its RFC 3339 ``start`` converted to ``start_ms``."""
     if not isinstance(given, dict) or "start" not in given:
         return given
     if "start_ms" in given:
@@ -222,8 +229,8 @@ class SiteDefinition(ModelOf[Definition, Site, _definition_field]):
 def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = None) -> Site | list[Finding]:
     """Return the site that plain data defines, or everything that is wrong with the data.
 
-    ``site_id`` includes the node. ``schedulers``: the names of users' own; None: any name is accepted. Whether the points exist, and are in
-    no other site, is for the caller to check.
+    ``site_id`` includes the node. ``schedulers``: the names of the users' own schedulers; None accepts any name. The
+    caller has to check that the points exist and are in no other site.
     """
     definition = check(SiteDefinition, data)
     if isinstance(definition, list):
@@ -254,7 +261,7 @@ def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = No
 
 
 def scheduler_findings(site: Site, own: Collection[str]) -> list[Finding]:
-    """Return why a node with these schedulers of its own can't run the site's, if so."""
+    """Return a finding if a node with the user-defined schedulers ``own`` can't run the site's scheduler."""
     try:
         check_name(site.scheduler, own)
     except SchedulerError as error:

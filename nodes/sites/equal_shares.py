@@ -10,7 +10,7 @@ from nodes.sites.situation import Car, Headroom
 def equal_shares(headroom: Headroom, cars: Sequence[Car]) -> list[float]:
     """Return each car's power if all were raised to a common level, in O(n log n). Nothing is handed out.
 
-    A car starts from what it has, and stops where it can use no more or where one of its limits is reached.
+    A car starts from the power that it has, and stops where it can use no more or one of its limits is reached.
     """
     shares = [headroom.power_w.get(car.id, 0.0) for car in cars]
     steps: list[tuple[float, bool, int]] = []  # at this level, this car starts (True) or stops to rise

@@ -8,24 +8,35 @@ from nodes.sites.equal_shares import equal_shares
 from nodes.sites.situation import Car, Headroom, Situation
 
 _FIRST_WH = 500.0
-"""What every car gets before any other is served: enough to see it start. Under a tight limit this costs half a
-percent of all energy, and twice as much costs one."""
+"""Energy that every new car gets before other cars are served: enough to see the car start.
+
+Under a tight limit this costs half a percent of all energy; twice the amount would cost one percent.
+"""
 _FIRST_SHARE = 0.2
-"""The share of its maximum at which a car gets that: low, so that many can start at once."""
+"""Share of its maximum power at which a car gets ``_FIRST_WH``.
+
+The share is low, so that many cars can start at once.
+"""
 _TAPER_S = 1_800.0
-"""What a charge may take longer than at full power, since batteries slow down when nearly full."""
+"""Extra time that a charge may take compared with full power, since batteries slow down when nearly full."""
 _PREFERENCE = 1 / 3
-"""A car that charges gives way only to one whose ``_time_ratio`` is lower by this part."""
+"""Hysteresis: a charging car gives way only to a car whose ``_time_ratio`` is lower by this fraction."""
 _URGENT_S = 2 * 3_600.0
-"""A car that can wait no longer than this goes before those whose needs are unknown. At full power, twice as long."""
+"""A car that can wait no longer than this is served before cars whose needs are unknown.
+
+For a car at full power the threshold is twice as long.
+"""
 _UNUSED_OF_MIN = 1 / 20
-"""Power that is too little for another car stays unused only up to this part of that car's minimum."""
+"""Leftover power that is too little for another car may stay unused only up to this fraction of that car's minimum."""
 _TURN_WH = 4_000.0
-"""If not all minimums fit, a car that charges gives way to one that has got this much less."""
+"""If not all minimums fit, a charging car gives way to a car that has received this much less energy."""
 _BAND_OF_MIN = 1 / 12
-"""A car's power may differ from an equal share by this part of its minimum, which is half an ampere of the usual six, ..."""
+"""Tolerated deviation from an equal share, as a fraction of the car's minimum: half an ampere of the usual six."""
 _BAND_OF_SHARE = 1 / 32
-"""... or by this part of the share if that is more. So an arrival in a large garage changes few cars."""
+"""Tolerated deviation as a fraction of the equal share, if that is more than ``_BAND_OF_MIN`` allows.
+
+So an arrival in a large garage changes the power of few cars.
+"""
 
 
 def fair(situation: Situation) -> dict[str, float]:
@@ -37,7 +48,10 @@ def fair(situation: Situation) -> dict[str, float]:
 
 
 def by_priority(cars: Sequence[Car]) -> list[Sequence[Car]]:
-    """Return groups of cars, each to be served before the next. Those that have what they asked for come last."""
+    """Return the cars in groups, in the order in which the groups are served.
+
+    Cars that have the energy they asked for come last.
+    """
     for car in cars:
         if car.priority or (car.needed_wh is not None and car.needed_wh <= 0):
             return [list(group) for _, group in groupby(sorted(cars, key=_rank), _rank)]
@@ -61,9 +75,10 @@ def _rank(car: Car) -> tuple[bool, int]:
 
 
 def _time_ratio(car: Car, now_s: float) -> float:
-    """Return how many times as long as it needs a planned car will stay. The lowest ratio is served first.
+    """Return the ratio of a planned car's remaining stay to the time that it needs. The lowest ratio is served first.
 
-    A battery that slows down needs longer by an unknown factor. That would change an order by laxity, but hardly this one.
+    A battery that slows down needs longer by an unknown factor. That would change an order by laxity, but hardly
+    changes the order by this ratio.
     """
     assert car.departure_s is not None
     return (car.departure_s - now_s) / (car.departure_s - latest_start_s(car) + _TAPER_S)
@@ -97,7 +112,10 @@ def _serve(headroom: Headroom, cars: Sequence[Car], now_s: float) -> None:
 
 
 def _share_steadily(headroom: Headroom, cars: list[Car], planned: list[Car]) -> None:
-    """Give cars equal shares, but leave as they are those that are near theirs. The planned cars pool their shares."""
+    """Give cars equal shares, but keep the power of cars that are near their share.
+
+    The planned cars pool their shares.
+    """
     shares = equal_shares(headroom, cars + planned)
     bands = []
     for car, share in zip(cars, shares, strict=False):

@@ -1,4 +1,7 @@
-"""How sites plug into a node, in two parts: tariffs need their records, and the control of their power needs stations."""
+"""The two features that add sites to a node: the sites' records, and the control of their power.
+
+They are separate because tariffs need the records, while the control needs stations.
+"""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING, Protocol
@@ -19,7 +22,7 @@ if TYPE_CHECKING:
     from nodes.api.request_handler import RequestHandler
 
 POWER_KINDS = (ReadSession, FollowPower, Meter)
-"""The requests about a session in which its share of a site's power counts."""
+"""The kinds of request about a session that involve its share of a site's power."""
 
 
 class SitesFeature(SiteRegistry, Feature):
@@ -32,14 +35,14 @@ class SitesFeature(SiteRegistry, Feature):
 
 
 class ControlledStations(Protocol):
-    """What the control of power needs of the feature that has the stations."""
+    """The interface that power control needs from the stations feature."""
 
     @property
     def profiles(self) -> Stations:
         """Sends limits to stations."""
 
     def share_power(self, power: PowerControl) -> None:
-        """Report to the node's sites what happens to their stations."""
+        """Connect the sites' power control, which from now on is told about the stations' events."""
 
 
 class PowerFeature(PowerControl, Feature):

@@ -1,7 +1,7 @@
 """A site's limits as the schedulers take them: a row of watts for each limit, and how the rows change over time.
 
-Pure. Times are seconds since 1970. Only the rows of the grid connection change: they have what is left for the charging
-points of the lowest limit in force, after the building's load.
+The module is pure. Times are seconds since 1970. Only the rows of the grid connection change: they hold the lowest
+limit in force, minus the building's load, which is what is left for the charging points.
 """
 
 from bisect import bisect_right
@@ -28,9 +28,9 @@ class Row:
     """One limit of a site."""
 
     circuit: str | None
-    """None: the grid connection."""
+    """The circuit's name. None: the grid connection."""
     phase: Phase | None
-    """None: all phases together."""
+    """The phase that is limited. None: all phases together."""
     rated_w: float
     """The fixed limit. On a phase, amperes times the site's voltage."""
 
@@ -45,10 +45,10 @@ class _Stretch:
 
 
 class SiteLimits:
-    """The limits of a site. Make a new one when the site changes; ``rows`` changes only with its definition.
+    """The limits of a site. Create a new instance when the site changes; ``rows`` changes only with the definition.
 
-    Row 0 is always the grid connection in watts; its phases follow if it has ``limit_a``, then the circuits. ``meter`` is
-    the last value that was pushed, of any age.
+    Row 0 is always the grid connection in watts. The connection's phases follow if it has ``limit_a``, then the
+    circuits. The methods' argument ``meter`` is the last value that was pushed, of any age.
     """
 
     def __init__(self, site: Site) -> None:
@@ -99,7 +99,7 @@ class SiteLimits:
         return self._connection_at(time_s, meter, is_firm=False) + self._circuits_w
 
     def firm_from(self, time_s: float, meter: MeterValue | None = None) -> Watts:
-        """Return what the points may take at every time from then on, without sun and without further meter values."""
+        """Return what the points may take at all times from ``time_s`` on, without sun or further meter values."""
         found = [self._lowest_w, self._connection_at(time_s, meter, is_firm=True)]
         found += (self._firm_under(limit, time_s) for limit in self.site.grid_limits if time_s < limit.end_ms / 1000)
         return _lowest(found) + self._circuits_w
@@ -117,7 +117,10 @@ class SiteLimits:
         return min((each for each in times_s if each > time_s), default=inf)
 
     def ahead(self, time_s: float, until_s: float, meter: MeterValue | None = None) -> list[tuple[float, Watts]]:
-        """Return the changes after ``time_s`` and before ``until_s``, which is finite: from when, and the new limits."""
+        """Return the changes of the limits after ``time_s`` and before the finite ``until_s``.
+
+        Each change is a pair of a time and the new limits.
+        """
         changes = []
         last_w = self.at(time_s, meter)
         while (time_s := self.next_change_s(time_s, meter)) < until_s:
@@ -185,7 +188,7 @@ class SiteLimits:
         return _lowest([left_w, self._on_connection(meter.firm_limit_w, meter.firm_limit_a)])
 
     def _firm_under(self, limit: GridLimit, time_s: float) -> Watts:
-        """Return the least that a grid limit leaves from that time until its end, which is later."""
+        """Return the least power that a grid limit leaves between ``time_s`` and its end, which must be later."""
         start_s = max(time_s, limit.start_ms / 1000)
         end_s = limit.end_ms / 1000
         is_long = end_s - start_s >= 2 * _WEEK_S  # then it meets every hour of the week, also if clocks change
@@ -207,7 +210,7 @@ class SiteLimits:
         return [self._on_connection(limit.limit_w, limit.limit_a) for limit in in_force]
 
     def _stale_s(self, meter: MeterValue | None) -> float:
-        """Return from when a meter value no longer counts."""
+        """Return the time from which a meter value is stale."""
         return -inf if meter is None or self.site.meter is None else meter.at_ms / 1000 + self.site.meter.max_age_s
 
     def _weekly(self) -> tuple[list[int], list[_Stretch]]:
@@ -276,7 +279,7 @@ def _steps(curve: Iterable[CurveStep]) -> list[tuple[int, float]]:
 
 
 def _power_at(steps: list[tuple[int, float]], second: int) -> float:
-    """Return a curve's power. Before the week's first step, its last one holds."""
+    """Return a curve's power at a second of the week. Before the week's first step, the last step holds."""
     return steps[bisect_right(steps, (second, inf)) - 1][1] if steps else 0.0
 
 

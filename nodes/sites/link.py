@@ -19,51 +19,51 @@ from nodes.store.journal import Journal
 
 
 class Site(Protocol):
-    """See ``SiteController``."""
+    """The part of ``SiteController`` that links use."""
 
     clock: Clock
     journal: Journal
     stations: Stations
     must_decide: bool
-    """Whether its next pass begins with a decision."""
+    """Whether the controller's next pass begins with a decision."""
 
     def wake(self, *, decides: bool = True) -> None:
-        """Send what can be sent; ``decides``: after a new decision."""
+        """Start a pass that sends the limits that can be sent. ``decides``: make a new decision first."""
 
     def wake_again(self) -> None:
         """Decide again, after the pass that is under way."""
 
     def fits(self, slot: Slot, allotment: Allotment, counts: dict[str, Count], now_ms: int) -> bool:
-        """Whether a point may get that allotment, beside the counts of the others."""
+        """Whether a point may get this allotment, given the counts of the other points."""
 
     def on_session(self, gone: Session | None, now_ms: int) -> None:
-        """A point has another session than that one, or none."""
+        """Note that a point's session has changed. ``gone`` is the previous session, if there was one."""
 
     def spawn(self, do: Callable[[], Coroutine[Any, Any, None]], slot: Slot | None) -> asyncio.Task[None]:
-        """Run something until it ends, the controller stops, or that slot leaves the site."""
+        """Run ``do`` in a task until it ends, the controller stops, or ``slot`` leaves the site."""
 
 
 RENEW_MS = safety.CLOCK_ERROR_MS + LEAD_MS
-"""Lent power is renewed that long before its end."""
+"""How long before its end lent power is renewed."""
 _STOPPED_MS = 900_000
-"""For how long a car that has stopped is taken to have its energy, unless a reading says more."""
+"""How long a car that has stopped is assumed to have its requested energy, unless a reading shows more energy."""
 
 
 class Link(ABC):
-    """Brings the decisions of a site to one point. Its state is ``slot.state``."""
+    """Sends the decisions of a site to one point. The link's state is ``slot.state``."""
 
     transitions: ClassVar[dict[State, dict[Event, State]]]
 
     def __init__(self, slot: Slot, site: Site) -> None:
         self.slot = slot
         self.due_ms: int | None = None
-        """Of a station: when a call is repeated. Of an HTTP client: until when it has to ask, or to acknowledge."""
+        """For a station, when a call is repeated. For an HTTP client, the deadline to ask or to acknowledge."""
         self._site = site
         self._clock = site.clock
 
     @abstractmethod
     def send(self, counts: dict[str, Count], now_ms: int) -> None:
-        """Tell the point what is due and fits."""
+        """Send the point the limit that is due, if that limit fits."""
 
     def refresh(self, now_ms: int) -> None:
         """Note an arrival or a departure."""
@@ -90,7 +90,7 @@ class Link(ABC):
                 slot.stopped = None
 
     def on_reading(self, reading: Reading) -> None:
-        """The point's meter has been read."""
+        """Process a reading of the point's meter, and judge whether the point keeps its limit."""
         slot = self.slot
         now_ms = self._clock.now_ms()
         allotment = slot.allotment
@@ -111,7 +111,7 @@ class Link(ABC):
 
     @abstractmethod
     def _on_session(self, gone: Session | None, now_ms: int) -> None:
-        """The slot has another session, or none."""
+        """Called when the slot's session has changed. ``gone`` is the previous session, if there was one."""
 
     def _on_excess(self) -> None:
         self.slot.change(disobeys=True)
@@ -123,7 +123,7 @@ class Link(ABC):
         self.slot.state = self.transitions[self.slot.state].get(event, self.slot.state)
 
     def _raise_default(self, counts: dict[str, Count], now_ms: int) -> bool:
-        """Count the point with its reserved share, if that is more than its default and fits. Returns whether it was raised."""
+        """Raise the point's default to its reserved share, if that fits. Returns whether the default was raised."""
         slot = self.slot
         default_w = self.slot.allotment.default_w
         if default_w is None or default_w >= slot.reserved_w:
@@ -132,9 +132,10 @@ class Link(ABC):
         return self._site.fits(slot, raised, counts, now_ms) and slot.keep(raised)
 
     def _grant(self, wanted: Share, counts: dict[str, Count], now_ms: int, *, is_doubtful: bool) -> Grant | None:
-        """Count and return the session's next grant. If what is wanted doesn't fit yet, only what is lower in it.
+        """Add the session's next grant to the allotment, and return the grant; None if there is nothing to send.
 
-        ``is_doubtful``: whether the point may not have its last grant, so that an equal one is sent.
+        If ``wanted`` doesn't fit yet, only its reductions are granted. ``is_doubtful``: the point may not have its last
+        grant, so even an equal grant is sent.
         """
         slot = self.slot
         told = self.slot.share(now_ms)

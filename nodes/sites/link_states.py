@@ -1,31 +1,31 @@
-"""The states in which a point's limit can or cannot be changed, and what leads from one to another. Pure."""
+"""The state machine of a link: the states in which a point's limit can or cannot be changed. Pure."""
 
 from enum import Enum, auto
 
 
 class State(Enum):
-    """Where the link to a point stands."""
+    """The state of the link to a point."""
 
     READY = auto()
-    """It can be told a limit."""
+    """The point can be sent a limit."""
 
     # Of a station
     OFFLINE = auto()
     CALLING = auto()
     FAILED = auto()
-    """Its last call was not accepted, and is repeated after a pause."""
+    """The last call to the station was not accepted, and is repeated after a pause."""
     REPEATING = auto()
     CUT_OFF = auto()
     """Offline, with a call whose outcome is still to be recorded."""
 
     # Of an HTTP client
     UNASKED = auto()
-    """It has a session, and hasn't asked for its limit yet."""
+    """The client has a session, and hasn't asked for its limit yet."""
     SILENT = auto()
-    """It hasn't asked in time."""
+    """The client hasn't asked for its limit in time."""
     UNACKNOWLEDGED = auto()
     LATE = auto()
-    """It hasn't acknowledged its limit in time."""
+    """The client hasn't acknowledged its limit in time."""
 
 
 class Event(Enum):
@@ -39,9 +39,9 @@ class Event(Enum):
     SENT = auto()
     ACCEPTED = auto()
     FAILED = auto()
-    """A call was refused or not answered, or a client's time is over."""
+    """A call was refused or not answered, or a client has missed its deadline."""
     RESET = auto()
-    """What has failed is no longer wanted, or the session has changed."""
+    """The limit that failed is no longer wanted, or the session has changed."""
 
 
 _S = State
@@ -60,7 +60,7 @@ STATION_TRANSITIONS: dict[State, dict[Event, State]] = {
     },
     _S.CUT_OFF: {_E.ACCEPTED: _S.OFFLINE, _E.FAILED: _S.OFFLINE, _E.CONNECTED: _S.CALLING},
 }
-"""An event that a state doesn't list leaves it as it is."""
+"""The next state, by state and event. An event that isn't listed leaves the state unchanged."""
 CLIENT_TRANSITIONS: dict[State, dict[Event, State]] = {
     _S.READY: {_E.STARTED: _S.UNASKED, _E.SENT: _S.UNACKNOWLEDGED},
     _S.UNASKED: {_E.ASKED: _S.READY, _E.FAILED: _S.SILENT, _E.RESET: _S.READY},

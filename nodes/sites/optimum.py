@@ -1,5 +1,6 @@
-"""The linear program behind ``cheapest``: the most energy, and for that the least cost. With all visits known in advance,
-it gives the best that any scheduler could do.
+"""The linear program behind ``cheapest``, which maximises energy and then minimises cost.
+
+With all visits known in advance, the program gives the best result that any scheduler could achieve.
 """
 
 from bisect import bisect_left, bisect_right
@@ -13,9 +14,15 @@ from typing import NamedTuple, TypeVar
 from nodes.extras import install_command
 
 _ENERGY_WEIGHT = 20.0
-"""The worth of energy, with costs between 0 and 1. Any weight above 1 is exact for one limit; phases need a margin."""
+"""Weight of energy in the objective, with costs scaled to between 0 and 1.
+
+Any weight above 1 is exact for one limit; phases need a margin.
+"""
 _PEAK_WEIGHT_MAX = 100.0
-"""The cost of a kW on the same scale, however little the prices differ. More would only strain the solver."""
+"""Maximum cost of a kW of peak on the same scale, however little the prices differ.
+
+More would only strain the solver.
+"""
 
 _Value = TypeVar("_Value")
 
@@ -40,12 +47,12 @@ def has_solver() -> bool:
 
 
 def value_at(steps: Sequence[tuple[float, _Value]], time_s: float) -> _Value:
-    """Return the value of a step function; before its first step, that of the first."""
+    """Return the value of a step function at a time. Before the first step, the first step's value holds."""
     return steps[max(0, bisect_right(steps, time_s, key=itemgetter(0)) - 1)][1]
 
 
 def changes(steps: Sequence[tuple[float, object]], from_s: float, until_s: float) -> list[float]:
-    """Return the times between these two at which a step function changes its value."""
+    """Return the times between ``from_s`` and ``until_s`` at which a step function changes its value."""
     first = max(1, bisect_right(steps, from_s, key=itemgetter(0)))
     end = bisect_left(steps, until_s, key=itemgetter(0))
     return [steps[at][0] for at in range(first, end) if steps[at][1] != steps[at - 1][1]]
@@ -206,9 +213,9 @@ def solve(
 
 
 _GROUP_COLUMNS_MAX = 300_000
-"""Variables of one program. Its time grows faster than its size; this many take a few seconds."""
+"""Maximum number of variables in one program. Solving time grows faster than size; this many take a few seconds."""
 _COLUMNS_MAX = 4_000_000
-"""Variables of all programs together: about ten years of 25 vans, and ten seconds."""
+"""Maximum number of variables in all programs together: about ten years of 25 vans, solved in ten seconds."""
 _TIME_LIMIT_S = 60.0
 
 
@@ -261,7 +268,7 @@ def optimum(
 
 
 def _overlapping(stays: Iterable[Stay]) -> Iterator[list[Stay]]:
-    """Split the stays at the times when the site is empty: what is before doesn't affect what is after."""
+    """Split the stays into independent groups, at the times when the site is empty."""
     group: list[Stay] = []
     until_s = 0.0
     for stay in sorted(stays):

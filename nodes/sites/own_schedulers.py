@@ -26,7 +26,10 @@ class SchedulerError(ConfigError, ValueError):
 
 
 def check_name(name: str, own: Collection[str] = ()) -> None:
-    """Raise ``SchedulerError`` unless the name is in ``own``, or of a built-in scheduler that can run. Loads no code."""
+    """Raise ``SchedulerError`` unless the name is in ``own``, or names a built-in scheduler that can run.
+
+    Loads no code.
+    """
     known = list(dict.fromkeys([*SCHEDULERS, *own]))
     if name not in known:
         hint = suggestion(name, known)
@@ -72,7 +75,7 @@ def load_schedulers(own: Mapping[str, str]) -> dict[str, Scheduler]:
 
 
 def describe_error(error: BaseException) -> str:
-    """Return an error of a user's code on one line, with its place there."""
+    """Describe an error in a user's code on one line, with the file and line where it occurred."""
     frames = [frame for frame in traceback.extract_tb(error.__traceback__) if _is_users(frame.filename)]
     place = f" ({Path(frames[-1].filename).name}, line {frames[-1].lineno})" if frames else ""
     return one_line(f"{type(error).__name__}: {error}".removesuffix(": ")) + place

@@ -1,4 +1,8 @@
-"""Turns a scheduler's decision into shares that real stations can be given: few changes, and a tail for when the node is gone."""
+"""Turns a scheduler's decision into shares that can be sent to real stations.
+
+Shares change seldom, and each has a *tail*: the power that remains safe if the node is gone. Power above the tail is
+*lent* until a given time.
+"""
 
 from bisect import bisect_right
 from collections.abc import Mapping, Sequence
@@ -13,14 +17,17 @@ from nodes.sites.situation import Car, Situation, Visit
 from nodes.sites.slot import Share, Slot
 
 LEAD_MS = 30_000
-"""Power that would have to end sooner isn't lent."""
+"""Minimum duration of lent power. Power that would have to end sooner isn't lent."""
 _RAISE_INTERVAL_MS = 60_000
-"""Stations write each profile to flash memory. A car that charges gets more only that long after its last change."""
+"""Minimum time from a charging car's last change to a raise. Stations write each profile to flash memory."""
 _AHEAD_S = 86_400
 
 
 class Plan:
-    """One decision of a site. ``slots`` have a session that can be given another limit; the others count as ``fixed``."""
+    """One decision of a site.
+
+    ``slots`` are the points whose session can be given another limit; ``fixed`` are the counts of the other points.
+    """
 
     def __init__(
         self, limits: SiteLimits, meter: MeterValue | None, now_ms: int, slots: Sequence[Slot], fixed: Sequence[Count]
@@ -36,7 +43,7 @@ class Plan:
         self._room_w = self._room(limits.lowest(now_ms / 1000, self._soon_s, meter), now_ms)
 
     def situation(self, past: Sequence[Visit], free_points: int) -> Situation:
-        """Return what the scheduler decides about: the power beyond reserved shares."""
+        """Return the scheduler's input, which covers the power beyond the reserved shares."""
         site = self._limits.site
         now_s = self._now_ms / 1000
         cars = sorted(filter(None, map(self._car, self._slots)), key=lambda car: (car.arrival_s, car.id))
@@ -85,12 +92,12 @@ class Plan:
         return max(0, power_w - self._floors[slot.id])
 
     def _usable_w(self, slot: Slot, extra_w: float) -> int:
-        """Return the reserved share and that much more, in whole watts; 0 if a car can't charge with it."""
+        """Return the reserved share plus ``extra_w``, in whole watts; 0 if that is too little for a car to charge."""
         power_w = min(slot.max_w, int(self._floors[slot.id] + extra_w + 1e-6))
         return power_w if power_w >= slot.min_w else 0
 
     def _drop_needless_changes(self, power_w: dict[str, int]) -> None:
-        """Leave out small and frequent raises, and the cuts that then free power for nobody."""
+        """Drop small or frequent raises, and the cuts that then free power for no other car."""
         for slot in self._slots:
             held_w = self._held[slot.id].power_w
             is_recent = 0 <= self._now_ms - slot.changed_ms < _RAISE_INTERVAL_MS and slot.grant is not None
@@ -115,7 +122,10 @@ class Plan:
                 power_w[slot.id] = held_w
 
     def _tails(self, power_w: Mapping[str, int]) -> dict[str, int]:
-        """Share the firm limit. Tails stay as they are if they can, then cars get their minimum, then more."""
+        """Divide the firm limit into tails.
+
+        Existing tails are kept if possible, then cars get their minimum, then more.
+        """
         left_w = self._room(self._limits.firm_from(self._now_ms / 1000, self._meter), inf)
         tails_w = {slot.id: min(power_w[slot.id], self._usable_w(slot, 0)) for slot in self._slots}
         kept = [(slot, self._held[slot.id].tail_w) for slot in self._slots]
@@ -131,7 +141,7 @@ class Plan:
         return tails_w
 
     def _lent_until_ms(self, power_w: Mapping[str, int], tails_w: Mapping[str, int]) -> int:
-        """Return until when the power above the tails is lent: a margin before a limit is too low for it."""
+        """Return until when the power above the tails is lent: a safety margin before a limit becomes too low."""
         extras = [Count(slot.loads, self._extra_w(slot, power_w[slot.id])) for slot in self._slots]
         rows = {row for slot in self._slots if tails_w[slot.id] < power_w[slot.id] for row, _ in slot.loads}
         used_w = [-watts for watts in safety.left([0.0] * len(self._room_w), self._taken + extras, self._now_ms)]

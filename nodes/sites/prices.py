@@ -26,7 +26,7 @@ class Prices:
     notes: tuple[str, ...] = ()
     """Warnings for the user: what was assumed or converted."""
     currency: str | None = None
-    """Its code, if the file names it."""
+    """The currency's code, if the file names it."""
 
     def check_covers(self, from_s: float, until_s: float) -> None:
         """Raise ``DocumentError`` unless there is a price for all of this time."""
@@ -41,7 +41,10 @@ class Prices:
 
 
 def read_prices(path: str | os.PathLike[str] | SeriesFile, zone: str | tzinfo) -> Prices:
-    """Read a price file with dates. ``zone`` is the site's, and that of times which name none. Raises ``DocumentError``."""
+    """Read a price file with dates. Raises ``DocumentError``.
+
+    ``zone`` is the site's time zone, which also applies to times that name no zone.
+    """
     file = path if isinstance(path, SeriesFile) else os.fspath(path)
     series = read_series(file, time_zone(zone) if isinstance(zone, str) else zone, PRICE)
     if series.typical_days:

@@ -1,4 +1,4 @@
-"""What an operator has to know about a site and its points, and what cures it."""
+"""Describes the problems of a site and its points for an operator, with their remedies."""
 
 from collections.abc import Mapping, Sequence
 
@@ -11,7 +11,7 @@ _NAMES_SHOWN = 5
 
 
 def problem_of(slot: Slot) -> str | None:
-    """Return what an operator has to know about a point."""
+    """Return a description of a point's problem, or None if the point has no problem."""
     if slot.is_managed and not (slot.hindrance or slot.traits.ends_at_zero or slot.usage.is_not_resuming):
         return None
     counted = f"so it counts with its maximum of {slot.max_w:,} W"
@@ -54,7 +54,10 @@ def problem_of(slot: Slot) -> str | None:
 def shortages(
     slots: Sequence[Slot], counts: Mapping[str, Count], rows: Sequence[Row], limits_w: Sequence[float], now_ms: int
 ) -> tuple[list[str], set[str]]:
-    """Return what the points that can't be lowered do to each circuit, and the ids of the points that they leave no power."""
+    """Describe the circuits that are overloaded or used up by points that can't be lowered.
+
+    Returns the texts, and the ids of the points that are left without power.
+    """
     texts = []
     # A station that has just joined is trusted in a minute.
     settled = [slot for slot in slots if slot.is_failing or not slot.is_online or slot.allotment.default_w is not None]

@@ -10,7 +10,7 @@ from nodes.store.queries import all_records
 
 
 class Loaded(NamedTuple):
-    """Both are sorted by id."""
+    """The sites and allotments that are loaded at the node's start. Both lists are sorted by id."""
 
     sites: list[Site]
     allotments: list[Allotment]

@@ -23,7 +23,7 @@ class SiteRegistry:
         self._node_actor = node_actor
         self._limits: dict[str, SiteLimits] = {}
         self._site_ids: dict[str, str] = {}
-        """By point."""
+        """The site's id, by point."""
         self._meters: dict[str, MeterValue] = {}
         self._observers: list[Callable[[str], None]] = []
         for site in node_actor.recovered(queries.load).sites:
@@ -44,7 +44,7 @@ class SiteRegistry:
         return None if site_id is None else self._limits[site_id].site
 
     def limits(self, site_id: str) -> SiteLimits:
-        """Return the limits of a site that exists. Each change of the site makes new ones."""
+        """Return the limits of an existing site. Each change of the site creates a new ``SiteLimits``."""
         return self._limits[site_id]
 
     def meter(self, site_id: str) -> MeterValue | None:
@@ -56,7 +56,10 @@ class SiteRegistry:
         self._observers.append(observer)
 
     def conflicts(self, site: Site, replaced: Collection[str] = ()) -> Iterator[Finding]:
-        """Yield why this node can't have a valid site. The sites in ``replaced`` give up their points."""
+        """Yield the reasons why this node can't take a site whose definition is valid.
+
+        The sites in ``replaced`` give up their points.
+        """
         if site.id not in self._limits and len(self._limits) >= MAX_SITES:
             yield Finding((), f"a node has at most {MAX_SITES:,} sites; delete one first")
         has_advised = False  # looking for a similar id among thousands takes long
@@ -105,9 +108,9 @@ class SiteRegistry:
         self._save({site.id: site})
 
     def push(self, site_id: str, value: MeterValue, now_ms: int = MS_MAX) -> MeterValue:
-        """Take a value of a site's meter, unless a later one is known. Returns the one that counts.
+        """Store a value of a site's meter, unless a later value is known. Returns the value that counts.
 
-        A known one from after ``now_ms`` isn't later: the node's clock was set back.
+        A known value from after ``now_ms`` doesn't count as later, because the node's clock was set back.
         """
         known = self._meters.get(site_id)
         if known is not None and value.at_ms < known.at_ms <= now_ms:

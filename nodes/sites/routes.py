@@ -36,9 +36,12 @@ from nodes.sites.schemas import (
 from nodes.sites.service import PowerControl
 
 _GRID_LIMITS_MAX = 200
-"""Of one site, that aren't over: two days in quarters of an hour."""
+"""Maximum number of a site's grid limits that aren't over: two days in quarters of an hour."""
 _SURPLUS_FACTOR = 10
-"""A connection may carry more than the limit that the site draws, but not that many times as much."""
+"""Largest plausible surplus, as a multiple of the site's size.
+
+A connection may carry more than the limit that the site draws, but not this many times as much.
+"""
 _SitePath = Annotated[
     str,
     Path(
@@ -52,7 +55,7 @@ _LimitPath = Annotated[str, Path(pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$", e
 
 
 def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerControl) -> APIRouter:
-    """Return the routes. A site's id names its node, to which other nodes forward."""
+    """Return the routes for sites. A site's id names its node, to which other nodes forward requests."""
     api = Operations("sites", "/v1/sites")
     node = handler.node
 
@@ -165,7 +168,7 @@ def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, po
 
 
 def _limited(site: Site) -> Site:
-    """Return a site whose power is controlled. Raises a validation error for another."""
+    """Return the site if its power is controlled, and raise a validation error otherwise."""
     if not site.has_limit:
         raise invalid("path", "id", f"{site.id} has no limit, so its power isn't controlled; give it one", site.id)
     return site
@@ -183,7 +186,7 @@ async def _durably(
     answer: Callable[[], Answer],
     body: dict[str, Any] | None = None,
 ) -> Response:
-    """Answer at that node, when all that the answer says is on disk."""
+    """Answer at the node ``asked``, once everything that the answer says is on disk."""
 
     async def flushed() -> Answer:
         with handler.node.actor.count_request():
@@ -202,7 +205,7 @@ async def _run(
     answer: Callable[[Site], Answer],
     body: Body | None = None,
 ) -> Response:
-    """Answer about a site that exists, at its node."""
+    """Answer a request about a site at the site's node, or with ``unknown-site`` if the site doesn't exist."""
     node = handler.node
     site_id = _whole_id(node, given_id)
 

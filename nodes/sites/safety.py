@@ -25,8 +25,10 @@ REACTION_MS = 60_000
 CLOCK_ERROR_MS = 60_000
 """How far a station's clock may be behind the node's without that being corrected."""
 OVERLOAD_MS = 300_000
-"""The longest overload by a station that disobeys and gives a reading every minute, or when it is asked: two readings after it
-had the time to react, a call to the others, and their reaction."""
+"""The longest overload by a station that disobeys, if the station gives a reading every minute or when asked.
+
+The time covers two readings after the station had time to react, a call to the other stations, and their reaction.
+"""
 ROUNDING_W = 1e-3
 
 Lowest = Callable[[float, float], Sequence[float]]
@@ -42,7 +44,7 @@ class Outcome(Enum):
     REFUSED = "refused"
     NOT_SENT = "not sent"
     UNKNOWN = "unknown"
-    """There was no response, or an error: it may be in force."""
+    """There was no response, or an error, so the limit may be in force."""
 
 
 class Count(NamedTuple):

@@ -13,7 +13,7 @@ from nodes.sites.definition import IN_WATTS, SiteDefinition
 from nodes.sites.status import PointState
 
 SiteBody = Annotated[dict[str, Any], BeforeValidator(lambda data: data, json_schema_input_type=SiteDefinition)]
-"""Left to ``site_from``, so that the messages are those of points files."""
+"""A site's definition, which ``site_from`` validates so that the messages are the same as for points files."""
 
 _Current = Annotated[float, Field(ge=-MAX_CURRENT_A, le=MAX_CURRENT_A, strict=True)]
 
@@ -37,7 +37,7 @@ class GridLimitBody(Body):
         return self
 
     def limit(self, name: str, now_ms: int) -> GridLimit:
-        """Return the record."""
+        """Return the ``GridLimit`` that this body describes."""
         start_ms = self.start_ms if self.start is None else to_ms(self.start)
         return GridLimit(
             name=name,
@@ -66,7 +66,7 @@ class SiteMeterBody(Body):
         return self
 
     def value(self, voltage_v: int, now_ms: int) -> MeterValue:
-        """Return the record."""
+        """Return the ``MeterValue`` that this body describes."""
         return MeterValue(
             at_ms=now_ms if self.at_ms is None else min(self.at_ms, now_ms),
             power_w=sum(self.currents_a or ()) * voltage_v if self.power_w is None else self.power_w,

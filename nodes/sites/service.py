@@ -1,4 +1,4 @@
-"""The power of all sites of a node: a controller for each, and the way of events and requests to them."""
+"""Power control for all sites of a node: keeps a controller per site, and routes events and requests to it."""
 
 import asyncio
 from collections.abc import Sequence
@@ -33,17 +33,23 @@ from nodes.sites.status import Json, SiteState
 from nodes.sites.usage import Reading, Usage
 
 _RELEASE_PAUSES_S = (5, 60, 300)
-"""After these, the next attempt is made when the station connects again."""
+"""Pauses between attempts to remove a station's limits. After the last attempt, the next is made on a reconnect."""
 _ENDED = {"version": 0, "limit_w": 0, "until_ms": None, "then_w": 0, "reason": Reason.ENDED}
 
 
 class PowerControl:
-    """Keeps a ``SiteController`` for each site with a limit, and a ``Slot`` for each of its points. Without sites it does nothing."""
+    """Keeps a ``SiteController`` for each site with a limit, and a ``Slot`` for each point of such a site.
+
+    Without sites it does nothing.
+    """
 
     def __init__(
         self, sites: SiteRegistry, node_actor: NodeActor, clock: Clock, stations: Stations, *, has_threads: bool
     ) -> None:
-        """``has_threads``: whether slow schedulers may run in a thread. Raises ``SchedulerError``."""
+        """Create the power control. Raises ``SchedulerError``.
+
+        ``has_threads``: whether slow schedulers may run in a thread.
+        """
         self.controllers: dict[str, SiteController] = {}
         self.by_point: dict[str, SiteController] = {}
         self._sites = sites
@@ -53,13 +59,16 @@ class PowerControl:
         self._has_threads = has_threads
         self._schedulers = load_schedulers(node_actor.config.schedulers)
         self._left = {allotment.id: allotment for allotment in node_actor.recovered(queries.load).allotments}
-        """Of points without a slot. Those that have left their site stay until their stations have no limits any more."""
+        """Allotments of points without a slot.
+
+        A point that has left its site stays here until its station's limits are removed.
+        """
         self._releasing: dict[str, asyncio.Task[None]] = {}
         self._is_running = False
         sites.watch(self._on_site)
 
     def start(self) -> None:
-        """Go on with what the last process has granted."""
+        """Start the controllers, continuing with what the previous process has granted."""
         self._is_running = True
         for site in self._sites.all():
             self._on_site(site.id)
@@ -67,7 +76,7 @@ class PowerControl:
             self._leave(point_id)
 
     def stop(self) -> None:
-        """Send and write nothing more. Stations keep their limits."""
+        """Stop sending and writing. Stations keep their limits."""
         self._is_running = False
         for controller in self.controllers.values():
             controller.stop()
@@ -80,7 +89,7 @@ class PowerControl:
         return None if controller is None or point_id is None else controller.slots[point_id]
 
     def state(self, site_id: str) -> Json:
-        """Return the power of a site that exists."""
+        """Return the power state of an existing site, as JSON data."""
         controller = self.controllers[site_id]
         problem = controller.problem
         name = controller.limits.site.scheduler
@@ -128,7 +137,10 @@ class PowerControl:
         return answer if power is None else replaced(answer, body=orjson.dumps(answer.json() | {"power": power}))
 
     def _note_standstill(self, point_id: str, meter: Meter) -> None:
-        """Pass on an HTTP client's reading that equals the last one: it causes no event, but shows that the car is full."""
+        """Pass on an HTTP client's reading that equals the previous reading.
+
+        Such a reading causes no event, but shows that the car is full.
+        """
         slot = self._slot_in_use(point_id, meter.session_id) if self.by_point else None
         if slot is None or slot.has_station or (session := slot.point.session) is None:
             return
@@ -136,7 +148,7 @@ class PowerControl:
             self.on_reading(point_id, Reading(self._clock.now_ms(), meter.energy_wh))
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
-        """Pass on what has happened at the points of sites."""
+        """Pass the committed events of the sites' points to their controllers."""
         if not self.by_point:
             return
         for journal_event in events:
@@ -152,34 +164,37 @@ class PowerControl:
                 controller.wake()
 
     def on_reading(self, point_id: str, reading: Reading) -> None:
-        """A point's meter has been read. A register that stands still causes no event."""
+        """Pass a meter reading to the point's link.
+
+        Events don't suffice, because a register that stands still causes no event.
+        """
         if (link := self._link(point_id)) is not None:
             link.on_reading(reading)
 
     def watch(self, point_id: str) -> StationWatch | None:
-        """Return what is told the states of a station's connector, if its point is in a site."""
+        """Return the ``StationWatch`` of a point that has a station and is in a site."""
         return link.watch if isinstance(link := self._link(point_id), StationLink) else None
 
     def on_car_stopped(self, point_id: str) -> None:
-        """A station has reported that the car takes nothing, although it may."""
+        """Handle a station's report that the car draws no power although it is allowed to."""
         if (controller := self.by_point.get(point_id)) is not None:
             controller.on_car_stopped(controller.slots[point_id])
 
     def on_link(self, point_id: str) -> None:
-        """A point's station has become ready, has booted, or is gone."""
+        """Handle a point's station becoming ready, booting, or disconnecting."""
         if isinstance(link := self._link(point_id), StationLink):
             link.on_link()
         elif point_id in self._left:
             self._leave(point_id)
 
     def on_wired(self, point_id: str) -> None:
-        """An operator has given a point another station, or none."""
+        """Update a point's slot after an operator has given the point another station, or none."""
         if (controller := self.by_point.get(point_id)) is not None and self._is_running:
             self._place(controller, controller.limits.points[point_id])
             controller.wake()
 
     def repeat(self, point_id: str) -> None:
-        """Send a session its limit, even if that hasn't changed."""
+        """Send a session's limit again, even if the limit hasn't changed."""
         if isinstance(link := self._link(point_id), StationLink):
             link.repeat()
 
@@ -227,7 +242,10 @@ class PowerControl:
         controller.wake()
 
     def _place(self, controller: SiteController, wired: SitePoint) -> None:
-        """Give a point its slot in a site. If it is new there or wired differently, it isn't managed at first."""
+        """Give a point its slot in a site.
+
+        A point that is new or wired differently is unmanaged at first, unless it has neither a station nor a session.
+        """
         point_id = wired.point_id
         site = controller.limits.site
         if (point := self._node_actor.point(point_id)) is None:
@@ -270,7 +288,7 @@ class PowerControl:
         controller.remove(controller.slots[point_id])
 
     def _leave(self, point_id: str) -> None:
-        """Take the limits from a point that is in no site any more, and then forget it."""
+        """Remove the limits of a point that has left its site, and then delete the point's allotment."""
         if not self._is_running:
             return
         allotment = self._left[point_id]

@@ -19,14 +19,17 @@ class Car(NamedTuple):
     loads: tuple[tuple[int, float], ...] = ((0, 1.0),)
     """Pairs of an index in ``limits_w`` and the watts there for each watt of the car. No index occurs twice."""
     departure_s: float | None = None
-    """``None`` if it is not known."""
+    """When the car leaves; ``None`` if that is not known."""
     needed_wh: float | None = None
-    """What it still needs; ``None`` if that is not known. At 0 it has what its driver asked for, but would take more."""
+    """Energy that the car still needs; ``None`` if that is not known.
+
+    At 0 the car has what its driver asked for, but would take more.
+    """
     charged_wh: float = 0.0
     given_w: float = 0.0
-    """What the last decision gave it."""
+    """The power that the last decision gave the car."""
     since_s: float = 0.0
-    """When it last started to charge or was paused."""
+    """When the car last started to charge or was paused."""
     priority: int = 0
     """Higher numbers are served first."""
 
@@ -46,7 +49,7 @@ class Situation(NamedTuple):
     period_s: float
     """The time until the next decision, at most."""
     cars: Sequence[Car]
-    """By arrival, then by id."""
+    """The cars, sorted by arrival and then by id."""
     limits_w: Sequence[float]
     limits_ahead: Sequence[tuple[float, Sequence[float]]] = ()
     """Coming changes, as pairs of a time and the ``limits_w`` from then on; by time."""
@@ -64,7 +67,7 @@ class Demand(NamedTuple):
     per_kw: float
     """The price of a kW. If a run covers only a part of the period, this is that share of the price."""
     peak_w: float
-    """The highest so far in this period. Power up to it costs no more."""
+    """The highest peak so far in this period. Power up to this peak costs nothing extra."""
     until_s: float
     """The end of the period, or of the run."""
     others_w: Sequence[tuple[float, float]]
@@ -72,7 +75,7 @@ class Demand(NamedTuple):
 
 
 class ModelSituation(Situation):
-    """A situation with what only runs without nodes know.
+    """A situation with additional data that only simulation runs without nodes have.
 
     These are attributes and not further fields, because schedulers may unpack a ``Situation``.
     """
@@ -80,7 +83,7 @@ class ModelSituation(Situation):
     surplus: Sequence[tuple[float, float]] = ()
     """Pairs of a time and the solar power that the building leaves from then on."""
     surplus_price: float = 0.0
-    """What a kWh of that costs, to compare with ``prices``: the site would get this for feeding it in."""
+    """The price of a kWh of surplus, to compare with ``prices``: what the site would get for feeding it in."""
     demand: Demand | None = None
     has_queue: bool = False
     """Whether vehicles wait for chargers here, so that a charge that ends later keeps another from starting."""
@@ -113,9 +116,9 @@ class Headroom:
         return watts
 
     def give(self, car: Car, watts: float = inf) -> float:
-        """Raise a car's power to ``watts``, or as near as it can be; return what it has now.
+        """Raise a car's power to ``watts``, or as near as the limits allow, and return the car's new power.
 
-        A car gets nothing if its minimum doesn't fit. What it was given before is never taken back.
+        A car gets nothing if its minimum doesn't fit. Power that was given before is never taken back.
         """
         left_w = self.left_w
         has = self.power_w.get(car.id, 0.0)
@@ -139,4 +142,4 @@ class Headroom:
 
 
 _ROUNDING_W = 1e-7
-"""Sums of floats are off by less than this, so three cars of 6 A do fit under 18 A."""
+"""Tolerance for rounding errors in sums of floats, so that three cars of 6 A fit under 18 A."""

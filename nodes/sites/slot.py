@@ -19,7 +19,7 @@ ENDS_AT_ZERO = 2
 _AC = (None, Connector.IEC_62196_T1, Connector.IEC_62196_T2, Connector.GBT_AC)
 _AC_OR_DC = (None, Connector.SAE_J3400)
 _AC_MAX_W = 44_000
-"""63 A on three phases."""
+"""Highest power of an AC point: 63 A on three phases."""
 
 
 class Hindrance(Enum):
@@ -32,17 +32,20 @@ class Hindrance(Enum):
 
 
 class Wiring(NamedTuple):
-    """What a limit in watts means at a station. If it changes, nothing is known of the limits in force."""
+    """A point's station, connector, voltage and phases, which determine what a limit in watts means there.
+
+    If the wiring changes, nothing is known of the limits in force.
+    """
 
     station_id: str | None
-    """None: the point has no station, and its clients ask for their limits over HTTP."""
+    """The station's id. None: the point has no station, and its clients ask for their limits over HTTP."""
     connector: int
     voltage_v: int
     phases: int
 
     @property
     def text(self) -> str:
-        """As it is stored."""
+        """The wiring as the text that is stored in the allotment."""
         return f"{self.station_id or ''}/{self.connector}/{self.phases}x{self.voltage_v}V"
 
 
@@ -55,7 +58,7 @@ class Share(NamedTuple):
 
     @classmethod
     def of(cls, power_w: int, until_ms: int | None = None, tail_w: int = 0) -> "Share":
-        """Return a share, which has a time only if it falls."""
+        """Return a share, which has an ``until_ms`` only if its power falls."""
         return cls(power_w, None, power_w) if until_ms is None or tail_w >= power_w else cls(power_w, until_ms, tail_w)
 
     def lower(self, other: "Share") -> "Share":
@@ -66,7 +69,7 @@ class Share(NamedTuple):
 
 @dataclass(slots=True, eq=False)
 class Slot:
-    """The state of one point. Only ``allotment`` outlasts the process."""
+    """The state of one point in its site's controller. Only ``allotment`` survives a restart."""
 
     point: Point
     wiring: Wiring
@@ -79,31 +82,31 @@ class Slot:
     """Writes the allotment."""
     state: State = State.OFFLINE
     session: Session | None = None
-    """The one that can draw power."""
+    """The session that can draw power."""
     wanted: Share | None = None
-    """By the last decision. It is sent when it fits."""
+    """The share from the last decision. It is sent as soon as it fits."""
     began_ms: int = 0
     """When the controller learned of the session."""
     since_ms: int = 0
     """When the session last started to charge or was paused."""
     changed_ms: int = 0
-    """When its power was last changed."""
+    """When the session's power was last changed."""
     linked_ms: int = 0
     read_ms: int = 0
-    """When its meter was last read."""
+    """When the point's meter was last read."""
     stopped: tuple[int, int] | None = None
-    """When the car stopped by itself, probably with the energy that was asked for; and the session's last energy then."""
+    """When the car stopped by itself, probably with the requested energy, and the session's energy at that time."""
     accepted_w: int = 0
-    """The default that its station has last accepted. It is shown at once, and counted only after the time to react."""
+    """The default that the station last accepted. It is shown at once, but counted only after the reaction time."""
     refusals: int = 0
-    """Since its station last accepted a call."""
+    """Number of refused calls since the station last accepted a call."""
     hindrance: Hindrance | None = None
     had_enough: bool = False
     """Whether the session had the energy that its driver wants, at its last reading."""
     supply_w: int | None = None
     """The power that a session under a tariff was last told of (``supply_change``)."""
     problem: str | None = None
-    """The last one that was reported."""
+    """The last problem that was reported for the point."""
 
     def keep(self, allotment: Allotment) -> bool:
         """Replace the allotment, and write it. Returns whether it differs."""
@@ -114,48 +117,48 @@ class Slot:
         return True
 
     def change(self, **members: Any) -> bool:
-        """As ``keep``, with other members."""
+        """Change fields of the allotment, and write it. Returns whether anything has changed."""
         return _differs(self.allotment, members) and self.keep(replace(self.allotment, **members))
 
     def learn(self, **traits: Any) -> None:
-        """Keep what the station has shown of itself."""
+        """Store traits that the station has shown."""
         if _differs(self.traits, traits):
             self.change(traits=replace(self.traits, **traits))
 
     @property
     def traits(self) -> Traits:
-        """What is known of its station."""
+        """What is known of the point's station."""
         return self.allotment.traits
 
     @property
     def is_online(self) -> bool:
-        """Whether its station is connected, if it has one."""
+        """Whether the point's station is connected. Always true for a point without a station."""
         return self.state not in DISCONNECTED
 
     @property
     def is_failing(self) -> bool:
-        """Whether the last attempt to tell it a limit has failed."""
+        """Whether the last attempt to send the point a limit has failed."""
         return self.state in FAILING
 
     @property
     def is_adjustable(self) -> bool:
-        """Whether its session can be expected to follow a new limit now."""
+        """Whether the point's session can be expected to follow a new limit now."""
         return self.session is not None and self.state in REACHABLE and self.is_managed
 
     @property
     def is_ac(self) -> bool:
-        """Whether its amperes are certainly those of the grid. Elsewhere they are, or may be, direct current."""
+        """Whether the point's amperes are certainly those of the grid. At other points they may be direct current."""
         return self.point.spec.connector in _AC
 
     @property
     def is_dc(self) -> bool:
-        """Whether it gives direct current. Where the connector doesn't say so, the power does."""
+        """Whether the point gives direct current. If the connector type doesn't tell, the maximum power decides."""
         spec = self.point.spec
         return spec.max_power_w > _AC_MAX_W if spec.connector in _AC_OR_DC else not self.is_ac
 
     @property
     def next_default_w(self) -> int:
-        """Its reserved share, as far as that is counted already."""
+        """The default to send next: the point's reserved share, as far as that share is already counted."""
         default_w = self.allotment.default_w
         return self.reserved_w if default_w is None else min(default_w, self.reserved_w)
 
@@ -170,7 +173,10 @@ class Slot:
 
     @property
     def max_w(self) -> int:
-        """The most that the point can deliver. A session that began before its power was lowered may take the former."""
+        """The most power that the point can deliver.
+
+        A session that began before the point's power was lowered may still take the former maximum.
+        """
         point = self.point
         return (
             point.spec.max_power_w if point.session is None else max(point.spec.max_power_w, point.session.max_power_w)
@@ -178,12 +184,12 @@ class Slot:
 
     @property
     def min_w(self) -> int:
-        """The least with which a car charges there."""
+        """The least power with which a car charges at the point."""
         return min(self.least_w, self.max_w)
 
     @property
     def ampere_w(self) -> int:
-        """The power of one ampere on each of its phases."""
+        """The power of one ampere on each of the point's phases."""
         return self.wiring.voltage_v * self.wiring.phases
 
     @property
@@ -193,12 +199,12 @@ class Slot:
 
     @property
     def is_managed(self) -> bool:
-        """Whether it is trusted to keep its limits."""
+        """Whether the point is trusted to keep its limits."""
         return safety.is_managed(self.allotment)
 
     @property
     def floor_w(self) -> int:
-        """What it has without a grant, or is about to have."""
+        """The power that the point has without a grant, or is about to have."""
         return max(safety.floor_w(self.allotment, self.max_w), self.reserved_w)
 
     @property
@@ -208,7 +214,7 @@ class Slot:
         return grants[-1] if grants and self.session is not None and grants[-1].session_id == self.session.id else None
 
     def share(self, now_ms: int) -> Share:
-        """Return what the session was last told, from now on."""
+        """Return the share that the session was last told, as it applies from ``now_ms`` on."""
         if (grant := self.grant) is None:
             return Share.of(self.allotment.default_w or 0)
         if grant.until_ms is not None and grant.until_ms <= now_ms:
@@ -217,7 +223,7 @@ class Slot:
 
     @property
     def needed_wh(self) -> int | None:
-        """What is missing of the energy that the driver has asked for."""
+        """The part of the driver's requested energy that is still missing; None if no energy was requested."""
         session = self.session
         if session is None or session.wanted_wh is None:
             return None
@@ -244,8 +250,9 @@ class Stations(Protocol):
         """Whether a station takes calls."""
 
     async def set_default(self, slot: Slot, power_w: int) -> Outcome:
-        """Set what a connector offers without a grant. Unless the allotment ``is_cleared``, see to it that no
-        foreign profile overrides it.
+        """Set the power that a connector offers without a grant.
+
+        Unless the allotment ``is_cleared``, also make sure that no foreign profile overrides this default.
         """
 
     async def set_grant(self, slot: Slot, session: Session, grant: Grant) -> Outcome:
@@ -261,7 +268,7 @@ class Stations(Protocol):
         """Return when the station was last told that a card may charge, if no transaction has followed; else 0."""
 
     def forget(self, slot: Slot) -> None:
-        """Read the station's settings again before its next default, and try those again that have failed."""
+        """Have the station's settings read again before the next default, and the failed settings tried again."""
 
     async def release(self, station_id: str, connector: int) -> Outcome:
         """Remove all limits of a connector that has left its site."""

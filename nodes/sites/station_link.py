@@ -17,23 +17,34 @@ from nodes.sites.usage import Reading
 RETRY_MS = (5_000, 20_000, 60_000, 300_000, 900_000)
 """Pauses after calls that were not accepted. The last one is repeated."""
 _REFUSALS_MAX = 3
-"""A station may refuse a grant for a good reason: it hasn't begun the transaction yet, or has ended it. After that many, it gets
-its grants as defaults. If it refuses these too, it is distrusted."""
+"""Number of refused grants after which a station gets its grants as defaults.
+
+A station may refuse a grant for a good reason: it hasn't begun the transaction yet, or has ended it. A station that
+refuses the defaults too is distrusted.
+"""
 _CLEARS_AT = 4
-"""If a station exceeds its limit that often although it has got its profiles again, a foreign one may override them."""
+"""Number of excesses after which a station's foreign profiles are cleared again.
+
+If a station still exceeds its limit after getting its profiles again, a foreign profile may be overriding them.
+"""
 _REACTION_S = safety.REACTION_MS / 1000
 _SAMPLE_S = 5
 """The pause between two requests for a station's power after a cut."""
 _CHECK_SAMPLES = 40
 _BACKLOG_MS = 10_000
-"""Readings that come that soon after a connection, and those that follow them at once, may be old. Their times don't show
-that if the station's clock is ahead."""
+"""Time after a connection in which readings may be old, as may the readings that follow them at once.
+
+Their timestamps don't show the age if the station's clock is ahead.
+"""
 _BURST_GAP_MS = 2_000
 _BURST_MAX_MS = 60_000
 
 
 class StationLink(Link):
-    """Makes one call at a time, and only when the allotment that counts it is on disk."""
+    """The link to a point with a station.
+
+    It makes one call at a time, and only when the allotment that counts the call's limit is on disk.
+    """
 
     transitions = STATION_TRANSITIONS
 
@@ -43,7 +54,7 @@ class StationLink(Link):
         self.is_checking = False
         self._stations = site.stations
         self._needs_default = self._needs_grant = True
-        """Whether the station may have another limit than the last one, so that it has to be sent again."""
+        """Whether the station's limit may differ from the last one sent, so that it has to be sent again."""
         self._failures = self._excesses = self._backlog_until_ms = 0
         self._check_w: int | None = None
         """The limit to which a check cuts the car."""
@@ -55,7 +66,7 @@ class StationLink(Link):
         return self._failures > _REFUSALS_MAX
 
     def on_link(self) -> None:
-        """The station has become ready, or is gone. It may have lost its profiles."""
+        """Handle the station becoming ready or disconnecting. The station may have lost its profiles."""
         slot = self.slot
         self._step(Event.CONNECTED if self._stations.is_ready(slot.wiring.station_id or "") else Event.DISCONNECTED)
         self._needs_default = self._needs_grant = True
@@ -68,12 +79,12 @@ class StationLink(Link):
         self._site.wake()
 
     def repeat(self) -> None:
-        """Send the session its limit, even if that hasn't changed."""
+        """Send the session's limit again, even if the limit hasn't changed."""
         self.due_ms = self._clock.now_ms()
         self._site.wake()
 
     def on_reading(self, reading: Reading) -> None:
-        """Leave out readings that may be old."""
+        """Process a reading, unless it may be an old reading from the station's backlog."""
         slot = self.slot
         now_ms = self._clock.now_ms()
         if slot.linked_ms <= now_ms < min(self._backlog_until_ms, slot.linked_ms + _BURST_MAX_MS):
@@ -84,7 +95,10 @@ class StationLink(Link):
         self.watch.on_reading(reading)
 
     def refresh(self, now_ms: int) -> None:
-        """Also free the grants of transactions that have ended. One that was sent as a default outlasts its transaction."""
+        """Note an arrival or a departure, and free the grants of ended transactions.
+
+        A grant that was sent as a default outlasts its transaction.
+        """
         super().refresh(now_ms)
         slot = self.slot
         point = self.slot.point
@@ -114,9 +128,10 @@ class StationLink(Link):
             self._site.wake_again()
 
     async def check(self) -> None:
-        """Learn anew what the station takes and reports, and cut its car to the minimum until it is seen to follow.
+        """Check the station: learn again what it accepts and reports, and test whether its car follows a cut.
 
-        A cut always fits, and the others don't get its power, so the car has it back at once.
+        The car is cut to its minimum until the meter shows the cut. A cut always fits, and other cars don't get the
+        freed power, so the car gets its power back at once.
         """
         slot = self.slot
         self._stations.forget(slot)
@@ -165,7 +180,7 @@ class StationLink(Link):
             self._excesses = 0
 
     def _distrust(self) -> None:
-        """Count the point with its maximum. Its station gets its profiles anew: it may only have lost them."""
+        """Count the point with its maximum, and resend its profiles, because the station may only have lost them."""
         self.slot.change(disobeys=True)
         self.slot.learn(has_obeyed=False, followed_s=None)
         self._needs_default = True
@@ -262,9 +277,9 @@ class StationLink(Link):
         return outcome
 
     async def _follow(self, lowered: safety.Lowering, cut_w: int | None = None) -> None:
-        """Lower the allotment when the car has had the time to follow an accepted limit, and the meter shows no more.
+        """Lower the allotment once the car has had time to follow an accepted limit, and the meter shows no excess.
 
-        With ``cut_w`` that is earlier, as soon as the station reports no more than that when it is asked.
+        With ``cut_w``, the allotment is lowered earlier: as soon as the station, when asked, reports at most ``cut_w``.
         """
         slot = self.slot
         until_s = self._clock.monotonic_s() + _REACTION_S
@@ -279,7 +294,10 @@ class StationLink(Link):
             self._site.wake(decides=not slot.is_adjustable)
 
     async def _wait_for_meter(self, lowered: safety.Lowering) -> None:
-        """Wait while the meter shows more than the lower limit: until readings prove that it isn't kept, or none come."""
+        """Wait while the meter shows more than the lower limit.
+
+        The wait also ends when readings prove that the limit isn't kept, or when no readings come.
+        """
         slot = self.slot
         due_ms = self._clock.now_ms()
         earlier = slot.usage.shown  # it has a later time if the node's clock was set back

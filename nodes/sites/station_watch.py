@@ -7,28 +7,34 @@ from nodes.sites.slot import ENDS_AT_ZERO, Hindrance, Slot
 from nodes.sites.usage import Reading
 
 BLIND_MS = 150_000
-"""A station that has sent no reading for that long, although it was asked, shows nothing."""
+"""Time without a reading, despite requests, after which a station counts as giving no readings."""
 _LOOK_S = 30
 _ASK_AFTER_MS = 65_000
 _START_MS = 90_000
-"""Within that time of a card or a grant, a charge begins."""
+"""Time within which a charge should begin after a card was accepted or a grant was sent."""
 _ENDS_WITHIN_MS = 60_000
-"""A station that can't pause a charge ends it that soon."""
+"""A station that can't pause a charge ends the charge within this time."""
 _OCCUPIED = ("Preparing", "Occupied", "SuspendedEVSE")
 _FREE = ("Available", "Reserved", "Finishing", "Unavailable")
-"""A reading would pass for a sign that a transaction whose end was lost still runs."""
+"""Statuses in which no reading is requested.
+
+A reading would look like a sign that a transaction whose end was lost is still running.
+"""
 _UNEXPLAINED = {"Other": ENDS_AT_ZERO, "EnergyLimitReached": ENDS_AT_ZERO, "StoppedByEV": 1, "Local": 1, "Timeout": 1}
-"""Reasons for which a station may end a charge because of its limit, and how much each counts. Drivers cause the last ones too."""
+"""Stop reasons that may mean that a station ended a charge because of its limit, each with its weight.
+
+The reasons with weight 1 can also be caused by drivers.
+"""
 
 
 class StationWatch:
-    """It has a timer only while a car is there."""
+    """Watches one connector, and asks for missing readings. The watch has a timer only while a car is there."""
 
     def __init__(self, slot: Slot, site: Site, repeat: Callable[[], None]) -> None:
-        """``repeat`` has the session's limit sent again."""
+        """Create the watch. ``repeat`` is called to send the session's limit again."""
         self._repeat = repeat
         self.asked_w: float | None = None
-        """The power that the station has reported since it was last asked for it."""
+        """The power that the station has reported since it was last asked for a reading."""
         self._slot = slot
         self._site = site
         self._clock = site.clock
@@ -39,7 +45,7 @@ class StationWatch:
         self._is_running = False
 
     def start(self) -> None:
-        """Look at the connector from now on, for as long as it is in use."""
+        """Start watching the connector, for as long as it is in use."""
         if not self._is_running and self._is_in_use:
             self._is_running = True
             self._site.spawn(self._run, self._slot)
@@ -55,7 +61,7 @@ class StationWatch:
         return answers
 
     def on_status(self, status: str) -> None:
-        """The connector has that status, or its transaction that charging state."""
+        """Note the connector's status, or the charging state of its transaction."""
         if status != self._status:
             self._status = status
             self._status_ms = self._clock.now_ms()
@@ -64,12 +70,12 @@ class StationWatch:
                 self._look()
 
     def on_session(self) -> None:
-        """The slot has another session, or none."""
+        """Reset the watch after the slot's session has changed."""
         self._slot.hindrance = self._cut = None
         self.start()
 
     def on_limit(self, power_w: int) -> None:
-        """The station has accepted another limit."""
+        """Note that the station has accepted a new limit, to measure how fast a cut is followed."""
         self._cut = (self._clock.now_ms(), power_w) if self._slot.usage.shows_more(power_w) else None
 
     def on_reading(self, reading: Reading) -> None:
@@ -84,7 +90,7 @@ class StationWatch:
             self._cut = None
 
     def on_end(self, reason: str | None) -> None:
-        """The station ends the transaction. Note if its limit of 0 may be why."""
+        """Note whether a limit of 0 may be the reason why the station has ended the transaction."""
         slot = self._slot
         now_ms = self._clock.now_ms()
         if self._status == "SuspendedEVSE":  # in OCPP 2.0.1 that was the transaction's state, and no other may follow
@@ -107,7 +113,7 @@ class StationWatch:
         self._is_running = False
 
     def _quiet_ms(self, since_ms: int) -> int:
-        """Return how long ago that was, within this connection and this session."""
+        """Return the time since ``since_ms``, counting only the present connection and session."""
         return self._clock.now_ms() - max(since_ms, self._slot.linked_ms, self._slot.began_ms)
 
     def _look(self) -> None:

@@ -23,15 +23,15 @@ class PointState(StrEnum):
     WAITING = "WAITING"
     """A car is there, and has no power."""
     OFFLINE = "OFFLINE"
-    """It can't be given another limit, and keeps its share."""
+    """The point can't be given another limit, and keeps its share."""
     UNMANAGED = "UNMANAGED"
-    """It has accepted no limit, and counts with its maximum."""
+    """The point has accepted no limit, and counts with its maximum."""
     DISOBEYING = "DISOBEYING"
-    """It refuses or exceeds its limits, and counts with its maximum."""
+    """The point refuses or exceeds its limits, and counts with its maximum."""
     NOT_RESUMING = "NOT_RESUMING"
-    """Its car takes nothing although it is offered power: after a pause, or from the start."""
+    """The car takes nothing although it is offered power, either after a pause or from the start."""
     UNVERIFIED = "UNVERIFIED"
-    """Its station gives no readings, so nothing shows whether it keeps its limit."""
+    """The station gives no readings, so nothing shows whether it keeps its limit."""
 
 
 _OF_LIMIT = {

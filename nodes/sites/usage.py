@@ -1,4 +1,4 @@
-"""What one session takes, judged from its readings over windows: more than it may, or less than it is offered."""
+"""Judges from a session's readings, over time windows, whether it takes more than allowed or less than offered."""
 
 from dataclasses import dataclass
 from enum import Enum
@@ -6,25 +6,27 @@ from math import inf
 from typing import NamedTuple
 
 _TOLERANCE = 1.1
-"""A limit in amperes allows that much more power at the highest permitted voltage (EN 50160)."""
+"""Factor by which a limit in amperes allows more power at the highest permitted voltage (EN 50160)."""
 _STANDBY_W = 150.0
-"""What a station, or a car that doesn't charge, may take."""
+"""Power that a station, or a car that isn't charging, may draw."""
 _IDLE_A = 2.0
-"""A lower current may be reactive."""
+"""Lowest current that counts as charging. A lower current may be reactive."""
 _CHOOSY_A = 11.0
-"""Some cars take nothing below 8, 10 or 11 A."""
+"""Current to offer a car that takes nothing of a low offer. Some cars take nothing below 8, 10 or 11 A."""
 _WINDOW_S = 50.0
 _SHORTEST_S = 5.0
 _IDLE_WINDOW_S = 110.0
 _LONGEST_WINDOW_S = 600.0
 _STEPS = 10
-"""A window has that many steps of the register, or would have had them at the offered power."""
+"""Number of register steps that complete a window. Steps that the offered power would have caused count too."""
 _MARGIN_A = 1.5
-"""What a car is offered beyond its use. If it takes half of that, it is offered more again."""
+"""Current that a car is offered beyond its use. If the car takes half of this margin, it is offered more again."""
 _NOT_RESUMING_S = 300.0
 _PROBE_S = 900.0
-"""When a car that has taken nothing is offered power again. Each further pause is four times as long, as is the first one
-after a car has stopped by itself."""
+"""Pause before a car that has taken nothing is offered power again.
+
+Each further pause is four times as long, as is the first pause after a car has stopped by itself.
+"""
 _LONGEST_PAUSE_S = 4 * 3_600.0
 
 
@@ -32,30 +34,30 @@ class Reading(NamedTuple):
     """What a point's meter shows."""
 
     stamp_ms: int
-    """By the meter's clock."""
+    """The time of the reading, by the meter's clock."""
     energy_wh: int | None
     asked_w: float | None = None
-    """The power, if it was asked for just now."""
+    """The power, if the station was just asked for this reading."""
     current_a: float | None = None
-    """On the phase that has most."""
+    """The highest current among the phases."""
     power_w: float | None = None
     total_a: float | None = None
-    """At most the sum of the phases: a current without a phase may be their mean."""
+    """The total current. It is at most the sum of the phases, because a current without a phase may be their mean."""
 
 
 class Shown(NamedTuple):
-    """The least limit under which the last reading is possible, at some time since ``since_s``."""
+    """The lowest limit under which the last reading is possible, at some time since ``since_s``."""
 
     power_w: float
     since_s: float
 
 
 class Verdict(Enum):
-    """What a window shows."""
+    """What a window of readings shows about whether the car keeps its limit."""
 
     EXCEEDS = "exceeds"
     FOLLOWS = "follows"
-    """It has taken a good part of the offer, and no more."""
+    """The car has taken most of the offered power, and no more."""
     UNCLEAR = "unclear"
 
 
@@ -65,44 +67,47 @@ class _Window:
     stamp_s: float
     energy_wh: int
     allowed_w: float
-    """The most that it was allowed since."""
+    """The highest power that was allowed since the window began."""
     offered_w: float | None
-    """What it was offered all the time since; None: that has changed, or isn't certain."""
+    """The power that was offered throughout the window. None: the offer has changed, or isn't certain."""
     flow_w: float = 0.0
-    """The most that samples of power and current have shown since."""
+    """The highest power that samples of power and current have shown in the window."""
 
 
 class Usage:
-    """The power of one session."""
+    """Tracks the power that one session draws, and how much power is worth offering to its car."""
 
     def __init__(self, ampere_w: float, phases: int, max_w: int) -> None:
-        """``ampere_w``: the power of one ampere on each of the point's phases. ``max_w``: the point's maximum."""
+        """Create the tracker of one session.
+
+        ``ampere_w``: the power of one ampere on each of the point's phases. ``max_w``: the point's maximum power.
+        """
         self.measured_w: float | None = None
         self.sampled_w: float | None = None
         """The power in the last reading, if it has any."""
         self.shown: Shown | None = None
         self.least_w = 0
-        """The lowest offer that is worth making, once the car has taken nothing of a low one."""
+        """The lowest offer that is worth making, once the car has taken nothing of a low offer."""
         self.has_charged = False
         self.is_not_resuming = False
-        """Whether it takes nothing although it is offered power: after a pause while it charged, or from the start."""
+        """Whether the car takes nothing although it is offered power, after a pause or from the start."""
         self._has_exceeded = False
-        """In the last window."""
+        """Whether the car exceeded its limit in the last window."""
         self._ampere_w = ampere_w
         self._phases = phases
         self._max_w = max_w
         self._register_wh = 0
         self._scale = 1
-        """1,000 if the register's watt-hours are labelled as kWh."""
+        """Divisor for the register: 1,000 if its watt-hours are labelled as kWh."""
         self._window: _Window | None = None
         self._step_wh = 1_000
         """The register's resolution, as far as its values show it."""
         self._unused_wh = 0.0
-        """Of the last window: a late reading moves energy into the next one."""
+        """Allowed energy that the last window didn't use. A late reading moves energy into the next window."""
         self._phase_share = 1.0
         """The part of the point's phases that the car seems to use."""
         self._over_s = inf
-        """Since when each reading has shown too high a current."""
+        """The time since which every reading has shown too high a current."""
         self._cap_w = inf
         self._was_low = False
         self._was_paused = False
@@ -112,7 +117,7 @@ class Usage:
 
     @property
     def is_exceeding(self) -> bool:
-        """Whether the last readings show that it takes more than it may."""
+        """Whether the last readings show that the car takes more than it may."""
         return self._has_exceeded or self._over_s < inf
 
     def shows_more(self, limit_w: float) -> bool:
@@ -124,13 +129,13 @@ class Usage:
         return self.most_w(now_s, 0), self.least_w, self.is_not_resuming, self.is_exceeding
 
     def most_w(self, now_s: float, min_w: float) -> float:
-        """Return the most that is worth offering. A car that takes nothing gets its minimum now and then."""
+        """Return the most power that is worth offering. A car that takes nothing gets its minimum now and then."""
         if self._cap_w == 0 and now_s < self._probe_s:
             return 0.0
         return max(self._cap_w, min_w, self.least_w, 2 * _MARGIN_A * self._ampere_w)
 
     def interrupt(self) -> None:
-        """Begin anew with the next reading: the ones that follow may be from a backlog."""
+        """Discard the current window, because the readings that follow may come from a backlog."""
         self._window = None
         self._unused_wh = 0.0
         self.measured_w = None
@@ -138,7 +143,7 @@ class Usage:
         self.shown = self.sampled_w = None
 
     def on_grant(self, power_w: float) -> None:
-        """A limit is sent."""
+        """Note that a new limit is being sent."""
         self._unused_wh = 0.0
         self._was_low = False
         self._idle_s *= power_w > 0
@@ -148,7 +153,11 @@ class Usage:
             self._window.offered_w = None
 
     def read(self, now_s: float, reading: Reading, allowed_w: float, offered_w: float | None) -> Verdict:
-        """Take a reading. ``allowed_w``: the highest limit that may be in force; ``offered_w``: the one that certainly is."""
+        """Process a reading, and return the verdict.
+
+        ``allowed_w``: the highest limit that may be in force. ``offered_w``: the limit that is certainly in force, if
+        any.
+        """
         power_w = reading.power_w or 0.0
         total_a = reading.total_a or 0.0
         if power_w > 10 * self._max_w:  # watts that are labelled as kW
