@@ -1,1 +1,4 @@
-"""The protocol OCPP: frames, schemas, and the messages of its versions (docs/reference/ocpp.md). It knows no node."""
+"""The OCPP protocol: frames, schemas, and the messages of each version (docs/reference/ocpp.md).
+
+The package is independent of the node.
+"""

@@ -1,5 +1,7 @@
-"""One side of an OCPP-J connection. It knows the rules of the protocol, and does no I/O: the caller passes in what has
-arrived, and a ``Link`` sends what has to be sent. Nodes and simulated stations use it alike.
+"""One side of an OCPP-J connection, used by nodes and simulated stations alike.
+
+The module implements the protocol's rules and does no I/O: the caller passes in the received messages, and a ``Link``
+sends the outgoing messages.
 """
 
 import asyncio
@@ -22,11 +24,14 @@ _ERROR = 4
 _UNKNOWN_ID = "-1"
 """Message id of an error about a message whose own id can't be read (2.0.1, part 4, 4.2.3)."""
 _WAITING_MAX = 100
-"""Calls of the peer that may wait. By the standard it waits for each response, so that more than one is a fault."""
+"""Maximum number of the peer's calls that may be queued.
+
+By the standard the peer waits for each response, so more than one queued call is the peer's fault.
+"""
 _WAITING_BYTES = 256 * 1024
-"""With that much waiting, the transport is asked to read no more (``Connection.wait_for_room``)."""
+"""Size of the queued calls at which the transport is asked to stop reading (``Connection.wait_for_room``)."""
 _TURN_TIMEOUTS = 3
-"""An own call waits for its turn as long as that many calls before it take to time out."""
+"""How long an outgoing call waits for its turn, in multiples of its timeout."""
 
 _log = logging.getLogger(__name__)
 
@@ -46,12 +51,14 @@ class Disconnected(Exception):
 
 
 class NotSent(TimeoutError):
-    """A call has waited too long for the responses to those before it. The peer doesn't know of it."""
+    """A call was never sent, because it waited too long for the responses to earlier calls."""
 
 
 class TryLater(Exception):
-    """The call can't be answered now. The connection is closed, so that a station keeps the message and repeats it. After an
-    error it would give up after a few attempts, and lose what it has measured.
+    """The call can't be answered now.
+
+    The connection is closed, so that a station keeps the message and repeats it. After an error response, the station
+    would give up after a few attempts, and lose what it has measured.
     """
 
 
@@ -60,30 +67,30 @@ Answer = Callable[[str, Json], Awaitable[Json]]
 
 
 AnswerInvalid = Callable[[str, object, CallFailed], Awaitable[Json]]
-"""Like ``Answer``, for a call that violates its schema; also takes the error that the standard wants."""
+"""Like ``Answer``, for a call that violates its schema. Also takes the error that the standard prescribes."""
 
 
 class Observer(Protocol):
-    """Learns what happens on a connection besides the peer's calls, and judges its responses."""
+    """Is notified of sent calls and refused messages, and decides whether invalid responses are tolerated."""
 
     def on_sent(self, action: str, payload: Json) -> None:
-        """An own call has been sent."""
+        """Called when an outgoing call has been sent."""
 
     def on_refused(self, error: CallFailed) -> None:
-        """A message of the peer is unreadable, or one too many."""
+        """Called when a message of the peer is refused, because it is unreadable or too many calls are queued."""
 
     def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
-        """Whether a response is taken although it violates its schema."""
+        """Whether a response is accepted although it violates its schema."""
 
 
 class _Tap(Protocol):
-    """Records a connection, and changes nothing."""
+    """Records a connection's messages and call outcomes, without affecting the connection."""
 
     def on_frame(self, data: str | bytes, is_sent: bool) -> None:
-        """A message has arrived, or is sent."""
+        """Called for each message that is received or sent."""
 
     def on_call_ended(self, action: str, payload: Json, outcome: object) -> None:
-        """An own call has ended with a response or an exception."""
+        """Called when an outgoing call has ended with a response or an exception."""
 
 
 class _WaitingCall(NamedTuple):
@@ -122,14 +129,16 @@ class Connection:
         after: "Connection | None" = None,
         tap: _Tap | None = None,
     ) -> None:
-        """``new_id`` returns message ids, each only once for a station. Without ``answer_invalid`` such calls are refused.
-        ``after``: the peer's connection before, whose calls are processed first.
+        """Create a connection.
+
+        ``new_id`` returns message ids, which must be unique for a station. Without ``answer_invalid``, calls that
+        violate their schema are refused. ``after``: the peer's previous connection, whose calls are processed first.
         """
         self.version = version
         self.ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         """Done when the connection has ended."""
         self.close_reason: str | None = None
-        """Why this side has closed it."""
+        """The reason why this side has closed the connection."""
         self._tap = tap
         self._link = link
         self._answer = answer
@@ -137,7 +146,7 @@ class Connection:
         self._new_id = new_id
         self._turn = asyncio.Lock()
         self._response: tuple[str, asyncio.Future[Any]] | None = None
-        """Id and future response of the own call that is under way."""
+        """Id and future response of the outgoing call that is under way."""
         self._observer = observer
         self._waiting: deque[_WaitingCall] = deque()
         self._waiting_bytes = 0
@@ -149,11 +158,11 @@ class Connection:
 
     @property
     def backlog(self) -> asyncio.Task[None] | None:
-        """Done when the calls that have arrived, also on earlier connections, are processed; None: they are."""
+        """The task that processes the calls received on this or an earlier connection; None if there is none."""
         return self._answering or self._earlier
 
     def receive(self, text: str | bytes) -> None:
-        """Take a message that has arrived."""
+        """Handle a message that has arrived."""
         data = text.encode(errors="replace") if isinstance(text, str) else text
         if self._tap is not None:
             self._tap.on_frame(data, False)
@@ -177,17 +186,22 @@ class Connection:
         return None
 
     async def wait_for_room(self) -> None:
-        """Wait while many or large calls wait. A transport that reads only afterwards slows a flood down, and loses nothing."""
+        """Wait while the queue of the peer's calls is full.
+
+        A transport that awaits this before each read slows a flood down without losing messages.
+        """
         await self._has_room.wait()
 
     async def call(
         self, action: str, payload: Json, timeout_s: float, message_id: str | None = None, *, is_lenient: bool = False
     ) -> Json:
-        """Send a call and return the payload of the response. ``message_id``: by default a new one. ``is_lenient``: any object
-        is a valid response.
+        """Send a call and return the payload of the response.
 
-        ``timeout_s`` begins when the call is sent. Before, it waits for its turn, three times as long at most (``NotSent``).
-        Raises ``CallFailed`` if the response is an error or invalid, ``TimeoutError`` and ``Disconnected`` if there is none.
+        ``message_id``: by default a new id. ``is_lenient``: any JSON object is a valid response.
+
+        ``timeout_s`` begins when the call is sent. Before that, the call waits for its turn for at most three times as
+        long, and then raises ``NotSent``. Raises ``CallFailed`` if the response is an error or invalid, and
+        ``TimeoutError`` or ``Disconnected`` if there is no response.
         """
         try:
             response = await self._call(action, payload, timeout_s, message_id, is_lenient)
@@ -231,11 +245,14 @@ class Connection:
         return checked
 
     def end(self) -> None:
-        """The connection has ended: own calls fail. The peer's calls are still processed, without a response."""
+        """Mark the connection as ended.
+
+        Outgoing calls fail, and the peer's queued calls are still processed, without a response.
+        """
         self._end(keeps_calls=True)
 
     def close(self, code: int, reason: str, *, keeps_calls: bool = False) -> None:
-        """Close the connection. The peer's calls that wait are dropped, unless ``keeps_calls``."""
+        """Close the connection. The peer's queued calls are dropped, unless ``keeps_calls``."""
         self.close_reason = self.close_reason or reason
         self._link.close(code, reason)
         self._end(keeps_calls=keeps_calls)
@@ -304,7 +321,10 @@ class Connection:
         return self._answer(action, payload)
 
     def _complete_call(self, message_id: str, result: object) -> None:
-        """Pass a response to the call that waits for it. Others are late: their call has timed out."""
+        """Pass a response to the call that waits for it.
+
+        Other responses are ignored, because their call has timed out.
+        """
         if self._response is None or self._response[0] != message_id or self._response[1].done():
             return
         if isinstance(result, CallFailed):
@@ -313,7 +333,10 @@ class Connection:
             self._response[1].set_result(result)
 
     def _refuse_unreadable(self, data: bytes, error: CallFailed, message_id: str = _UNKNOWN_ID) -> None:
-        """Refuse a message under its own id, if that is readable. A response gets no error: it fails its call."""
+        """Refuse an unreadable message, under its own id if the id is readable.
+
+        An unreadable response gets no error reply, and fails its call instead.
+        """
         kind, message_id = head_of(data) or (_CALL, message_id)
         if kind == _CALL:
             self._refuse_message(message_id, error)

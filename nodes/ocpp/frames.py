@@ -1,4 +1,4 @@
-"""Reads the JSON of an OCPP-J message, at a bounded cost, and finds the id of one that is malformed."""
+"""Parses the JSON of an OCPP-J message at a bounded cost, and finds the id of a malformed message."""
 
 import re
 
@@ -7,13 +7,19 @@ import orjson
 from nodes.ocpp.schemas import CallFailed, ErrorCode
 
 ID_CHARS_MAX = 36
-"""Length of a message id."""
+"""Maximum length of a message id."""
 _CONTAINERS_MAX = 200_000
-"""Objects and arrays of a message; each takes up to 200 bytes of memory. 4 MiB of real readings have 175,000 at most."""
+"""Maximum number of objects and arrays in a message.
+
+Each takes up to 200 bytes of memory. 4 MiB of real readings have at most 175,000.
+"""
 _COMMAS_MAX = 250_000
-"""Bounds the other values. Real readings have one in 20 bytes."""
+"""Maximum number of commas in a message, which bounds the other values. Real readings have one comma in 20 bytes."""
 _DEPTH_MAX = 64
-"""OCPP's own messages have about 10 levels. The libraries that check and write JSON fail at 255."""
+"""Maximum nesting depth.
+
+OCPP's own messages have about 10 levels, and the libraries that check and write JSON fail at 255.
+"""
 _HEAD = re.compile(rb'\W{0,20}?\[\s{0,20}([234])\s{0,20},\s{0,20}"([ !#-\[\]-~]{1,%d})"' % ID_CHARS_MAX)
 
 

@@ -30,7 +30,7 @@ class Boot:
 
 @statically_frozen
 class Heartbeat:
-    """The station is there, and asks for the time."""
+    """The station signals that it is alive, and asks for the time."""
 
 
 @statically_frozen
@@ -38,17 +38,17 @@ class StatusReport:
     """The state of a connector."""
 
     connector: int
-    """0: of the whole station."""
+    """The connector's number. 0: the whole station."""
     status: str
-    """In OCPP's word."""
+    """The status as OCPP names it."""
     fault: str | None
-    """Why it is faulty; None: it isn't."""
+    """Description of the fault. None: the connector isn't faulty."""
     plug: int = 0
-    """Of OCPP 2.0.1, where ``connector`` is an EVSE: which of its plugs; 0: all."""
+    """In OCPP 2.0.1, where ``connector`` is an EVSE, the number of the EVSE's plug. 0: all plugs."""
     at_ms: int | None = None
-    """Since when; None: it doesn't say."""
+    """The time of the status. None: the station gave no readable time."""
     has_error: bool = False
-    """Of OCPP 1.6: whether it has an error code, which any status may."""
+    """In OCPP 1.6, whether the report has an error code. Any status may have one."""
 
 
 @statically_frozen
@@ -70,45 +70,51 @@ class CardUse(Enum):
     """Why a report names a card, or none."""
 
     SHOWN = "shown"
-    """It was shown at the station, to begin."""
+    """The card was shown at the station, to begin a charge."""
     REMOTE = "remote"
-    """The central system has sent it, to begin."""
+    """The central system has sent the card, to begin a charge."""
     STOPS = "stops"
     NOT_NEEDED = "not needed"
-    """It names none, and says that the station charges without one (``NoAuthorization``)."""
+    """The report names no card, and says that the station charges without a card (``NoAuthorization``)."""
 
 
 @statically_frozen
 class TransactionReport:
-    """A transaction has begun, goes on, or has ended."""
+    """A report that a transaction has begun, goes on, or has ended."""
 
     phase: Phase
     transaction_id: str | None
-    """None: a start of OCPP 1.6, where the central system makes the id; or readings of a connector."""
+    """The transaction's id.
+
+    None for a start of OCPP 1.6, where the central system assigns the id, and for readings of a connector.
+    """
     connector: int | None
     id_tag: str | None
     at_ms: int
     readings: tuple[tuple[int, int], ...]
-    """Times and registers in Wh."""
+    """Pairs of a time and the energy register in Wh."""
     reason: str | None = None
-    """Why it ended."""
+    """The reason why the transaction ended."""
     wording: str = ""
-    """Of a start in OCPP 1.6: what the station says, word for word. If it repeats the message, it says the same."""
+    """For a start in OCPP 1.6, the message's values verbatim. A repeated message has the same wording."""
     seq_no: int | None = None
-    """Number of the event; None: OCPP 1.6, where a transaction has one card and one connector from its start."""
+    """The event's sequence number.
+
+    None in OCPP 1.6, where a transaction has one card and one connector from its start.
+    """
     card_use: CardUse | None = None
-    """None: the report doesn't say it."""
+    """Why the report names a card, or none. None: the report doesn't say."""
     has_first_reading: bool = False
     """Whether the station says that its earliest reading is that of the transaction's beginning."""
     stop_wh: int | None = None
-    """Of an end: the reading that the station gives for it. The other readings are samples."""
+    """For an end, the register that the station gives as the final reading. The other readings are samples."""
     is_suspended_by_car: bool = False
-    """Of OCPP 2.0.1: whether the car takes nothing, although it may. In 1.6 that is a connector's state."""
+    """In OCPP 2.0.1, whether the car draws no power although it is allowed to. In 1.6 that is a connector's state."""
     samples: tuple[Reading, ...] = ()
-    """Power, current and state of charge. They are only kept."""
+    """Samples of power, current and state of charge. They aren't billed."""
     signed: tuple[SignedValue, ...] = ()
     charging_state: str | None = None
-    """Of OCPP 2.0.1, in its word."""
+    """The transaction's ``chargingState`` in OCPP 2.0.1."""
 
 
 @statically_frozen
@@ -117,12 +123,12 @@ class ChargingNeeds:
 
     connector: int
     planned_w: int | None
-    """The most that it will take; None: it only asks."""
+    """The most power that the car plans to take. None: the car only asks for its limit."""
     offer: Callable[[str, int], Call]
-    """Returns the call that tells it, for the transaction's id and a power in watts."""
+    """Takes the transaction's id and a power in watts, and returns the call that offers the car this power."""
     departure_ms: int | None = None
     energy_wh: int | None = None
-    """What it still needs."""
+    """The energy that the car still needs."""
 
 
 @statically_frozen
@@ -130,7 +136,7 @@ class CertificateRequest:
     """The station has a new key, for which it wants a certificate."""
 
     csr: str
-    """In PEM."""
+    """The certificate signing request, in PEM."""
 
 
 @statically_frozen
@@ -167,17 +173,20 @@ class TransactionAnswer:
 
     transaction_id: str
     card: CardAnswer | None = None
-    """If a card was shown."""
+    """The answer about the card, if a card was shown."""
     cost: tuple[int, str] | None = None
-    """What it costs so far, in the currency's minor unit, and the currency."""
+    """The transaction's cost so far in the currency's minor unit, and the currency."""
 
 
 class Dialect(Protocol):
-    """Translates the messages of one OCPP version. What is written here in full is the same in all versions."""
+    """Translates the messages of one OCPP version.
+
+    The methods that are implemented here are the same in all versions.
+    """
 
     version: Version
     from_station: frozenset[str]
-    """The actions of stations; all others are the central system's."""
+    """The actions that stations send. All other actions are the central system's."""
 
     def read(self, action: str, payload: Json, now_ms: int) -> StationMessage:
         """Return what a station reports. The payload has been checked against its schema. Raises ``CallFailed``."""
@@ -203,10 +212,10 @@ class Dialect(Protocol):
         """Return the call that stops a transaction."""
 
     def reserve(self, connector: int, card: Card, number: int, until_ms: int) -> Call:
-        """Return the call that keeps a connector for a card."""
+        """Return the call that reserves a connector for a card."""
 
     def cancel_reservation(self, number: int) -> Call:
-        """Return the call that takes a reservation back."""
+        """Return the call that cancels a reservation."""
         return "CancelReservation", {"reservationId": number}
 
     def set_available(self, connector: int, *, is_available: bool) -> Call:
@@ -226,7 +235,7 @@ class Dialect(Protocol):
 
 
 def number_for(text: str) -> int:
-    """Return a positive 32-bit integer that follows from the text: OCPP identifies reservations and starts by numbers."""
+    """Return a positive 32-bit integer derived from the text. OCPP identifies reservations and starts by numbers."""
     return 1 + int.from_bytes(hashlib.sha256(text.encode()).digest()[:4]) % (2**31 - 2)
 
 

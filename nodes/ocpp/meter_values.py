@@ -15,7 +15,7 @@ _DIGITS_MAX = 15
 _MOST_WH = 10**_DIGITS_MAX
 _IN_WH = {"unit": "Wh"}
 _POWER_MAX = 15
-"""Of a sample's multiplier, a power of ten."""
+"""Largest accepted magnitude of a sample's multiplier, which is an exponent of ten."""
 
 
 def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int], ...]:
@@ -29,9 +29,10 @@ def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int
 
 
 def flow_of(meter_values: list[Json]) -> tuple[float | None, float | None]:
-    """Return, of the last meter value, the power in W if the central system has asked for it, and the highest current in A.
+    """Return the last meter value's power in W, if the central system asked for it, and its highest current in A.
 
-    A current without a phase is left out: some stations add the phases up. Values at the outlet go before those elsewhere.
+    A current without a phase is ignored, because some stations add the phases up. Values at the outlet take precedence
+    over values from other locations.
     """
     powers_w: dict[str | None, float] = {}
     currents_a = {}
@@ -63,15 +64,18 @@ def flow_of(meter_values: list[Json]) -> tuple[float | None, float | None]:
 
 
 def reading_at(at_ms: int, register_wh: int) -> tuple[tuple[int, int], ...]:
-    """Return the reading of a start or stop; none if no meter counts that far: some send all bits set when they can't be read."""
+    """Return the reading of a start or stop, or no reading if the register is impossibly high.
+
+    Some meters send all bits set when they can't be read.
+    """
     return ((at_ms, max(0, register_wh)),) if register_wh <= _MOST_WH else ()
 
 
 def register_of(samples: list[Json]) -> int | None:
     """Return the register in Wh; None if it isn't among the samples.
 
-    The whole value at the outlet is preferred. Without it, that at another place, the sum of the phases, or a signed value is
-    taken, in this order.
+    Samples at the outlet are preferred to samples at other locations. At each location, the total is preferred to the
+    sum of the phases. A signed value is the last resort.
     """
     energies = [sample for sample in samples if sample.get("measurand", _REGISTER) == _REGISTER]
     if not energies:
@@ -93,7 +97,10 @@ def register_of(samples: list[Json]) -> int | None:
 
 
 def _whole_wh(sample: Json) -> int | None:
-    """Return the usual sample, whole watt-hours at the outlet, five times as fast as ``_wh``; None for any other."""
+    """Parse the usual kind of sample, whole watt-hours at the outlet; None for any other kind.
+
+    This fast path is five times as fast as ``_wh``.
+    """
     is_whole = "phase" not in sample and sample.get("location", _OUTLET) == _OUTLET
     is_in_wh = sample.get("unit", "Wh") == "Wh" and sample.get("unitOfMeasure", _IN_WH) == _IN_WH
     text = str(sample["value"])

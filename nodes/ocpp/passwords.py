@@ -7,9 +7,12 @@ from binascii import Error as NotHexadecimal
 from binascii import unhexlify
 
 PASSWORD_CHARS = 8, 40
-"""Shortest and longest password. OCPP demands 16, but there are stations with a shorter one that can't be changed."""
+"""Minimum and maximum length of a password.
+
+OCPP demands 16 characters, but some stations have a shorter password that can't be changed.
+"""
 _COST = {"n": 2**13, "r": 8, "p": 1}
-"""8 MB and about 15 ms for each attempt."""
+"""Parameters of scrypt: 8 MB and about 15 ms for each attempt."""
 
 
 def hashed(password: str) -> str:
@@ -19,7 +22,7 @@ def hashed(password: str) -> str:
 
 
 def matches(password: bytes, stored: str) -> bool:
-    """Whether the password is the stored one."""
+    """Whether the password matches the stored hash."""
     salt, expected = map(bytes.fromhex, stored.split("$"))
     return hmac.compare_digest(_hash(_plain(password), salt), expected)
 
@@ -30,9 +33,10 @@ def in_hexadecimal(password: str) -> str:
 
 
 def _plain(password: bytes) -> bytes:
-    """Return the bytes that a password in hexadecimal means, and others as they are.
+    """Decode a hexadecimal password to its bytes, and return any other password unchanged.
 
-    OCPP 1.6 passes passwords to stations in hexadecimal. Some stations send that text, others the bytes, so both match.
+    OCPP 1.6 passes passwords to stations in hexadecimal. Some stations send that text and others send the bytes, so
+    both must match.
     """
     while len(password) >= 2 * PASSWORD_CHARS[0]:
         try:

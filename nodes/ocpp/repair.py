@@ -1,9 +1,10 @@
-"""Makes a payload that violates its schema fit it, where its meaning is clear. Much firmware deviates in small ways.
+"""Repairs a payload that violates its schema, where its meaning is clear. Much firmware deviates in small ways.
 
-Harmless deviations (``Repaired.is_harmless``) are accepted from every station. Those that need a guess are accepted from lenient
-ones: a number as text or the reverse, an unknown word, a word or member in another case, an unreadable time or optional member,
-a sample's unit under the other version's name, and a transaction id that is too long. A card's identifier is never cut: one
-of over 36 characters is an unknown card. Responses to commands may deviate harmlessly; those of a lenient station aren't checked.
+Harmless deviations (``Repaired.is_harmless``) are accepted from every station. Deviations that need a guess are
+accepted only from lenient stations: a number as text or the reverse, an unknown enum value, an enum value or member
+name in another case, an unreadable time or optional member, a sample's unit under the other version's name, and a
+transaction id that is too long. A card's identifier is never merely cut: an identifier of over 36 characters is an
+unknown card. Responses to commands may deviate harmlessly; a lenient station's responses aren't checked.
 """
 
 import hashlib
@@ -16,16 +17,19 @@ from nodes.ocpp.times import UnreadableTime, read_time
 _TEXT_CHARS = 100
 """Texts are cut to their limit, but not to less than this, so that serial numbers stay whole."""
 _ID_CHARS = 36
-"""The longest identifier of a card or transaction."""
+"""Maximum length of the identifier of a card or transaction."""
 _CARDS = frozenset({"idTag", "idToken"})
 _NEEDED_WHOLE = frozenset({"transactionId", "csr"})
-"""Texts that are of no use when they are cut."""
+"""Members whose text is useless when it is cut."""
 _OTHER = ("Other", "OtherError", "Trigger", "ISO14443")
-"""What stands for an unknown or missing word, in those enumerations that have one of these."""
+"""Replacements for an unknown or missing enum value, in the enumerations that have one of these values."""
 _MEANING_OF_SAMPLE = frozenset({"format", "location", "measurand", "multiplier", "phase", "unit", "unitOfMeasure"})
 """Members whose default would turn another measurement into an energy register, or change its size."""
 _ITEMS_MAX = 20_000
-"""Items of all lists of a payload that are read, in about 0.2 s. The largest real messages have half as many."""
+"""Maximum number of list items that are read in a payload, which takes about 0.2 s.
+
+The largest real messages have half as many.
+"""
 _UNSET_CLOCK = "1970-01-01T00:00:00Z"
 
 
@@ -34,8 +38,10 @@ class Repaired(NamedTuple):
 
     payload: Json
     is_harmless: bool
-    """Whether nothing had to be guessed or left out that the node uses: there were only texts that are too long, unknown
-    members, and optional members that are ``null`` or empty.
+    """Whether the repair neither guessed nor dropped anything that the node uses.
+
+    That is the case if there were only overlong texts, unknown members, and optional members that are ``null`` or
+    empty.
     """
 
 
@@ -44,14 +50,14 @@ class _Unreadable(Exception):
 
 
 class _TooManyItems(Exception):
-    """No more items of lists are read."""
+    """The payload has more than ``_ITEMS_MAX`` list items, so no more items are read."""
 
 
 def repair(version: Version, action: str, payload: object, *, is_response: bool = False) -> Repaired | None:
     """Return a payload with the types and values that its schema demands; None: something required is unreadable.
 
-    Unknown members are dropped, and so are optional members and items of lists that are unreadable. An unreadable time is
-    replaced by that of the message, or else by that of a clock that was never set.
+    Unknown members are dropped, and so are unreadable optional members and list items. An unreadable time is replaced
+    by the message's timestamp, or else by the time of a clock that was never set.
     """
     schema = (response_schema if is_response else request_schema)(version, action)
     if schema is None or not isinstance(payload, dict):
@@ -98,7 +104,10 @@ class _Repair:
         return found
 
     def _respelled(self, members: Json, value: Json) -> Json:
-        """Return an object with its members in the schema's case: without ``Unit``, kWh would count as Wh."""
+        """Return an object with its member names in the schema's case.
+
+        If ``Unit`` were dropped, kWh would count as Wh.
+        """
         names = {name.lower(): name for name in members}
         unknown = [name for name in value if name not in members]
         respelled = {names[name.lower()]: value[name] for name in unknown if name.lower() in names}
@@ -144,7 +153,10 @@ class _Repair:
         return _identifier(text) if name in _CARDS or name == "transactionId" else text[: max(_TEXT_CHARS, chars_max)]
 
     def _of_array(self, name: str, schema: Json, value: object) -> list[Any]:
-        """Return the readable items. Of too many, the first and last ones are kept: their readings decide the bill."""
+        """Return the readable items.
+
+        If there are too many, the first and last items are kept, because their readings decide the bill.
+        """
         items = value if isinstance(value, list) else [value]
         found: dict[int, Any] = {}
         self._open_lists += 1
@@ -172,8 +184,10 @@ class _Repair:
 
 
 def _identifier(text: str) -> str:
-    """Return an identifier that is short enough to be stored. Merely cut, it could be that of another card or transaction, so
-    it ends with a digest of the whole, after a character that no registered card has.
+    """Shorten an identifier so that it can be stored.
+
+    A merely truncated identifier could equal that of another card or transaction. So the result ends with a digest of
+    the whole identifier, after a character that no registered card has.
     """
     text = text.strip()
     if len(text) <= _ID_CHARS:

@@ -16,10 +16,13 @@ _MEASURANDS: dict[str, tuple[int, dict[str | None, int], int]] = {
     "Current.Import": (1, {None: 1000, "A": 1000}, 10_000_000),
     "SoC": (2, {None: 1, "Percent": 1, "%": 1}, 100),
 }
-"""Place among the values of a ``Reading``, factors by unit, and the largest value that is believed."""
+"""By measurand: its index among a ``Reading``'s samples, its factors by unit, and its largest plausible value."""
 _MULTIPLIER_MAX = 15
 _SIGNED_CHARS_MAX = 32_000
-"""Records have about 500. One with a whole transaction's readings, in hexadecimal, may have 20,000."""
+"""Maximum length of a signed value with its key.
+
+Records have about 500 characters. A record with a whole transaction's readings, in hexadecimal, may have 20,000.
+"""
 _CLOCK_MS = 60_000
 """How far outside its session a sample's time may be."""
 _NONE: Json = {}
@@ -54,7 +57,7 @@ def samples_of(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[Reading
 def readings_for(
     session: Session, report: TransactionReport, registers: Sequence[tuple[int, int]], *, is_new: bool
 ) -> list[Reading]:
-    """Return, in order, the registers that were matched with a session, and the report's other values of its time."""
+    """Return a session's readings in order: the matched registers, and the report's samples from the session's time."""
     by_time = dict(registers)
     # A time that is still to come was replaced by now, so a repetition has another one.
     if not (is_new or session.is_open):
@@ -71,7 +74,10 @@ def readings_for(
 
 
 def signed_for(session: Session, signed: Iterable[SignedValue], meter_keys: Sequence[str]) -> list[SignedValue]:
-    """Return the signed values that are a session's. They name a card, so a closed session gets none of a later time."""
+    """Return the signed values that belong to a session.
+
+    Signed values name a card, so a closed session gets none from a later time.
+    """
     keys = " ".join(meter_keys) or None
     return [replace(each, operator_keys=keys) for each in signed if session.is_open or _is_during(session, each.at_ms)]
 
@@ -100,7 +106,7 @@ def _total(by_phase: dict[str | None, float]) -> int | None:
 
 
 def _sum_of_phases(by_phase: dict[str | None, float]) -> int | None:
-    """Return the sum of L1 to L3, or else the value without a phase: of a current, that may be a mean."""
+    """Return the sum of L1 to L3, or else the value without a phase, which for a current may be a mean."""
     if not by_phase:
         return None
     phases = [by_phase[name] for name in ("L1", "L2", "L3") if name in by_phase]

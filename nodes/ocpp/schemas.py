@@ -59,7 +59,7 @@ def error_code(code: ErrorCode, version: Version) -> str:
 
 
 class CallFailed(Exception):
-    """A call was answered with an error, or has to be."""
+    """A call was answered with an error, or has to be answered with an error."""
 
     def __init__(self, code: ErrorCode | str, description: str, details: Json | None = None) -> None:
         super().__init__(f"{code}: {description}")
@@ -103,7 +103,7 @@ def check(version: Version, action: str, payload: object, *, is_response: bool =
 
 
 def _shortened(message: str) -> str:
-    """Return an error's message without the middle of a long value: the reason follows it."""
+    """Shorten an error message by cutting its middle, because the reason follows the quoted value."""
     return message if len(message) <= 180 else f"{message[:90]}…{message[-90:]}"
 
 

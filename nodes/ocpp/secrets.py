@@ -1,6 +1,7 @@
 """Hides the secrets in OCPP messages: passwords, keys, PINs, credentials in URLs, and the identifiers of apps.
 
-Vendors name their configuration keys freely, so secrets are known by parts of their names. In doubt more is hidden.
+Vendors name their configuration keys freely, so secrets are recognised by parts of their names. In doubt, more is
+hidden.
 """
 
 import re
@@ -18,7 +19,7 @@ _APP_TAG = re.compile(r"APP[A-Z2-7]{13}", re.IGNORECASE)
 _URL = re.compile(r"[A-Za-z][A-Za-z0-9+.-]{0,15}://|[^\s:/]{1,100}:[^\s@]{1,100}@")
 _URL_CHARS_MAX = 1_000
 _CHECKED_BYTES_MAX = 8_192
-"""A larger payload counts as one with a secret, because the search would hold up the node."""
+"""A larger payload is assumed to hold a secret, because searching it would hold up the node."""
 _NAME = re.compile(r"[A-Za-z_.]{1,50}")
 _NAMING = ("key", "name", "unknownkey", "configurationkey")
 """Members that name a setting."""
@@ -27,7 +28,7 @@ _BESIDE_A_SECRET = (
     *("status", "attributestatus", "attributetype", "variableattribute", "setvariableresult", "getvariableresult"),
     *("configurationkey", "unknownkey"),
 )
-"""The members that are shown of an object that holds a secret, and of the response to one."""
+"""The members that stay visible in an object that holds a secret, and in the response to such an object."""
 _HEAD = re.compile(r'\W{0,20}?\[\s{0,20}(?:2\s{0,20},\s{0,20}"[^"]{1,36}"\s{0,20},|[34]\s{0,20},)\s{0,20}"[^"]{1,50}"')
 _OF_METERS = re.compile(r'"(?:MeterValues|StopTransaction|TransactionEvent)"$')
 _RISKY = re.compile(r'value|"data"|location|[\w+.-]{0,16}:\\?/|[^\s"]{0,200}@', re.IGNORECASE)
@@ -44,7 +45,10 @@ def is_app_tag(id_tag: str) -> bool:
 
 
 def has_secret(payload: object) -> bool:
-    """Whether a payload holds a secret that the other side may quote. Identifiers of apps are known wherever they stand."""
+    """Whether a payload holds a secret that the other side may quote.
+
+    Identifiers of apps don't count, because they are recognised wherever they appear.
+    """
     return len(orjson.dumps(payload)) > _CHECKED_BYTES_MAX or bool(shown_json(payload, hides_tags=False) != payload)
 
 
@@ -60,7 +64,7 @@ def shown_text(text: str, *, hides_tags: bool = True) -> str:
 
 
 def shown_json(value: Any, *, is_secret: bool = False, hides_tags: bool = True) -> Any:
-    """Return a payload without its secrets. ``is_secret``: any member may hold one."""
+    """Return a payload without its secrets. ``is_secret``: any member may hold a secret."""
     if isinstance(value, list):
         return [shown_json(each, is_secret=is_secret, hides_tags=hides_tags) for each in value]
     if not isinstance(value, dict):
@@ -81,8 +85,9 @@ def shown_json(value: Any, *, is_secret: bool = False, hides_tags: bool = True) 
 
 
 def shown_fragment(text: str, *, is_secret: bool = False) -> str:
-    """Return the harmless beginning of a message that is unreadable or cut: a value may stand before its name, which may be
-    missing.
+    """Return the harmless beginning of a message that is unreadable or truncated.
+
+    The rest is hidden, because a secret value may come before its name, and the name may be missing.
     """
     text = text.replace("\0", "")
     head = found[0] if (found := _HEAD.match(text)) is not None else ""

@@ -7,7 +7,7 @@ from nodes.ocpp.schemas import CallFailed, ErrorCode
 from nodes.util.iso_time import iso_time
 
 _BEHIND_MS = 366 * 86_400_000
-"""A clock that is further behind was never set: it starts at 1970 or 2000."""
+"""A clock that is further behind than this was never set: it starts at 1970 or 2000."""
 _CHARS_MAX = 64
 _LEAP_SECOND = re.compile(r"(?<=[T ]\d\d:\d\d:)60")
 _END_OF_DAY = re.compile(r"(?<=[T ])24(?=:00)")
@@ -16,14 +16,14 @@ _UTC = re.compile(r" ?(?:Z|UTC|GMT)$")
 
 
 class UnreadableTime(CallFailed):
-    """A text that should be a time isn't. The schemas' checks leave that to ``read_time``."""
+    """A text that should be a time can't be parsed. The schema checks leave that check to ``read_time``."""
 
 
 def read_time(text: str, now_ms: int, *, is_past: bool = True) -> int:
-    """Return a time in milliseconds since the Unix epoch. Without a time zone it is UTC, which many stations leave out.
+    """Parse a time into milliseconds since the Unix epoch. Raises ``UnreadableTime``.
 
-    If it ``is_past``, a time that is still to come, or of a clock that was never set, is replaced by ``now_ms``. Raises
-    ``UnreadableTime``.
+    A time without a zone is UTC; many stations omit the zone. With ``is_past``, a time in the future, or from a clock
+    that was never set, is replaced by ``now_ms``.
     """
     try:
         moment = _moment(text.strip())
@@ -36,8 +36,10 @@ def read_time(text: str, now_ms: int, *, is_past: bool = True) -> int:
 
 
 def _moment(text: str) -> datetime:
-    """Read a time, also in the forms that ``fromisoformat`` refuses: lower case and a leap second (RFC 3339), 24:00 (ISO 8601),
-    and ``UTC`` or an offset in addition to ``Z``.
+    """Parse a time, including forms that ``fromisoformat`` refuses.
+
+    These forms are lower case and a leap second (RFC 3339), 24:00 (ISO 8601), and ``UTC`` or an offset in addition to
+    ``Z``.
     """
     if len(text) > _CHARS_MAX:
         raise ValueError("too long")

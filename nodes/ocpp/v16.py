@@ -1,4 +1,4 @@
-"""OCPP 1.6: translates its messages (``nodes.ocpp.messages``)."""
+"""Translates between OCPP 1.6 and the version-independent ``nodes.ocpp.messages``."""
 
 import hashlib
 from contextlib import suppress
@@ -46,7 +46,7 @@ _OF_TRANSACTIONS = {"StartTransaction", "StopTransaction"}
 
 
 class Dialect16(Dialect):
-    """See ``Dialect``."""
+    """The ``Dialect`` of OCPP 1.6."""
 
     version = Version.V1_6
     from_station = frozenset(_NOTICES) | _ANSWERED | _OF_TRANSACTIONS
@@ -146,7 +146,10 @@ def _tag_info(card: CardAnswer) -> Json:
 
 
 def _parent_tag(parent: str) -> str:
-    """Return a group's name in the 20 characters of OCPP 1.6. Stations only compare it, so a digest does for a longer one."""
+    """Return a group's name in the 20 characters of OCPP 1.6.
+
+    A longer name is replaced by a digest, which suffices because stations only compare it.
+    """
     return (
         parent
         if len(parent) <= _TAG_CHARS
@@ -155,7 +158,10 @@ def _parent_tag(parent: str) -> str:
 
 
 def status_time(payload: Json, now_ms: int) -> int | None:
-    """Return the time of a status, which also counts without one."""
+    """Return the time of a status report, or None if the time is missing or unreadable.
+
+    The status counts either way.
+    """
     with suppress(KeyError, UnreadableTime):
         return read_time(payload["timestamp"], now_ms)
     return None

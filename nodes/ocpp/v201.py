@@ -1,4 +1,7 @@
-"""OCPP 2.0.1 and 2.1: translates their messages (``nodes.ocpp.messages``). A connector's number is that of its EVSE."""
+"""Translates between OCPP 2.0.1 or 2.1 and the version-independent ``nodes.ocpp.messages``.
+
+A connector's number is the number of its EVSE.
+"""
 
 from contextlib import suppress
 from functools import partial
@@ -54,7 +57,7 @@ _OF_TRANSACTIONS = {"MeterValues", "NotifyEVChargingNeeds", "NotifyEVChargingSch
 
 
 class Dialect201(Dialect):
-    """See ``Dialect``."""
+    """The ``Dialect`` of OCPP 2.0.1 and 2.1."""
 
     from_station = frozenset(_NOTICES) | _ANSWERED | _OF_TRANSACTIONS
 
@@ -134,7 +137,10 @@ class Dialect201(Dialect):
         return "ChangeAvailability", {"evse": {"id": connector}, "operationalStatus": status}
 
     def ask_status(self, connector: int) -> Call:
-        """See ``Dialect.ask_status``. Stations reject it unless it names one of the EVSE's connectors (F06.FR.12)."""
+        """See ``Dialect.ask_status``.
+
+        Stations reject the call unless it names one of the EVSE's connectors (F06.FR.12).
+        """
         return "TriggerMessage", {"requestedMessage": "StatusNotification", "evse": {"id": connector, "connectorId": 1}}
 
     def restart(self) -> Call:
@@ -195,7 +201,7 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
 
 
 def _in_context(meter_values: list[Json], context: str | None) -> list[Json]:
-    """Return meter values with only the samples of that context; None: those that name none."""
+    """Return the meter values with only the samples of ``context``. None selects the samples without a context."""
     return [
         value | {"sampledValue": [sample for sample in value["sampledValue"] if sample.get("context") == context]}
         for value in meter_values
