@@ -1,1 +1,1 @@
-"""Any point of a site, the waiting list, and weekly reservations."""
+"""Reserving any point of a site, the waiting list, and weekly reservations."""

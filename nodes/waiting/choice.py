@@ -1,7 +1,8 @@
 """Answers a request for any point: chooses a point and asks its mailbox, or stores a refusal or a waiting entry.
 
-Choosing only reads. Every attempt goes to its mailbox under the caller's own key, and the mailbox looks that up again. So of
-several repetitions at most one takes effect, whichever points they have chosen.
+Choosing a point changes nothing. Every attempt goes to the chosen point's mailbox under the caller's idempotency key,
+and the mailbox looks the key up again. So at most one of several repeated requests takes effect, whichever points they
+have chosen.
 """
 
 from collections.abc import Callable
@@ -27,7 +28,7 @@ from nodes.sites.registry import SiteRegistry
 from nodes.waiting.entries import Entries
 
 DEFAULT_WAIT_MS = 4 * 3_600_000
-"""How long an entry for a duration waits, unless its driver says: half a working day."""
+"""Default waiting time of an entry that asks for a duration: half a working day."""
 Refusals = list[tuple[Point, Refusal]]
 
 
@@ -49,14 +50,17 @@ class Chooser:
         entries: Entries,
         check_driver: Callable[[str], None],
     ) -> None:
-        """``check_driver`` raises if a driver is blocked."""
+        """Create the chooser. ``check_driver`` raises if a driver is blocked."""
         self._node_actor = node_actor
         self._clock = clock
         self._sites = sites
         self._entries = entries
         self._check_driver = check_driver
         self._attempts: list[tuple[str, Window]] = []
-        """The points that requests are on their way to. Without it, all requests of a rush would try each point in turn."""
+        """The point and window of each attempt in progress.
+
+        Without this list, all requests of a rush would try each point in turn.
+        """
 
     async def answer(self, request: Request) -> Answer:
         """Answer a request, when the answer is durable. Raises ``RequestError`` or ``StoreError``."""
@@ -77,7 +81,10 @@ class Chooser:
             return answer
 
     async def _try_once(self, request: Request, wish: ReserveAny) -> Answer | None:
-        """Return the answer; None: choose again. It doesn't await between finding nothing free and storing that."""
+        """Make one attempt, and return the answer; None: choose again.
+
+        There is no ``await`` between finding that nothing is free and storing that answer.
+        """
         # 1. Only points that have applied what is due, and so served the line, show what is free.
         points = self._points_of(wish)
         if points is None:
@@ -123,7 +130,10 @@ class Chooser:
         return sorted(filter(None, (self._node_actor.point(wired.point_id) for wired in site.points)), key=preference)
 
     def _choose(self, points: list[Point], wish: ReserveAny, window: Window, now_ms: int) -> Point | Refusals:
-        """Return the first point that fits, if possible one that works and isn't about to be taken; or else all refusals."""
+        """Return the first point that fits, or else the refusals of all suitable points.
+
+        A point that works and isn't about to be taken is preferred.
+        """
         contested = {point_id for point_id, other in self._attempts if other.overlaps(window)}
         refusals: Refusals = []
         fitting: list[Point] = []
@@ -140,7 +150,7 @@ class Chooser:
         return fitting[0] if fitting else refusals
 
     def _refuse_or_wait(self, wish: ReserveAny, refusals: Refusals, window: Window, now_ms: int) -> Answer:
-        """Return the answer to a request that no point fits. If it may wait, it gets its entry."""
+        """Return the answer to a request that no point fits. A request that may wait gets a waiting entry."""
         reasons = [refusal for _, refusal in refusals]
         booked = [reason for reason in reasons if isinstance(reason, AlreadyBooked)]
         taken = [reason for reason in reasons if isinstance(reason, TAKEN)]
@@ -161,7 +171,7 @@ class Chooser:
 
 
 def _not_free(wish: ReserveAny, refusal: Refusal) -> Answer:
-    """Return the refusal of a driver who doesn't wait, or can't any more."""
+    """Return the refusal for a driver who doesn't want to wait, or whose time to wait has passed."""
     if wish.point_id is not None:
         return refusal_answer(refusal, None)
     detail = f"no point of {wish.site_id} is free for all of that time"

@@ -1,4 +1,4 @@
-"""The life of a node's waiting entries: they are made, read and ended here. Points book them (``nodes.domain.waiting.rules``)."""
+"""Creates, reads and ends a node's waiting entries. The points book the entries (``nodes.domain.waiting.rules``)."""
 
 import asyncio
 from collections.abc import Callable, Iterable
@@ -29,7 +29,7 @@ _CANCELLED_PER_TURN = 250
 
 
 class Entries:
-    """A change of an entry is in memory at once, and on disk with the journal's next batch."""
+    """A node's waiting entries. A change is in memory at once, and on disk with the journal's next batch."""
 
     def __init__(self, node_actor: NodeActor, store: Store, clock: Clock, sites: SiteRegistry) -> None:
         self.line = node_actor.line
@@ -44,7 +44,7 @@ class Entries:
             self.line.add(entry)
 
     def start(self) -> None:
-        """Let entries expire, and the points serve those that fit by now."""
+        """Start the entries' expiry timers, and have the points serve the entries that fit by now."""
         for entry in self.line.entries.values():
             self._timers.set(entry.id, entry.wait_until_ms)
         for site_id in sorted({entry.site_id for entry in self.line.entries.values() if entry.site_id}):
@@ -65,7 +65,7 @@ class Entries:
         return self._add(asked)
 
     def on_relocating(self, cancelled: Reservation, event: ReservationReleased) -> None:
-        """Put the driver of a relocated reservation at the head of the line, and let the site's points serve it."""
+        """Put the driver of a relocated reservation at the head of the line, and have the site serve the entry."""
         asked = {
             "driver_id": cancelled.driver_id,
             "site_id": event.to_site_id if cancelled.is_any_point else None,
@@ -135,7 +135,7 @@ class Entries:
             return answer
 
     def on_booked(self, point: Point, reservation: Reservation) -> None:
-        """End the entry that a reservation is for, and its driver's others for that place and time."""
+        """End the entry that a reservation was booked for, and the driver's other entries for that place and time."""
         if (booked := self.line.entries.get(reservation.entry_id or "")) is not None:
             self._end(replace(booked, reservation_id=reservation.id), EntryStatus.BOOKED)
         window = Window(reservation.start_ms, reservation.end_ms)

@@ -1,4 +1,4 @@
-"""How any point of a site, the waiting list and weekly reservations plug into a node."""
+"""The feature that adds reserving any point of a site, the waiting list and weekly reservations to a node."""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 
 class WaitingFeature(Entries, Feature):
-    """A node's waiting entries, and the requests that may make one."""
+    """A node's waiting entries, and the requests that may create an entry."""
 
     loaders = (queries.load,)
 
@@ -74,7 +74,10 @@ class WaitingFeature(Entries, Feature):
         self.cancel_blocked(self._blocks.is_blocked)
 
     def _recover_walk_ins(self) -> None:
-        """A session that is still in memory is taken from there, because its energy may grow."""
+        """Restore the walk-ins from the store.
+
+        A session that is still in memory is taken from there, because its energy may grow.
+        """
         actor = self._node_actor
         for stored in actor.recovered(queries.load).walk_ins:
             point_actor = actor.actors[stored.point_id]

@@ -68,7 +68,7 @@ def find_entry(connection: Connection, entry_id: str) -> WaitingEntry | None:
 
 
 def reservations_at(connection: Connection, point_ids: Iterable[str], span: Window, limit: int) -> list[Reservation]:
-    """Return up to ``limit`` reservations that have held or hold some of a span, by point and time."""
+    """Return up to ``limit`` reservations that hold or have held part of a span, sorted by point and time."""
     until_ms = func.coalesce(ReservationRow.released_ms, ReservationRow.end_ms)
     in_span = select(ReservationRow).where(
         ReservationRow.start_ms < span.end_ms, until_ms > span.start_ms, until_ms > ReservationRow.start_ms

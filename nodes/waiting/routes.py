@@ -32,7 +32,7 @@ from nodes.waiting.schemas import EntryList, SiteReservations, WeeklyAnswer, Wee
 
 _MAX_SPAN_MS = 7 * 86_400_000
 _MAX_RESERVATIONS = 5_000
-"""In one response about a site: a day of a thousand points."""
+"""Maximum number of reservations in one response about a site: a day of a thousand points."""
 _EntryPath = Annotated[str, Path(alias="id", pattern=ENTRY_ID_PATTERN, examples=["server1.waiting.w2-5"])]
 _SitePath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.depot"])]
 _Millis = Annotated[
@@ -105,7 +105,10 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
 
 
 async def _page(entries: Entries, found: list[WaitingEntry], span: Window, limit: int, now_ms: int) -> Json:
-    """Return the first entries that overlap a span. Other work runs between them, because each position takes a pass."""
+    """Return a page of the first entries that overlap a span.
+
+    Other tasks run between entries, because computing each position takes a pass over the line.
+    """
     wanted = [entry for entry in found if entry.window(now_ms).overlaps(span)]
     items = []
     for entry in wanted[:limit]:

@@ -18,7 +18,7 @@ from nodes.sites.registry import SiteRegistry
 from nodes.waiting.choice import Chooser, unknown_place
 
 MAX_DAYS = 100
-"""From the first day to the last, both included: a little more than a quarter of a year."""
+"""Maximum number of days from the first to the last, both included: a little more than a quarter of a year."""
 _WEEKDAYS = tuple(Weekday)
 
 
@@ -31,7 +31,10 @@ class Weekly:
         self._chooser = chooser
 
     async def answer(self, request: Request) -> Answer:
-        """Answer with each day's own answer. An error that is raised ends the request, and a repetition continues it."""
+        """Reserve each day, and return the days' answers.
+
+        An exception ends the request, and repeating the request continues the series.
+        """
         weekly = request.action
         assert isinstance(weekly, ReserveWeekly)
         zones = self._time_zones(weekly)
@@ -58,7 +61,10 @@ class Weekly:
         return await self._chooser.answer(replaced(request, action=wish))
 
     def _time_zones(self, weekly: ReserveWeekly) -> set[str] | None:
-        """Return the zone of the point or else its site, or that of the site or else its points; None: no such place."""
+        """Return the time zones of the place to reserve; None if there is no such place.
+
+        A point without a zone has its site's zone. A site without a zone has the zones of its points.
+        """
         if weekly.point_id is not None:
             point = self._node_actor.point(weekly.point_id)
             return None if point is None else set(filter(None, [zone_of(point.spec, self._sites.site_of(point.id))]))
@@ -82,5 +88,9 @@ def windows(weekly: ReserveWeekly, zone: ZoneInfo) -> Iterator[tuple[date, Windo
 
 
 def _instant_ms(day: date, time_of_day: str, zone: ZoneInfo) -> int:
-    """With ``fold`` 0, a time that the clock skips moves forward, and one that it repeats is the first (PEP 495)."""
+    """Return a local date and time in milliseconds since the Unix epoch.
+
+    With ``fold`` 0 (PEP 495), a time that the clock skips moves forward, and a time that the clock repeats means its
+    first occurrence.
+    """
     return int(datetime.combine(day, time.fromisoformat(time_of_day), zone).timestamp()) * 1000
