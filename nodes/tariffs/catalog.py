@@ -33,7 +33,7 @@ class TariffCatalog:
         self.on_group: Observers[[]] = Observers()
         """Called when a group has changed."""
         self.is_party_known: Hook[[], bool] = Hook(lambda: False)
-        """Whether others have been told the company's ``party``, so that it must stay."""
+        """Whether outside parties have been told the company's ``party``, which then must not change."""
         self._node_actor = node_actor
         self._company = node_actor.recovered(queries.load) or Company(node_actor.config.node_id)
         self._store = store
@@ -48,7 +48,10 @@ class TariffCatalog:
         return self._company.party
 
     async def start(self) -> None:
-        """Give the points the versions and prices of now: time has passed, or a crash came after a new version."""
+        """Give the points the current tariff versions and prices at the node's start.
+
+        Time has passed, and a crash may have followed a new version.
+        """
         is_current = all(with_affiliation(point, point.spec) is point.spec for point in self._node_actor.points())
         if is_current and not self.catalog.last:
             return
@@ -59,7 +62,10 @@ class TariffCatalog:
         await self.settled()
 
     async def settled(self) -> None:
-        """Wait until all points have what is in force, and that is on disk. A point that is late has it before its next request."""
+        """Wait until all points have applied the settings in force, and the changes are on disk.
+
+        The wait for the points is limited. A late point applies the settings before its next request.
+        """
         until_s = self._clock.monotonic_s() + self._node_actor.config.limits.wait_ms(None) / 2000
         waiting = list(self._node_actor.actors.values())
         while (waiting := [each for each in waiting if each.is_repricing]) and self._clock.monotonic_s() < until_s:
@@ -67,17 +73,23 @@ class TariffCatalog:
         await self._node_actor.flushed()
 
     def name_company(self, name: str | None) -> None:
-        """Give the company a name, or none. The points have it when they are ``settled``."""
+        """Set or remove the company's name. The points have the new name once ``settled`` returns."""
         self._save_company(replace(self._company, name=name))
         for point in self._node_actor.points():
             self._node_actor.actors[point.id].reprice()
 
     def describe_company(self, **details: str | None) -> None:
-        """Change the company's ``party``; or its ``address`` or ``tax_number``, for the bills of later charges."""
+        """Change the company's ``party``, ``address`` or ``tax_number``.
+
+        The last two appear on the bills of later charges.
+        """
         self._save_company(replace(self._company, **details))  # type: ignore[arg-type] # ``id`` is never given
 
     def import_company(self, name: str | None) -> None:
-        """Take the name in the points file, unless the file had it before. The points get it with ``start``."""
+        """Adopt the company name from the points file, unless the file had the same name before.
+
+        The points get the name in ``start``.
+        """
         if name is not None and name != self._company.file_name:
             self._save_company(replace(self._company, name=name, file_name=name))
 
@@ -106,7 +118,7 @@ class TariffCatalog:
         return {} if version is None else {group: name_in(tariff_id) for group, tariff_id in version.groups}
 
     def naming(self, name: str) -> list[TariffVersion]:
-        """Return the tariffs that give this one to a group."""
+        """Return the tariffs that assign the tariff ``name`` to one of their groups."""
         with_groups = (each for each in self.catalog.last.values() if each.groups)
         return [each for each in with_groups if any(name_in(tariff_id) == name for _, tariff_id in each.groups)]
 
@@ -149,7 +161,10 @@ class TariffCatalog:
         by_tariff: Mapping[str, list[Point]],
         without: Collection[str] = (),
     ) -> list[Finding]:
-        """Return the first reason why the points that ``name`` applies at, but for some, can't have one of the tariffs."""
+        """Return the first reason why a point at which ``name`` applies can't have one of ``tariffs``.
+
+        The points in ``without`` are skipped.
+        """
         names = (name, *(parent.name for parent in self.naming(name)))
         for point in (point for each in names for point in by_tariff.get(each, ()) if point.id not in without):
             zone = zone_of(point.spec, self._sites.site_of(point.id))
@@ -159,9 +174,10 @@ class TariffCatalog:
         return []
 
     def put(self, entries: Iterable[TariffEntry], by: str | None = None) -> None:
-        """Make the next versions of tariffs without ``conflicts``, unless nothing changes.
+        """Create the next version of each changed tariff. The entries must have no ``conflicts``.
 
-        A version names those of its groups, so a new one of these makes a new one of it too.
+        A version refers to the versions of its groups' tariffs. So a new version of a group's tariff also creates a new
+        version of each tariff that refers to it.
         """
         changed = {entry.name for entry in sorted(entries, key=lambda each: bool(each.groups)) if self._add(entry, by)}
         for parent in self.catalog.all_current():
@@ -180,7 +196,10 @@ class TariffCatalog:
         file_digest: str | None = None,
         points: Iterable[str] | None = None,
     ) -> GroupVersion:
-        """Make the next version of a group, unless nothing changes. ``drivers`` None deletes it; ``points`` None keeps them."""
+        """Create the next version of a group, unless nothing changes.
+
+        ``drivers=None`` deletes the group. ``points=None`` keeps the group's points.
+        """
         last = self.catalog.groups.get(name)
         members = None if drivers is None else tuple(sorted(set(drivers)))
         digest = file_digest or (None if last is None else last.file_digest)
@@ -239,7 +258,7 @@ class TariffCatalog:
         return f"{self._node_actor.config.node_id}.{name}.v{number}"
 
     def _on_site(self, site_id: str) -> None:
-        """Tell the points that a site had or has, if it has changed for them."""
+        """Update a site's former and present points, if a part of the site that they depend on has changed."""
         before = self._of_sites.get(site_id, _shown_by_points(None))
         after = self._of_sites[site_id] = _shown_by_points(self._sites.get(site_id))
         if after != before:
@@ -261,7 +280,10 @@ def _shown_by_points(site: Site | None) -> _ShownByPoints:
 
 
 async def offer_at(node_actor: NodeActor, store: Store, point: Point, driver_id: str, at_ms: int) -> Offer:
-    """Return what a driver who plugged in at an earlier time pays by; as now, if the point is younger."""
+    """Return the offer for a driver who plugged in at the earlier time ``at_ms``.
+
+    If the point didn't exist then, its present settings apply.
+    """
     catalog = node_actor.tariffs
     spec = point.spec
     if not catalog.last:  # a program's own store needn't know of tariffs
@@ -284,7 +306,7 @@ async def offer_at(node_actor: NodeActor, store: Store, point: Point, driver_id:
 
 
 async def _version(node_actor: NodeActor, store: Store, tariff_id: str) -> TariffVersion:
-    """Return a version that exists, and keep it in memory for the rules."""
+    """Return an existing tariff version, and keep it in memory for the domain's rules."""
     if tariff_id not in node_actor.tariffs.versions:
         (version,) = await store.read(
             queries.list_tariff_versions, name_in(tariff_id), int(tariff_id.rpartition(".v")[2]), 1

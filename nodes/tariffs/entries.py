@@ -19,7 +19,7 @@ class TariffEntry:
 
     name: str
     tariff: Tariff | None
-    """None: delete it."""
+    """The tariff. None: delete the tariff of this name."""
     groups: Mapping[str, str] = field(default_factory=dict)
     """The name of each group's tariff."""
     short_form: str | None = None
@@ -29,7 +29,10 @@ class TariffEntry:
 def read_entry(
     name: str, data: Plain, currency: str | None, now_ms: int, *, is_foreign: bool = False
 ) -> tuple[TariffEntry | None, list[Finding]]:
-    """Return the entry with its warnings, or None with its problems. ``currency``: that of a tariff which names none."""
+    """Parse a tariff. Returns the entry with its warnings, or None with the problems.
+
+    ``currency``: the default for a tariff that names no currency.
+    """
     if not is_slug(name) or name in _RESERVED_NAMES:
         return None, [
             Finding((), f"expected a name of a-z, 0-9 and '-', not none or preview, found {found(name)}", True)
@@ -75,7 +78,7 @@ def group_findings(
 
 
 def untaxed_groups(tariff: Tariff, groups: Mapping[str, str], tariffs: Mapping[str, Tariff]) -> Iterator[str]:
-    """Yield a warning for each group that pays no tax although others do: its tariff inherits nothing."""
+    """Yield a warning for each group that pays no tax although other drivers do. A group's tariff inherits nothing."""
     if not any(each.taxes for each in tariff.components):
         return
     for group, name in groups.items():

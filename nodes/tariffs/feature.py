@@ -1,4 +1,4 @@
-"""How tariffs plug into a node."""
+"""The feature that adds tariffs to a node."""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING

@@ -19,7 +19,7 @@ TariffBody = Annotated[
         description="a tariff of OCPI 2.2.1 or 2.3.0, or in the short form; `groups` may name a tariff for each group"
     ),
 ]
-"""Left to ``read_tariff``, so that the messages are those of files."""
+"""A tariff's definition, which ``read_tariff`` validates so that the messages are the same as for files."""
 _Cost = Annotated[
     _Json, Field(description="`currency`, `excl_vat`, `incl_vat`, `lines` and `taxes`, with decimal text")
 ]

@@ -31,7 +31,7 @@ _DriverPath = Annotated[DriverId, Path(examples=["ana"])]
 
 
 def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
-    """Return the routes."""
+    """Return the routes of ``/v1/groups``."""
     api = Operations("tariffs", "/v1/groups")
     node = handler.node
     catalog = node.actor.tariffs
@@ -125,7 +125,7 @@ def _own_point(node: Core, given: str) -> str:
 async def _run(
     handler: RequestHandler, http: HttpRequest, name: str, answer: Callable[[GroupVersion], Answer]
 ) -> Response:
-    """Answer about a group that exists, at its node."""
+    """Answer a request about a group at the group's node, or with ``unknown-group`` if the group doesn't exist."""
     node = handler.node
 
     async def if_known(own: str) -> Answer:

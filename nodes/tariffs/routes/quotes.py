@@ -33,19 +33,22 @@ from nodes.tariffs.schemas import QuoteAnswer
 from nodes.util.long_work import Calculations
 
 _STAY_MAX_S = 30 * 86_400
-"""The longest window that terms can allow."""
+"""Maximum duration of a quoted stay: the longest window that a point's terms can allow."""
 _START_WITHIN_MS = 400 * 86_400_000
-"""More than the longest horizon."""
+"""How far from now a quoted charge may start. This is more than the longest booking horizon."""
 _PRICES_AT_ONCE = 200
-"""A quote with more elements times days is calculated in a thread. Each may mean four periods of 20 us."""
+"""A quote is calculated in a thread if its tariff elements times days exceed this.
+
+Each element and day may mean four periods, which take 20 us each.
+"""
 _TYPICAL_WH = 40_000
-"""About 10 to 80 % of a car's battery."""
+"""Default energy of a quote: about a charge from 10 to 80 % of a car's battery."""
 _TYPICAL = (("fast", 12, 30, 5, 40_000), ("evening", 19, 120, 30, 20_000), ("overnight", 22, 240, 300, 40_000))
-"""Name, hour of the start, minutes of charging, idle minutes, and energy in Wh."""
+"""The typical charges: name, hour of the start, minutes of charging, idle minutes, and energy in Wh."""
 
 
 def quotes_router(handler: RequestHandler) -> APIRouter:
-    """Return the route."""
+    """Return the route of quotes."""
     api = Operations("tariffs")
     node = handler.node
     calculations = Calculations()
@@ -132,7 +135,7 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
 
 
 def described(tariff: Tariff) -> dict[str, Any]:
-    """Return what every response about a tariff has."""
+    """Return the members that every response about a tariff has."""
     return {"currency": tariff.currency, "line": summary_line(tariff), "summary": summary(tariff)}
 
 

@@ -59,7 +59,7 @@ _VERSION_MAX = 999_999_999
 
 
 def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
-    """Return the routes."""
+    """Return the routes of ``/v1/tariffs``."""
     api = Operations("tariffs", "/v1/tariffs")
     node = handler.node
     limits = node.config.limits
@@ -210,7 +210,7 @@ async def _delete(node: Core, tariffs: TariffCatalog, http: HttpRequest, own: st
 
 
 class _View:
-    """What one caller may read of a node's tariffs. A tariff that it may not read doesn't exist for it."""
+    """One caller's view of a node's tariffs. A tariff that the caller may not read is reported as unknown."""
 
     def __init__(self, node: Core, http: HttpRequest, form: str = "2.3.0") -> None:
         identity = identity_of(http)
@@ -254,7 +254,10 @@ class _View:
 
 @lru_cache(maxsize=256)
 def _public(version: TariffVersion, form: str) -> dict[str, Any]:
-    """Return what everybody may read of a version. That takes 50 ms for 500 elements, and any driver may ask."""
+    """Return the public members of a tariff version.
+
+    The result is cached, because it takes 50 ms for 500 elements, and any driver may ask.
+    """
     updated = f"{datetime.fromtimestamp(version.created_ms // 1000, UTC):%Y-%m-%dT%H:%M:%SZ}"
     written = write_tariff(version.tariff, form, **party_members(NO_PARTY), id=version.id, last_updated=updated)
     public = {"id": version.id, "name": version.name, "version": version.version, "created_ms": version.created_ms}
@@ -270,7 +273,10 @@ async def at_owner(
     *,
     is_public: bool = False,
 ) -> Response:
-    """Answer at the node that a name begins with, when all that the answer says is on disk. ``answer`` gets the rest."""
+    """Answer at the node that ``name`` begins with, once everything that the answer says is on disk.
+
+    ``answer`` gets the name without the node's id.
+    """
     node = handler.node
     owner, own = name.split(".", 1) if "." in name else (node.id, name)
 
@@ -305,7 +311,7 @@ def operator(http: HttpRequest) -> str | None:
 
 
 def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
-    """Return the routes."""
+    """Return the routes of ``/v1/company``."""
     api = Operations("points", "/v1/company")
     node = handler.node
 
