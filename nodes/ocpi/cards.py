@@ -1,4 +1,4 @@
-"""Cards of outside parties' drivers at this node's stations."""
+"""Authorises the cards of outside parties' drivers at this node's stations."""
 
 import asyncio
 from collections import OrderedDict
@@ -25,13 +25,16 @@ from nodes.stations.registry import StationRegistry
 ASK_S = 4.0
 """Time limit of a real-time authorisation. Stations wait for 10 seconds or more."""
 _OTHERS_S = 0.5
-"""Once a party has allowed a card, the others have this long to claim it too. So one that is down delays no driver."""
+"""Time that the other parties have to claim a card after one party has allowed it.
+
+The limit is short, so that a party that is down delays no driver.
+"""
 _REFUSALS = {"EXPIRED": CardStatus.EXPIRED}
 _REMEMBERED_MAX = 20_000
 
 
 class Showing(NamedTuple):
-    """A card at a station. The fields are the arguments of ``OtherCards.check``."""
+    """A card that is presented at a station. The fields are the arguments of ``OtherCards.check``."""
 
     id_tag: str
     has_begun: bool
@@ -44,7 +47,7 @@ Decision = Pass | CardStatus
 
 
 class PartyCards:
-    """See ``OtherCards``. Decides about cards whose tokens were pushed; ``AskedCards`` does about all others.
+    """Implements ``OtherCards`` for cards whose tokens were pushed. ``AskedCards`` handles all other cards.
 
     A decision holds for one station, because only some points are published, and because a party may allow only some places.
     """
@@ -67,7 +70,7 @@ class PartyCards:
         self._publication = publication
         self._tokens = tokens
         self._decided: OrderedDict[tuple[str | None, str], Decision | None] = OrderedDict()
-        """By station and card. None: no party claims it."""
+        """Recent decisions, by station and card. None: no party claims the card."""
 
     @property
     def has_partners(self) -> bool:
@@ -113,7 +116,7 @@ class PartyCards:
             await self._keep(showing, passes[0] if passes else next(refusals, None))
 
     async def _start_by_app(self, showing: Showing) -> Pass | None:
-        """Return the pass of a session here that the card's provider has started by app with this very card."""
+        """Return the pass of a session here that the card's provider started by app with the same card."""
         for consent in await self._passes_of_sessions(showing):
             is_same_card = consent.uid.upper() == showing.id_tag and consent.token_type.upper() in CARD_TYPES
             if consent.auth_method == "COMMAND" and is_same_card:
@@ -161,7 +164,7 @@ class PartyCards:
         return await self._decide_pushed(*claims[0], place) if claims else None
 
     async def _take_open_pass(self, showing: Showing, place: Json) -> Pass | None:
-        """Close the card's passes at the station, and return one that still counts."""
+        """Close the card's open passes at the station, and return a pass that is still usable, if any."""
         usable = None
         for consent in await self._partners.books.read(queries.list_open_passes, showing.id_tag):
             if consent.station_id == showing.station_id:
@@ -179,7 +182,7 @@ class PartyCards:
         return self._parties.new_pass(party.id, token, "WHITELIST", None) if token.valid else CardStatus.BLOCKED
 
     async def _answers_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[Decision | None]:
-        """Ask parties at once, and return the answers that come in time."""
+        """Ask the parties concurrently, and return the answers that arrive in time."""
         questions: list[asyncio.Task[Decision | None]] = []
         for party in senders:
             receivers: Sequence[str | None] = [None] if party.hub else party.providers
@@ -211,7 +214,7 @@ class PartyCards:
         return await self._ask(party, id_tag, "RFID", to, place)
 
     async def _ask(self, party: Party, uid: str, token_type: str, to: str | None, place: Json) -> Decision | None:
-        """Return a party's real-time decision; None: it gives no usable one."""
+        """Ask a party for a real-time authorisation. Returns None if the party gives no usable answer."""
         if (endpoint := party.url("tokens")) is None:
             return None
         url = f"{url_of(endpoint, uid, 'authorize')}?type={token_type}"
@@ -233,7 +236,7 @@ class PartyCards:
         return consent if is_here else CardStatus.BLOCKED
 
     async def _keep(self, showing: Showing, decision: Decision | None) -> None:
-        """Remember a decision. A pass is on disk before its station hears of it."""
+        """Remember a decision. A pass is committed before the station gets its response."""
         if isinstance(decision, Pass):
             is_open = not showing.has_begun
             decision = replace(decision, id_tag=showing.id_tag, station_id=showing.station_id, is_open=is_open)
@@ -274,7 +277,10 @@ class PartyCards:
 
 
 class AskedCards:
-    """See ``OtherCards``. It comes last, because it shows a card's id to all parties that send drivers."""
+    """Implements ``OtherCards`` by asking the parties in real time.
+
+    This source of cards is consulted last, because it reveals a card's id to all parties that send drivers.
+    """
 
     has_partners = False
 

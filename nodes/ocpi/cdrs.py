@@ -1,4 +1,4 @@
-"""The bills of outside parties as CDRs. A CDR is made only of what never changes."""
+"""Converts the bills of outside parties to CDRs. A CDR is built only from data that never changes."""
 
 from dataclasses import replace
 
@@ -18,7 +18,7 @@ from nodes.tariffs.catalog import TariffCatalog
 
 
 def cdr_id(entry: PartnerBill) -> str:
-    """Return the bill's number and time of issue, because a restored node uses numbers again."""
+    """Return a CDR's id: the bill's number plus its time of issue, because a restored node reuses numbers."""
     return f"{entry.bill_id.partition('.')[2].upper()}-{entry.issued_ms}"
 
 
@@ -38,7 +38,7 @@ class Cdrs:
         return replace(entry, cdr_location=place, updated_ms=self._parties.next_time_ms(entry.partner))
 
     async def json(self, stored: StoredCdr, version: str) -> Json:
-        """Return OCPI's CDR. A credit has the place of the CDR that it cancels."""
+        """Return OCPI's CDR. A credit has the location of the CDR that it cancels."""
         entry, bill, consent, credited = stored
         tariff = None if bill.tariff_id is None else await self._tariffs.find(bill.tariff_id)
         cdr = CdrFormat(version, self._publication.own_id).cdr(orjson.loads(orjson.dumps(bill)), tariff)

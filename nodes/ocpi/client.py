@@ -17,7 +17,7 @@ from nodes.tariffs.catalog import TariffCatalog
 
 _RESPONSE_BYTES_MAX = 262_144
 _PAGE_BYTES_MAX = 4_194_304
-"""Of a page of a list. Some parties send thousands of tokens, whatever limit was asked for."""
+"""Maximum size of one page of a list. Some parties send thousands of tokens, whatever limit was asked for."""
 _NEXT_LINK = re.compile(r'<([^>]*)>[^,<]*\brel="?next\b', re.IGNORECASE)
 _TIMEOUT_S = 15.0
 _MESSAGE_CHARS_MAX = 200
@@ -27,16 +27,16 @@ REQUEST_IDS = ("X-Request-ID", "X-Correlation-ID")
 
 
 class Reply(NamedTuple):
-    """What has come of a call."""
+    """The outcome of a call to a party."""
 
     problem: str | None
-    """None: it has succeeded."""
+    """Why the call failed. None: the call succeeded."""
     http_status: int = 0
     status: int = 0
     data: Any = None
-    """Also that of a response which reports an error."""
+    """The envelope's ``data``, which is kept even if the response reports an error."""
     next_url: str | None = None
-    """The next page of a list."""
+    """URL of the next page of a list."""
     total_count: int | None = None
     """The number of objects in all pages of a list."""
 
@@ -47,7 +47,7 @@ class Reply(NamedTuple):
 
     @property
     def is_refusal(self) -> bool:
-        """Whether the party works and hasn't taken this one object, so that others needn't wait for it."""
+        """Whether the party is working but rejected this one object, so that other objects needn't wait."""
         is_client_error = 200 <= self.http_status < 300 and Status.CLIENT_ERROR <= self.status < Status.SERVER_ERROR
         return self.http_status in (400, 422) or is_client_error or self.is_of_receiver
 
@@ -65,7 +65,7 @@ def routing_headers(side: str, party_id: str | None) -> dict[str, str]:
 
 
 class Client:
-    """The only way in which the node calls a party."""
+    """HTTP client for OCPI. All of the node's calls to parties go through this class."""
 
     def __init__(self, core: Core, tariffs: TariffCatalog, web: Web | None) -> None:
         self._core = core
@@ -80,7 +80,7 @@ class Client:
         return await self._send(party, method, url, body, routing, timeout_s)
 
     async def configure(self, party: Party, method: str, url: str, body: object = None) -> Reply:
-        """Call versions or credentials, which belong to the platform as a whole."""
+        """Call the versions or credentials endpoint, without routing headers: both belong to the whole platform."""
         return await self._send(party, method, url, body, {}, _TIMEOUT_S)
 
     def request_id(self) -> str:
@@ -128,7 +128,10 @@ def _encoded(secret: str) -> str:
 
 
 def _reply_of(response: WebResponse, secret: str) -> Reply:
-    """Only OCPI's status says that a call has succeeded: many platforms send their errors with HTTP 200."""
+    """Parse a response's OCPI envelope.
+
+    Success requires OCPI's status too, because many platforms send their errors with HTTP 200.
+    """
     if response.status is None:
         return Reply(response.error)
     envelope = None

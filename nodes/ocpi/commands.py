@@ -1,4 +1,7 @@
-"""Starts and stops that parties ask for. The response says that the node has taken one, the result what the station has said."""
+"""OCPI's commands to start and stop a session.
+
+The immediate response says whether the node accepted the command. The result, sent later, reports the station's answer.
+"""
 
 import asyncio
 from collections.abc import Callable, Coroutine
@@ -28,11 +31,11 @@ from nodes.stations.gateway import StationGateway
 
 TIMEOUT_S = 60
 _STATION_S = CALL_TIMEOUT_S - 5
-"""How long the node waits for a station. A start can be called off only until its call is given up."""
+"""How long the node waits for a station. A start can be cancelled only until the station's call times out."""
 _RESULT_PAUSES_S = (0, 2, 4, 8)
-"""Before each attempt to send a result."""
+"""Pause before each attempt to send a result."""
 _STARTS = RateLimit(per_s=5, burst=200)
-"""Of one party. Each start is stored for good, also one that is stopped at once."""
+"""Rate limit for one party's starts. Each start is stored permanently, even if it is stopped at once."""
 _NO_ORIGIN = "response_url isn't at one of the origins that the operator has named"
 
 
@@ -43,7 +46,10 @@ def response(result: str, text: str | None = None) -> Json:
 
 
 class Commands:
-    """Results are kept in memory. After a crash, the party learns from the session what has happened."""
+    """Executes parties' start and stop commands, and sends the results.
+
+    Pending results are kept only in memory. After a crash, the party learns the outcome from the session.
+    """
 
     def __init__(
         self,
@@ -100,7 +106,7 @@ class Commands:
         return response("ACCEPTED")
 
     async def stop(self, party: Party, asked: StopSession, owner: str | None) -> Json:
-        """Stop one of a party's sessions. ``owner``: only one of this eMSP's drivers."""
+        """Stop one of a party's sessions. If ``owner`` is given, the session must belong to a driver of that eMSP."""
         if origin_of(asked.response_url) not in party.origins:
             return response("REJECTED", _NO_ORIGIN)
         stored = await self._books.read(queries.find_party_session, asked.session_id.upper())

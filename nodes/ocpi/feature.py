@@ -1,4 +1,4 @@
-"""How OCPI plugs into a node."""
+"""Plugs OCPI into a node."""
 
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING

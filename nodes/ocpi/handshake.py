@@ -15,19 +15,22 @@ OWN_ROLES = dict.fromkeys(("locations", "tariffs", "sessions", "cdrs"), "SENDER"
     "tokens": "RECEIVER",
     "commands": "RECEIVER",
 }
-"""The node's side of each module."""
+"""The node's role (sender or receiver) in each module."""
 _NAME_CHARS_MAX = 100
 _ROLES_MAX = 200
 
 
 class Handshake:
-    """Its methods raise ``Refused``, and then have changed nothing."""
+    """Exchanges credentials with parties. A method that raises ``Refused`` has changed nothing."""
 
     def __init__(self, parties: Parties, client: Client, tariffs: TariffCatalog, public_url: str) -> None:
         self.base_url = f"{public_url.rstrip('/')}/ocpi"
         self.versions_url = f"{self.base_url}/versions"
         self.offered: dict[str, Party] = {}
-        """By digest of token B: the parties at which the node is registering now. They read its versions meanwhile."""
+        """Parties with which the node is registering or renewing right now, by digest of token B.
+
+        These parties read the node's versions during the handshake.
+        """
         self._parties = parties
         self._client = client
         self._tariffs = tariffs
@@ -47,7 +50,10 @@ class Handshake:
         return secret
 
     def without_handshake(self, party: Party, endpoints: tuple[tuple[str, str], ...]) -> tuple[Party, str]:
-        """Return a party whose token and endpoints the operator has given, and the token with which it can pull."""
+        """Set up a party from the token and endpoints that the operator gave.
+
+        Returns the party, and the token with which the party can pull.
+        """
         secret = self._parties.new_secret()
         party = replace(party, digests=(digest_of(secret),), endpoints=endpoints)
         _check_origins(party)
@@ -55,7 +61,7 @@ class Handshake:
         return party, secret
 
     async def register_at(self, party: Party, versions_url: str) -> tuple[Party, str]:
-        """Register at a party whose ``secret`` is its token A. Returns it as it is then, and its company's name."""
+        """Register at a party whose ``secret`` is its token A. Returns the updated party and its company's name."""
         party = await self._with_endpoints(party, versions_url, VERSIONS)
         url = dict(party.endpoints).get("credentials")
         if url is None:
@@ -85,7 +91,7 @@ class Handshake:
         self._parties.change(party.id, secret=theirs.token, digests=(*party.digests[-1:], digest))
 
     async def take(self, party: Party, used_secret: str, version: str, theirs: Credentials) -> Json:
-        """Take a party's registration or renewal, and return the node's new credentials."""
+        """Accept a party's registration or renewal, and return the node's new credentials."""
         is_new = party.state is PartyState.INVITED
         party = replace(party, secret=theirs.token, roles=theirs.own_roles)
         party = await self._with_endpoints(party, theirs.url, (version,))

@@ -21,7 +21,7 @@ _log = logging.getLogger(__name__)
 
 
 class Failure(NamedTuple):
-    """Why an object hasn't arrived, and since when."""
+    """Why sending an object fails, since when, and after how many attempts."""
 
     problem: str
     since_ms: int
@@ -29,31 +29,35 @@ class Failure(NamedTuple):
 
 
 class Lane:
-    """It holds keys, not messages: each attempt sends an object's present state, so it never grows with an outage."""
+    """A send queue with retries, for one module of one party.
+
+    The queue holds keys, not messages. Each attempt sends the object's present state, so repeated changes during an
+    outage don't make the queue grow.
+    """
 
     def __init__(self, name: str, clock: Clock, send: Callable[[str], Awaitable[Reply]]) -> None:
         self.failing: dict[str, Failure] = {}
-        """By key: the objects whose last attempt has failed, the one that began to fail first at the front."""
+        """Objects whose last attempt failed, by key. The object that has been failing longest comes first."""
         self.refused: dict[str, str] = {}
-        """By key: the party's reason."""
+        """The party's reason for each refused object, by key."""
         self._name = name
         self._clock = clock
         self._send = send
         self._fresh: OrderedDict[str, None] = OrderedDict()
         self._backlog: OrderedDict[str, None] = OrderedDict()
-        """Sent only while nothing is fresh."""
+        """Keys of low priority, which are sent only while ``_fresh`` is empty."""
         self._wake = asyncio.Event()
         self._failures = 0
         self._timer: Timer | None = None
 
     @property
     def problem(self) -> str | None:
-        """Why the object that has failed longest hasn't arrived."""
+        """The error of the object that has been failing longest."""
         return next((failure.problem for failure in self.failing.values()), None)
 
     @property
     def failing_since_ms(self) -> int | None:
-        """Since when that object has failed."""
+        """Time of the first failure of the object that has been failing longest."""
         return next((failure.since_ms for failure in self.failing.values()), None)
 
     @property
@@ -62,18 +66,18 @@ class Lane:
         return not (self._fresh or self._backlog)
 
     def add(self, key: str) -> None:
-        """Send an object that has just changed."""
+        """Queue an object that has just changed, ahead of the backlog."""
         self._backlog.pop(key, None)
         self._fresh[key] = None
         self._wake.set()
 
     def catch_up(self, keys: Iterable[str]) -> None:
-        """Send objects when there is time."""
+        """Queue objects in the backlog, which is sent when no fresh change is waiting."""
         self._backlog.update(dict.fromkeys(keys))
         self._wake.set()
 
     async def run(self) -> None:
-        """Send until this is cancelled. Raises ``StoreError``."""
+        """Send queued objects until the task is cancelled. Raises ``StoreError``."""
         while True:
             if not self._fresh and not self._backlog:
                 self._wake.clear()
@@ -89,7 +93,10 @@ class Lane:
                 await self._clock.sleep_s(pause_s)
 
     async def _pause_until_news(self, pause_s: float) -> None:
-        """Pause after an object has failed again. The fault may be in that object, so one that hasn't failed ends the pause."""
+        """Pause after an object has failed again.
+
+        The fault may be in that object, so a fresh change of an object that isn't failing ends the pause early.
+        """
         is_over = asyncio.Event()
 
         def end() -> None:

@@ -33,7 +33,7 @@ class LateConsent:
         return answered or await self._whitelisted_pass(id_tag, station_id, began_ms)
 
     async def _answered_pass(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
-        """Return the pass of a party's own answer, given at that station shortly before the charge."""
+        """Return the id of an unused pass from a real-time authorisation at the station shortly before the charge."""
         _, evse = self._publication.places[point_id]
         span_ms = began_ms - CARD_GRACE_MS, began_ms + _CLOCK_ERROR_MS
         for consent in await self._books.read(queries.list_passes_without_session, id_tag, *span_ms):

@@ -16,9 +16,9 @@ from nodes.ocpi.publication import Publication
 from nodes.responses.record_json import Json
 
 _UNUSED_TARIFFS = ""
-"""The key in the lane of tariffs that deletes unused ones. All other keys are those of locations."""
+"""Special key in the lane of tariffs: delete the unused tariffs. All other keys identify locations."""
 _SINGLE_EVSES_MAX = 5
-"""If more of a location's EVSEs have changed, the whole location is sent."""
+"""Maximum number of changed EVSEs that are sent one by one. With more, the whole location is sent."""
 _GONE = (404, 405, 501)
 """Responses to a deletion after which nothing is left to do: the tariff is unknown, or the party deletes none."""
 
@@ -29,11 +29,14 @@ class _Known:
 
     prices: set[Price] = field(default_factory=set)
     digests: dict[str, list[bytes]] = field(default_factory=dict)
-    """By location: the digest of its own members, and then one for each EVSE."""
+    """Digests by location: first of the location's own members, then of each EVSE."""
 
 
 class LocationPushes:
-    """Tariffs have a lane of their own, so that a failing tariff holds back no point's status."""
+    """Pushes locations and their tariffs to one party.
+
+    Tariffs have a lane of their own, so that a failing tariff holds back no point's status.
+    """
 
     def __init__(self, name: str, core: Core, parties: Parties, client: Client, publication: Publication) -> None:
         self.locations = Lane(f"locations for {name}", core.clock, self._send_location)
@@ -55,7 +58,7 @@ class LocationPushes:
         self.locations.catch_up(self._publication.locations)
 
     async def _send_location(self, key: str) -> Reply:
-        """Send a location to each receiver, after the tariffs that it names unless those are failing."""
+        """Send a location to each receiver. The location's tariffs are sent first, unless tariffs are failing."""
         party = self._party
         if party.state is not PartyState.CONNECTED:
             return DONE

@@ -1,4 +1,4 @@
-"""What outside parties send, and how a request is refused. Members that the node doesn't know are ignored."""
+"""Models of the messages that outside parties send, and the error for refusals. Unknown members are ignored."""
 
 from datetime import UTC, datetime, timedelta
 from enum import IntEnum
@@ -31,7 +31,7 @@ class Status(IntEnum):
 
 
 class Refused(Exception):
-    """Ends a party's request, or a handshake. The text is for people."""
+    """Error that ends a party's request or a handshake. The text is meant for people."""
 
     def __init__(self, text: str, status: Status = Status.INVALID, http_status: int = 200) -> None:
         super().__init__(text)
@@ -40,7 +40,7 @@ class Refused(Exception):
 
 
 def time_ms(text: str) -> int:
-    """Return a DateTime of OCPI, which is in UTC unless it says otherwise. Raises ``ValueError``."""
+    """Parse an OCPI DateTime, which is in UTC unless it has an offset. Raises ``ValueError``."""
     moment = iso_time(text)
     return (moment.replace(tzinfo=moment.tzinfo or UTC) - _EPOCH) // _MILLISECOND
 
@@ -64,7 +64,7 @@ _Code = Annotated[str, Field(pattern=r"^[A-Za-z0-9_]{1,40}$")]
 
 
 def read(model: type[M], data: object) -> M:
-    """Return data as a model, also if it stands alone in a list. Raises ``Refused``."""
+    """Validate data as a model, unwrapping a list with a single item. Raises ``Refused``."""
     try:
         return model.model_validate(data[0] if isinstance(data, list) and len(data) == 1 else data)
     except ValidationError as error:
@@ -80,7 +80,7 @@ class _Message(BaseModel):
 
 
 class Owned(_Message):
-    """What names a party."""
+    """Base of the objects that name a party by ``country_code`` and ``party_id``."""
 
     country_code: Annotated[str, Field(pattern=r"^[A-Za-z]{2}$")]
     party_id: Annotated[str, Field(pattern=r"^[A-Za-z0-9]{3}$")]
@@ -105,7 +105,7 @@ class CredentialsRole(Owned):
 
 
 class Credentials(_Message):
-    """How a platform is called."""
+    """A platform's credentials: the token and URL with which to call the platform, and its roles."""
 
     token: Annotated[str, Field(pattern=SECRET_PATTERN)]
     url: _Url
@@ -114,14 +114,14 @@ class Credentials(_Message):
 
     @property
     def own_roles(self) -> tuple[tuple[str, str], ...]:
-        """The roles of the platform itself. A hub of OCPI 2.3.0 lists those of its clients, which come and go."""
+        """The platform's own roles. A hub of OCPI 2.3.0 lists its clients' roles, which change and are left out."""
         if self.hub_party_id is not None:
             return ((HUB, f"{self.hub_party_id[:2]}-{self.hub_party_id[2:]}".upper()),)
         return tuple(dict.fromkeys((role.role.upper(), role.owner) for role in self.roles))
 
     @property
     def company(self) -> str:
-        """The name of its first eMSP or hub, or else of its first party."""
+        """The company name of the platform's first eMSP or hub, or else of its first party."""
         return min(self.roles, key=lambda role: role.role not in (EMSP, HUB)).business_details.name
 
 
@@ -133,13 +133,13 @@ class Version(_Message):
 
 
 class Versions(_Message):
-    """The list of them."""
+    """The versions that a platform offers."""
 
     versions: list[Version]
 
 
 class Endpoint(_Message):
-    """Where a platform has one side of a module."""
+    """The URL at which a platform serves one side of a module."""
 
     identifier: _Text
     role: _Text | None = None
@@ -170,7 +170,7 @@ class Token(Owned):
 
     @property
     def is_valid_offline(self) -> bool:
-        """Whether the token allows a charge about which its provider can't be asked."""
+        """Whether the token allows a charge when the provider can't be asked."""
         return self.valid and self.whitelist != "NEVER"
 
 
@@ -191,7 +191,7 @@ class AuthorizationInfo(_Message):
 
 
 class StartSession(_Message):
-    """A start by app."""
+    """The command to start a session, which a driver gives in the provider's app."""
 
     response_url: _Url
     token: Token
@@ -202,7 +202,7 @@ class StartSession(_Message):
 
 
 class StopSession(_Message):
-    """A stop by app."""
+    """The command to stop a session, which a driver gives in the provider's app."""
 
     response_url: _Url
     session_id: _Id

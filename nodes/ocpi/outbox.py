@@ -1,4 +1,4 @@
-"""What the node pushes to one party. Each module has a lane, so that none waits for another."""
+"""The outgoing pushes to one party. Each module has its own lane, so that no module waits for another."""
 
 from nodes.core import Core
 from nodes.domain.ocpi import Party, PartyState
@@ -17,18 +17,21 @@ from nodes.partners.messages import REASON_CHARS_MAX
 from nodes.responses.record_json import Json
 
 NEXT_CDR = ""
-"""The key of the first CDR that isn't confirmed. All other keys of that lane are bills whose CDRs were refused or set aside."""
+"""Special key in the lane of CDRs: send the first unconfirmed CDR.
+
+All other keys of that lane are ids of bills whose CDRs were refused or set aside.
+"""
 _KNOWN_ID = 409
 _OF_ALL_CALLS = (0, 401, 429)
 """HTTP statuses that say nothing about one CDR: no response, wrong credentials, and too many requests."""
 _ATTEMPTS_IN_ORDER = 5
-"""After this many failures of any kind, a CDR is set aside. A party may hang at one CDR."""
+"""Number of failures of any kind after which a CDR is set aside. A party may hang on one particular CDR."""
 _SET_ASIDE_MAX = 200
 """With this many CDRs set aside, the party as a whole is failing, and later CDRs wait."""
 
 
 class Outbox:
-    """Nothing leaves before it is on disk."""
+    """Pushes locations, tariffs, sessions and CDRs to one party. An item is sent only after it has been committed."""
 
     def __init__(
         self,
@@ -61,7 +64,7 @@ class Outbox:
         return self._parties.by_name[self._name]
 
     def catch_up(self) -> None:
-        """Send all that the party may lack."""
+        """Queue everything that the party may lack."""
         self._location_pushes.catch_up()
         self.lanes["cdrs"].catch_up(self._party.set_aside)
         self.lanes["sessions"].catch_up(shown.id for shown in self._sessions.unsettled_of(self._name))
@@ -114,7 +117,10 @@ class Outbox:
         return DONE
 
     def _note_failure(self, key: str, entry: PartnerBill, reply: Reply) -> Reply:
-        """Set the next CDR aside if the fault may be in that CDR. Its lane then retries it under its bill's id."""
+        """Handle a failed CDR. The next CDR in order is set aside if the fault may be in that CDR.
+
+        The lane then retries the CDR under its bill's id.
+        """
         lane = self.lanes["cdrs"]
         attempts = lane.failing[key].attempts + 1 if key in lane.failing else 1
         may_be_its_fault = reply.http_status not in _OF_ALL_CALLS or attempts >= _ATTEMPTS_IN_ORDER

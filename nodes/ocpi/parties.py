@@ -15,7 +15,7 @@ from nodes.util.hooks import Observers
 
 
 def digest_of(secret: str) -> str:
-    """Return what is stored of a credentials token that the node has made. It is random, so it needs no salt."""
+    """Return the stored digest of a credentials token that the node made. Tokens are random and need no salt."""
     return sha256(secret.encode()).hexdigest()
 
 
@@ -25,13 +25,13 @@ class Parties:
     def __init__(self, core: Core, agreements: Agreements, parties: Iterable[Party]) -> None:
         self.by_name = {party.id: party for party in parties}
         self.on_connected: Observers[[str]] = Observers()
-        """Called with a party that has new credentials, or new endpoints."""
+        """Called with the name of a party that has new credentials or new endpoints."""
         self._core = core
         self._agreements = agreements
         self._by_digest = {digest: party.id for party in self.by_name.values() for digest in party.digests}
 
     def change(self, name: str, **changes: Any) -> Party:
-        """Change fields of a party, or make one, in the journal's open transaction."""
+        """Change fields of a party, or create the party, in the journal's open transaction."""
         former = self.by_name.get(name) or Party(id=name)
         party = self.by_name[name] = replace(former, **changes)
         for digest in former.digests:
@@ -41,7 +41,7 @@ class Parties:
         return party
 
     def connect(self, party: Party, company: str | None, *, is_new: bool) -> None:
-        """Store the result of a handshake. ``is_new``: it is a registration, and not a renewal."""
+        """Store the result of a handshake. ``is_new`` is true for a registration, and false for a renewal."""
         names = ("origins", "digests", "secret", "version", "endpoints", "roles")
         changes = {name: getattr(party, name) for name in names}
         if is_new:
@@ -53,13 +53,13 @@ class Parties:
         self.on_connected(party.id)
 
     def disconnect(self, name: str, state: PartyState, digests: tuple[str, ...] = ()) -> None:
-        """Forget a party's credentials. It may still call with ``digests``."""
+        """Forget a party's credentials. The party may still call with the tokens whose ``digests`` are given."""
         ended_ms = self.by_name[name].ended_ms or self._core.clock.now_ms()
         self.change(name, state=state, digests=digests, secret="", endpoints=(), tokens=0, ended_ms=ended_ms)
         self.show_terms(name)
 
     def show_terms(self, name: str) -> None:
-        """Give the partner the terms that its party stands for: OCPI exchanges none."""
+        """Derive the partner's terms from the party's state, because OCPI exchanges no terms."""
         party = self.by_name[name]
         partner = self._agreements.get(name)
         has_drivers = party.state is PartyState.CONNECTED and bool(party.hub or party.providers)
@@ -67,7 +67,7 @@ class Parties:
         self._agreements.change(name, theirs=replace(partner.theirs or Terms(), send_drivers=is_sent))
 
     def on_ended(self, name: str) -> None:
-        """An operator has ended an agreement."""
+        """Update a party's state after an operator has ended its agreement."""
         party = self.by_name.get(name)
         if party is not None and party.state is PartyState.INVITED:
             self.disconnect(name, PartyState.UNREGISTERED)
@@ -75,7 +75,10 @@ class Parties:
             self.change(name, state=PartyState.ENDED, tokens=0, ended_ms=self._core.clock.now_ms())
 
     def calling_with(self, secret: str) -> Party | None:
-        """Return the party of a credentials token. The first use of a renewed one ends the one before."""
+        """Return the party that a credentials token belongs to.
+
+        The first use of a renewed token invalidates the previous token.
+        """
         digest = digest_of(secret)
         if (name := self._by_digest.get(digest)) is None:
             return None
@@ -96,7 +99,10 @@ class Parties:
         return next((party.id for party in connected if owner in (party.hub, *party.providers)), None)
 
     def sent_drivers_at(self, party: Party, owner: str, at_ms: int) -> bool:
-        """Whether a provider's drivers could begin to charge through a platform at an earlier time of its last registration."""
+        """Whether a provider's drivers could start charging through a platform at an earlier time.
+
+        The time must lie within the platform's last registration.
+        """
         if at_ms < (party.hub_clients_ms or 0):
             party = replace(party, hub_clients=party.former_hub_clients)
         had_agreement = self.sends_drivers(party.id) or at_ms < (party.ended_ms or 0)
@@ -109,7 +115,10 @@ class Parties:
             self.change(name, hub_clients=clients, former_hub_clients=former, hub_clients_ms=self._core.clock.now_ms())
 
     def acts_for(self, party: Party, owner: str) -> bool:
-        """Whether a platform speaks for a provider: for its own, or as a hub for those that the operator has allowed."""
+        """Whether a platform may act for a provider.
+
+        A platform acts for its own providers or, as a hub, for the clients that the operator has allowed.
+        """
         if party.hub is None or not party.hub_clients:
             return owner in party.providers
         if self.holder_of(owner) not in (None, party.id):
@@ -117,19 +126,19 @@ class Parties:
         return owner in party.hub_clients or (ANY_CLIENT in party.hub_clients and not self.is_shut_out(owner, party))
 
     def is_shut_out(self, owner: str, asking: Party) -> bool:
-        """Whether the operator has ended or refused a provider's own agreement, which another platform must not get round."""
+        """Whether the operator has ended or refused a provider's own agreement, which no other platform may bypass."""
         others = (party for party in self.by_name.values() if party.id != asking.id and owner in party.providers)
         own_terms = (self._agreements.get(party.id).own for party in others)
         return any(terms is not None and not terms.accept_drivers for terms in own_terms)
 
     def next_time_ms(self, name: str) -> int:
-        """Return a ``last_updated`` that is later than all that the party has got, whatever the clock has done."""
+        """Return a ``last_updated`` that is later than any earlier value for the party, even if the clock went back."""
         updated_ms = max(self._core.clock.now_ms(), self.by_name[name].updated_ms + 1)
         self.change(name, updated_ms=updated_ms)
         return updated_ms
 
     def new_pass(self, name: str, token: Token, auth_method: str, reference: str | None) -> Pass:
-        """Return a party's consent to a charge. It isn't stored yet."""
+        """Return a new pass, which records a party's consent to a charge. The pass isn't stored yet."""
         return Pass(
             id=contract_id(self._core.random_bytes(12), name),
             partner=name,

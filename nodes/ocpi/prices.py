@@ -23,7 +23,7 @@ class Price(NamedTuple):
 
     @property
     def id(self) -> str:
-        """Its id in OCPI, which CDRs have too."""
+        """The price's tariff id in OCPI, which CDRs use too."""
         return ocpi_id(self.tariff_id or flat_tariff_id(self.per_kwh_minor, self.currency))
 
     def for_party(self, catalog: Catalog, name: str) -> "Price":
@@ -51,9 +51,10 @@ def price_of(spec: PointSpec) -> Price:
 
 
 def for_other_readers(written: Json, tariff: Tariff | None, version: str) -> Json:
-    """Return a written tariff with a text for what OCPI can't express: the free time and the maximum of an idle fee.
+    """Adapt an OCPI tariff for readers other than Recarga.
 
-    Only 2.3.0 obliges its readers to ignore members that they don't know, so 2.2.1 has none of Recarga's own.
+    Adds a text for what OCPI can't express: the free time and the maximum of an idle fee. Only 2.3.0 obliges readers to
+    ignore unknown members, so Recarga's own members are removed for 2.2.1.
     """
     if tariff is not None and "idle" in written:
         text = {"language": "en", "text": summary_line(tariff)[:_TEXT_CHARS_MAX]}

@@ -24,14 +24,14 @@ from nodes.util.hooks import Observers
 _REMOVED = "REMOVED"
 _AT_STATIONS = ("RFID_READER", "REMOTE_START_STOP_CAPABLE")
 _VOLTS_AND_PHASES = {"AC_1_PHASE": (230, 1), "AC_3_PHASE": (230, 3), "DC": (400, 1)}
-"""OCPI requires a voltage and a current, of which a point knows only the product."""
+"""Assumed voltage and phases by power type. OCPI requires voltage and current, but a point knows only its power."""
 _NOT_IN_2_2_1 = ("help_phone", "accepted_service_providers")
 _SHORT_ADDRESS_CHARS = 45
-"""Of a CDR, and of all addresses in 2.2.1."""
+"""Maximum length of the address in a CDR, and of all addresses in 2.2.1."""
 
 
 class _State(NamedTuple):
-    """What is published of a point."""
+    """The published state of a point."""
 
     status: str
     price: Price
@@ -41,7 +41,10 @@ class _State(NamedTuple):
 
 
 class Publication:
-    """The times of changes are kept in memory, so all counts as changed when the node starts."""
+    """Tracks the published locations and their points' states, and renders them for OCPI.
+
+    The times of changes are kept only in memory, so everything counts as changed when the node starts.
+    """
 
     def __init__(
         self,
@@ -51,13 +54,13 @@ class Publication:
         locations: Iterable[PublishedLocation],
     ) -> None:
         self.locations: dict[str, PublishedLocation] = {}
-        """By id in upper case, oldest first."""
+        """The published locations by id in upper case, oldest first."""
         self.places: dict[str, tuple[str, Evse]] = {}
         """By point: the key of its location, and its EVSE."""
         self.holders: dict[str, str] = {}
-        """The point of each of ``names_of``."""
+        """The id of the point that holds each unique name from ``names_of``."""
         self.on_changed: Observers[[str]] = Observers()
-        """Called with the key of a location."""
+        """Called with the key of a location that has changed."""
         self._core = core
         self._tariffs = tariffs
         self._registry = registry
@@ -79,7 +82,7 @@ class Publication:
         return self._tariffs.party or NO_PARTY
 
     def put(self, location_id: str, members: Json, evses: Sequence[Evse]) -> PublishedLocation:
-        """Publish a location, or replace it. EVSEs that it no longer has stay, as removed: OCPI can't delete one."""
+        """Publish or replace a location. Omitted EVSEs stay, marked as removed, because OCPI can't delete an EVSE."""
         former = self.locations.get(location_id.upper())
         by_point = {evse.point_id: replace(evse, is_removed=True) for evse in (former.evses if former else ())}
         by_point |= {evse.point_id: evse for evse in evses}
@@ -116,7 +119,7 @@ class Publication:
         self.on_changed(key)
 
     def renew(self) -> None:
-        """Let all count as changed now."""
+        """Mark all locations and tariffs as changed now."""
         self._renewed_ms = self._next_time_ms()
 
     def is_published(self, point_id: str) -> bool:
@@ -137,7 +140,7 @@ class Publication:
         return {price.for_party(catalog, name): max(since_ms, self._renewed_ms) for price, since_ms in prices}
 
     def prices_at(self, key: str, name: str) -> dict[Price, int]:
-        """As ``prices_for``, of one location."""
+        """Like ``prices_for``, but only for the points of one location."""
         public = dict.fromkeys(self._states[evse.point_id].price for evse in self.locations[key].evses)
         catalog = self._tariffs.catalog
         return {price.for_party(catalog, name): max(self._price_ms[price], self._renewed_ms) for price in public}
@@ -241,7 +244,10 @@ class Publication:
 
 
 def names_of(evse: Evse) -> list[str]:
-    """Return the ids that no other EVSE may have, each after its kind. A removed one leaves its ``evse_id`` to its successor."""
+    """Return an EVSE's ids that must be unique, each prefixed with its kind.
+
+    A removed EVSE releases its ``evse_id`` for a successor.
+    """
     evse_id = None if evse.is_removed else orjson.loads(evse.members).get("evse_id")
     return [f"uid {evse.uid.upper()}", *([f"evse_id {evse_id.upper().replace('*', '')}"] if evse_id else [])]
 

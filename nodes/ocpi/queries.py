@@ -30,7 +30,7 @@ _ENTRY = PartnerBillRow.__table__.c
 
 
 class Loaded(NamedTuple):
-    """What the node keeps in memory."""
+    """The OCPI records that the node loads at its start and keeps in memory."""
 
     parties: list[Party]
     locations: list[PublishedLocation]
@@ -38,7 +38,7 @@ class Loaded(NamedTuple):
 
 
 class PageQuery(NamedTuple):
-    """A page of a party's list. The times are those of ``last_updated``."""
+    """A request for one page of a party's list. The times filter on ``last_updated``."""
 
     partner: str
     from_ms: int
@@ -46,21 +46,21 @@ class PageQuery(NamedTuple):
     offset: int
     limit: int
     owner: str | None = None
-    """Only the charges of this eMSP's drivers."""
+    """If given, only the charges of this eMSP's drivers are listed."""
 
 
 class StoredSession(NamedTuple):
-    """All that a session of OCPI is made of."""
+    """The stored records from which an OCPI session is built."""
 
     shown: PartySession
     consent: Pass
     session: Session
     bill: Bill | None
-    """The first. Corrections change only CDRs."""
+    """The session's first bill. Corrections change only CDRs."""
 
 
 class StoredCdr(NamedTuple):
-    """All that a CDR is made of, but for its tariff."""
+    """The stored records from which a CDR is built, except for the tariff."""
 
     entry: PartnerBill
     bill: Bill
@@ -84,7 +84,7 @@ def find_token(connection: Connection, key: str) -> PushedToken | None:
 
 
 def list_tokens(connection: Connection, uid: str, types: Sequence[str], limit: int) -> list[PushedToken]:
-    """Return the tokens of these types with an identifier that were pushed during their parties' last registrations."""
+    """Return the tokens with this uid and one of these types that date from their parties' last registrations."""
     party = PartyRow.__table__.c
     is_current = party.id == _TOKEN.partner, party.registration == _TOKEN.registration
     found = select(PushedTokenRow).where(_TOKEN.uid == uid, _TOKEN.type.in_(types), *is_current)
@@ -92,7 +92,7 @@ def list_tokens(connection: Connection, uid: str, types: Sequence[str], limit: i
 
 
 def list_old_tokens(connection: Connection, partner: str, before: int, limit: int) -> list[PushedToken]:
-    """Return tokens of a party's registrations before that one."""
+    """Return a party's tokens from registrations whose number is lower than ``before``."""
     old = select(PushedTokenRow).where(_TOKEN.partner == partner, _TOKEN.registration < before)
     return records(connection, PushedToken, old.limit(limit))
 
@@ -108,7 +108,7 @@ def list_open_passes(connection: Connection, id_tag: str) -> list[Pass]:
 
 
 def list_passes_without_session(connection: Connection, id_tag: str, from_ms: int, until_ms: int) -> list[Pass]:
-    """Return a card's passes of a time that no session has used, newest first."""
+    """Return a card's passes that were created in the time span and that no session has used, newest first."""
     is_used = exists().where(_SESSION.pass_id == _PASS.id)
     unused = select(PassRow).where(_PASS.id_tag == id_tag, _PASS.created_ms.between(from_ms, until_ms), ~is_used)
     return records(connection, Pass, unused.order_by(_PASS.created_ms.desc(), _PASS.id))
@@ -126,14 +126,17 @@ def list_unused_passes(connection: Connection, before_ms: int, limit: int) -> li
 
 
 def find_party_session(connection: Connection, key: str) -> StoredSession | None:
-    """Return a session by its id in OCPI. One whose bill an operator has moved to a contract without a pass isn't shown."""
+    """Return a session by its id in OCPI.
+
+    Returns None if an operator has moved the session's bill to a contract without a pass.
+    """
     with_pass = select(PartySessionRow).where(_SESSION.id == key, _PASS.id == _SESSION.pass_id)
     shown = first_record(connection, PartySession, with_pass)
     return None if shown is None else _stored_session(connection, shown)
 
 
 def list_sessions(connection: Connection, asked: PageQuery) -> tuple[int, list[StoredSession]]:
-    """Return how many sessions fit, and a page of them in the order of their passes."""
+    """Return the number of matching sessions, and a page of them in the order of their passes."""
     fitting = select(PartySessionRow).where(_PASS.id == _SESSION.pass_id, *_fits(_SESSION, asked))
     if asked.owner is not None:
         fitting = fitting.where(_PASS.owner == asked.owner)
@@ -143,7 +146,7 @@ def list_sessions(connection: Connection, asked: PageQuery) -> tuple[int, list[S
 
 
 def list_cdrs(connection: Connection, asked: PageQuery) -> tuple[int, list[StoredCdr]]:
-    """Return how many CDRs fit, and a page of them in the order of their issue."""
+    """Return the number of matching CDRs, and a page of them in the order of their issue."""
     fitting = _entries(asked.partner).where(*_fits(_ENTRY, asked))
     if asked.owner is not None:
         fitting = fitting.where(_PASS.id == _ENTRY.contract_id, _PASS.owner == asked.owner)

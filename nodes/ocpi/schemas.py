@@ -13,7 +13,7 @@ from nodes.ocpi.messages import ID_PATTERN, SECRET_PATTERN, DateTime, time_ms, t
 from nodes.util.process import is_this_machine
 
 EVSES_MAX = 500
-"""Of one location, removed ones included."""
+"""Maximum number of EVSEs per location, including removed EVSEs."""
 
 
 def _origin(text: str) -> str:
@@ -61,7 +61,11 @@ class HubClientsBody(Body):
 
 
 class ConnectionBody(Body):
-    """A party to invite. With `versions_url` and `token_a` the node registers there; with `endpoints` and `token` nobody does."""
+    """A party to connect. By default the party is invited to register.
+
+    With `versions_url` and `token_a`, the node registers at the party. With `endpoints` and `token`, there is no
+    handshake.
+    """
 
     origins: list[Annotated[str, Field(max_length=255), AfterValidator(_origin)]] = Field(
         min_length=1, max_length=20, description="the only ones that the node calls for this party"
@@ -91,7 +95,7 @@ class ConnectionBody(Body):
 
 
 class ConnectionAnswer(AnswerModel):
-    """What the operator passes on to the party. Its token is shown only here."""
+    """The connection details that the operator passes on to the party. The token is shown only in this response."""
 
     versions_url: str
     token_a: str | None = Field(default=None, description="with which an invited party registers")
@@ -165,7 +169,7 @@ def _in_utc(text: str) -> str:
 
 
 class ExceptionalPeriod(Body):
-    """A time span. One with an offset is published in UTC."""
+    """A time span. Times with an offset are published in UTC."""
 
     period_begin: Annotated[DateTime, AfterValidator(_in_utc)]
     period_end: Annotated[DateTime, AfterValidator(_in_utc)]
@@ -187,14 +191,14 @@ class Hours(Body):
 
 
 class EnergySource(Body):
-    """A part of the energy."""
+    """One source's share of the energy."""
 
     source: Annotated[str, _one_of("NUCLEAR GENERAL_FOSSIL COAL GAS GENERAL_GREEN SOLAR WIND WATER")]
     percentage: Annotated[float, Field(ge=0, le=100)]
 
 
 class EnvironmentalImpact(Body):
-    """Grams per kWh."""
+    """An environmental impact, in grams per kWh."""
 
     category: Literal["NUCLEAR_WASTE", "CARBON_DIOXIDE"]
     amount: Annotated[float, Field(ge=0, le=10_000)]
@@ -237,7 +241,7 @@ class ConnectorBody(Body):
 
 
 class EvseBody(Body):
-    """A point. Its ids, capabilities and connector derive from the point, unless they are given."""
+    """A point to publish as an EVSE. Ids, capabilities and connector derive from the point, unless they are given."""
 
     point_id: PointId
     uid: _Id | None = Field(default=None, description="it never changes")
@@ -256,7 +260,10 @@ class EvseBody(Body):
 
 
 class LocationBody(Body):
-    """Points at one address. Coordinates and time zone are those of the first point that has them, unless they are given."""
+    """A location to publish: points at one address.
+
+    Coordinates and time zone default to the values of the first point that has them.
+    """
 
     name: Annotated[Text, _text(255)] | None = None
     address: Annotated[Text, _text(255)] = Field(description="CDRs and OCPI 2.2.1 have its first 45 characters")

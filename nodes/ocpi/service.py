@@ -34,7 +34,7 @@ _SWEEP_S = 86_400
 
 
 class Ocpi:
-    """Without a party, it observes no session and runs no task."""
+    """Builds the OCPI components and runs their background tasks. Stays idle until the node has a party."""
 
     def __init__(
         self,
@@ -62,9 +62,9 @@ class Ocpi:
         self.commands = Commands(core, stations, partners.books, parties, client, publication, self._spawn)
         self.outboxes: dict[str, Outbox] = {}
         self.tasks: dict[asyncio.Task[None], None] = {}
-        """In order, so that a simulated crash ends them alike in every run."""
+        """The running tasks as an ordered set, so that a simulated crash cancels them in the same order every run."""
         self._lanes: dict[str, dict[str, Lane]] = {}
-        """By party and module: those of its outbox, and the one that pulls its tokens."""
+        """Lanes by party and module: the outbox's lanes, and the lane that pulls the party's tokens."""
         self._pulls: dict[str, TokenPull] = {}
         self._is_running = False
         self._groups: list[tuple[str, str]] = []
@@ -75,20 +75,20 @@ class Ocpi:
             self._observe()
 
     def start(self) -> None:
-        """Send each party all that it may lack."""
+        """Start the tasks, and send each party everything that it may lack."""
         self._is_running = True
         self._groups = self._groups_of_parties()
         for name in self.parties.by_name:
             self._push_all(name)
 
     def halt(self) -> None:
-        """Call nobody any more."""
+        """Cancel all tasks, so that no party is called any more."""
         self._is_running = False
         for task in self.tasks:
             task.cancel()
 
     def on_bill(self, name: str) -> None:
-        """A partner has a new bill."""
+        """Queue the next CDR of a party that has a new bill."""
         if name in self.outboxes:
             self.outboxes[name].lanes["cdrs"].add(NEXT_CDR)
 
@@ -99,7 +99,7 @@ class Ocpi:
             self._pulls[name].begin_anew()
 
     def on_group(self) -> None:
-        """If a party has come into another group, any point may have another tariff for it."""
+        """Push all locations again if a party's groups have changed, because any point's tariff may now differ."""
         if (groups := self._groups_of_parties()) != self._groups:
             self._groups = groups
             self.publication.renew()
@@ -107,7 +107,7 @@ class Ocpi:
                 outbox.catch_up()
 
     def conditions(self, now_ms: int) -> Iterator[Condition]:
-        """Yield the parties at which a module has failed for long, and those that have left without all their CDRs."""
+        """Yield alert conditions for parties with a long-failing module, or that unregistered with unconfirmed CDRs."""
         for name, lanes in self._lanes.items():
             party = self.parties.by_name[name]
             lacks_cdrs = self._unconfirmed_cdrs(party) > 0

@@ -44,7 +44,11 @@ def connector_of(consent: Pass | None) -> Json:
 
 
 class Sessions:
-    """Notes each change of such a session in the change's own transaction, so that a crash can't hide one from its party."""
+    """Tracks the sessions of parties' drivers, and renders them for OCPI.
+
+    Each change of a session is noted in the same transaction as the change, so that a crash can't hide the change from
+    the party.
+    """
 
     def __init__(
         self,
@@ -60,24 +64,24 @@ class Sessions:
         self._parties = parties
         self._publication = publication
         self._unsettled: dict[str, dict[str, PartySession]] = {}
-        """By session and pass. A session has several if another card has taken it over."""
+        """Unsettled sessions by session id and pass. A session has several passes if another card took it over."""
         for shown in unsettled:
             self._unsettled.setdefault(shown.session_id, {})[shown.pass_id] = shown
 
     def unsettled_of(self, name: str) -> list[PartySession]:
-        """Return the sessions whose last state a party hasn't got."""
+        """Return the sessions whose final state the party hasn't received."""
         return [
             shown for of_session in self._unsettled.values() for shown in of_session.values() if shown.partner == name
         ]
 
     def on_records(self, records: Sequence[object]) -> None:
-        """See ``Journal.on_records``. Events of sessions and their bills count."""
+        """See ``Journal.on_records``. Notes a change for each event of a session and for each of its bills."""
         for record in records:
             if (session_id := getattr(record, "session_id", None)) is not None:
                 self._note(session_id, getattr(record, "driver_id", None) or self._driver_of(session_id))
 
     def settle(self, shown: PartySession) -> None:
-        """Send a session no more, unless it has changed since this state."""
+        """Mark a session as settled, which ends its pushes, unless it has changed since the state ``shown``."""
         of_session = self._unsettled.get(shown.session_id, {})
         if of_session.get(shown.pass_id) == shown:
             del of_session[shown.pass_id]
@@ -86,7 +90,7 @@ class Sessions:
             self._core.actor.journal.register(replace(shown, is_settled=True))
 
     async def json(self, stored: StoredSession, version: str) -> Json:
-        """Return OCPI's Session. It is completed by its first bill, and stays as that has it."""
+        """Return OCPI's Session. The first bill completes a session, and later corrections don't change it."""
         shown, consent, session, bill = stored
         status = _status_of(stored)
         place = self._publication.cdr_location(session.point_id)

@@ -31,7 +31,7 @@ class _Progress:
     begun_ms: int = 0
     offset: int = 0
     next_url: str | None = None
-    """The last page's link. Without links, pages are asked for by their offset."""
+    """The last page's link to the next page. Without links, pages are requested by offset."""
     last_page: object = None
     flaw: str | None = None
     """What was wrong with the first token that couldn't be read."""
@@ -53,7 +53,7 @@ class TokenPull:
         self._progress: dict[str, _Progress] = {}
 
     async def run(self) -> None:
-        """Make pulls due until this is cancelled."""
+        """Queue a pull at regular intervals until the task is cancelled."""
         while True:
             await self._clock.sleep_s(_AGAIN_S)
             self._make_due()

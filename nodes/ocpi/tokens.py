@@ -16,13 +16,16 @@ from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 
 TOKENS_MAX = 2_000_000
-"""Of one party; about 500 bytes each."""
+"""Maximum number of tokens per party. A token takes about 500 bytes."""
 CARD_TYPES = ("RFID", "OTHER", "EMAID")
-"""What a station can be shown. The id of an app's user is no secret, so a card that copies it must not charge."""
+"""Token types that can be presented at a station.
+
+The id of an app's user is no secret, so a card that copies such an id must not charge.
+"""
 LATE_REPORT_MS = 30 * 86_400_000
 """How long after its beginning a charge can be reported and still find its party's consent."""
 _CLOCK_AHEAD_MS = 86_400_000
-"""A ``last_updated`` that is further in the future is wrong, and doesn't make later tokens count as older."""
+"""How far a ``last_updated`` may lie in the future. A later value is wrong, and doesn't make new tokens outdated."""
 _CLAIMS_MAX = 100
 _UNUSED_PASS_MS = 90 * 86_400_000
 _SWEPT_AT_ONCE = 500
@@ -38,7 +41,7 @@ class Tokens:
         self._books = books
         self._stations = stations
         self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
-        """By party: held from reading a token to saving it."""
+        """A lock per party, held from reading a token to saving it."""
 
     async def find(self, party: Party, owner: str, token_type: str, uid: str) -> Token:
         """Return a party's token."""
@@ -86,7 +89,7 @@ class Tokens:
         await self._tell_stations(token, former)
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
-        """Return the tokens for a card of the parties that may send drivers."""
+        """Return a card's tokens, each with its party, from the parties that may send drivers."""
         found = []
         for row in await self._books.read(queries.list_tokens, id_tag, CARD_TYPES, _CLAIMS_MAX):
             party = self._parties.by_name[row.partner]
@@ -96,7 +99,7 @@ class Tokens:
         return found
 
     async def valid_at(self, id_tag: str, at_ms: int) -> list[tuple[Party, Token]]:
-        """Return the tokens that allowed a card to charge without a question at an earlier time."""
+        """Return the tokens that allowed a card to charge without a real-time authorisation at an earlier time."""
         found = []
         for row in await self._books.read(queries.list_tokens, id_tag, CARD_TYPES, _CLAIMS_MAX):
             party = self._parties.by_name[row.partner]
@@ -163,7 +166,10 @@ class Tokens:
         self._journal.register(row)
 
     async def _tell_stations(self, token: Token, former: Token | None) -> None:
-        """Take a card that has become invalid out of the stations' caches, unless none has ever accepted it as a party's."""
+        """Notify the stations that a card has become invalid, or valid again, because they cache cards.
+
+        Skips the node's own cards, and cards that were never accepted as a party's.
+        """
         was_valid = former is None or former.valid
         if token.type.upper() not in CARD_TYPES or token.valid == was_valid:
             return
@@ -183,7 +189,7 @@ def _blocks(token: Token, former: Token) -> bool:
 
 
 def _validity(token: Token, former_row: PushedToken | None, now_ms: int) -> tuple[int | None, int | None]:
-    """Return from and until when a token that is stored now has last allowed charges without a question."""
+    """Return the start and end of the last period in which a token allowed charges without real-time authorisation."""
     former = _token_in(former_row)
     was_valid = former is not None and former.is_valid_offline
     if token.is_valid_offline and not was_valid:

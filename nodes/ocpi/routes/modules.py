@@ -63,7 +63,7 @@ def ocpi_application(ocpi: Ocpi) -> FastAPI:
 
 
 class _Modules:
-    """The handlers."""
+    """The request handlers of the OCPI modules."""
 
     def __init__(self, ocpi: Ocpi, transport: Transport) -> None:
         self._ocpi = ocpi
@@ -105,7 +105,7 @@ class _Modules:
         return await self._transport.page(call, asked, len(keys), keys[asked.offset :][: asked.limit], write)
 
     async def location(self, call: Call) -> Json:
-        """Return a Location, one of its EVSEs, or a Connector of that."""
+        """Return a Location, one of its EVSEs, or one of an EVSE's Connectors."""
         key, *inner_ids = (part.upper() for part in call.ids)
         unknown = Refused("there is no such object", Status.UNKNOWN_LOCATION, 404)
         levels = [("evses", "uid"), ("connectors", "id")]
@@ -145,7 +145,7 @@ class _Modules:
         return await self._transport.page(call, asked, total, found, write)
 
     async def token(self, call: Call) -> Json | None:
-        """Some platforms don't encode the slashes in a token's uid."""
+        """Get, put or patch a token. The uid may span path segments: some platforms don't encode its slashes."""
         owner = "-".join(call.ids[:2])
         uid = "/".join(call.ids[2:])
         token_type = call.http.query_params.get("type") or "RFID"

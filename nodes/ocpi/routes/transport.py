@@ -1,4 +1,4 @@
-"""What all requests of parties share: authentication, limits, OCPI's envelope, and pages."""
+"""Handling common to all requests of parties: authentication, rate limits, OCPI's envelope, and paging."""
 
 from base64 import b64decode
 from collections.abc import Awaitable, Callable, Iterable, Mapping
@@ -38,9 +38,9 @@ class Call:
     party: Party
     secret: str
     headers: dict[str, str] = field(default_factory=dict)
-    """Of the response."""
+    """Headers to add to the response."""
     http_status: int = 200
-    """Of a successful response."""
+    """HTTP status of the response, if the request succeeds."""
 
     @property
     def version(self) -> str:
@@ -56,7 +56,10 @@ class Call:
 
     @property
     def owner(self) -> str | None:
-        """The provider for which a hub or a platform of several asks. It must see nothing of the other providers."""
+        """The provider on whose behalf a hub or a platform with several providers is calling.
+
+        That provider must see nothing of the other providers.
+        """
         sender = "-".join(self.http.headers.get(f"OCPI-from-{name}", "") for name in _ROUTING).upper()
         has_several = self.party.hub is not None or len(self.party.providers) > 1
         return sender if has_several and sender not in ("-", self.party.hub) else None
@@ -92,7 +95,7 @@ class Call:
 
 
 Handler = Callable[[Call], Awaitable[Any]]
-"""Returns a response's ``data``, or raises ``Refused``."""
+"""A request handler, which returns the response's ``data`` or raises ``Refused``."""
 
 
 class Transport:
@@ -104,7 +107,7 @@ class Transport:
         self._rates = RateLimiter(ocpi.core.clock, ocpi.core.config.limits.rate_names_max)
 
     def endpoint(self, handle: Handler, *states: PartyState) -> Callable[[HttpRequest], Awaitable[Response]]:
-        """Return the endpoint of a handler that parties in these states may use. All that it says is on disk."""
+        """Wrap a handler as an endpoint for parties in these states. A success is sent only after the commit."""
 
         async def serve(http: HttpRequest) -> Response:
             try:
