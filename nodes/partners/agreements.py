@@ -1,4 +1,4 @@
-"""A node's agreements with its partners. They are kept in memory, and a change is durable before anybody is told of it."""
+"""A node's agreements with its partners. They are kept in memory, and a change is committed before it is reported."""
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
@@ -21,17 +21,17 @@ _DAY_MS = 86_400_000
 
 
 class Agreements:
-    """The terms of both sides, and what the last exchange with each partner has shown."""
+    """Holds both sides' terms for each partner, and the outcome of the last exchange."""
 
     def __init__(
         self, node_actor: NodeActor, clock: Clock, partners: Iterable[Partner], on_end: Callable[[str], None]
     ) -> None:
-        """``on_end`` is called with a partner to which this node doesn't send its drivers from now on."""
+        """``on_end`` is called with a partner's id when this node stops sending its drivers to that partner."""
         self.partners = {partner.id: partner for partner in partners}
         self.problems: dict[str, Answer | None] = {}
-        """By partner: why the last exchange has failed; None: it hasn't."""
+        """Why the last exchange failed, by partner. None: the exchange succeeded."""
         self.doubled_cards: dict[str, Note] = {}
-        """By partner: what its operator is told about the last card that another company has claimed, too."""
+        """The operator's note, by partner, about the last card that both this partner and another company claimed."""
         self.on_terms: Observers[[str]] = Observers()
         """Called with a partner for which this node has new terms."""
         self.on_ended: Observers[[str]] = Observers()
@@ -42,7 +42,7 @@ class Agreements:
         self._on_end = on_end
 
     def put(self, node_id: str, **changes: Any) -> Partner:
-        """Change fields of this node's ``Terms``. New ones have the time zone of its first point."""
+        """Change fields of this node's ``Terms`` for a partner. New terms take the first time zone among the points."""
         zones = (point.spec.time_zone for point in self._node_actor.points())
         zone = next(filter(None, zones), "UTC")
         terms = self.get(node_id).own or Terms(time_zone=zone)
@@ -58,17 +58,20 @@ class Agreements:
         self.on_ended(node_id)
 
     def has_terms(self, node_id: str) -> bool:
-        """Whether this node has ever stated terms for another node. An outside party is none."""
+        """Whether this node has ever stated terms for another node. False for an outside party."""
         partner = self.get(node_id)
         return partner.own is not None and not partner.is_outside
 
     def check_is_node(self, name: str) -> None:
-        """Raise ``NoAgreement`` if a name is an outside party's. A node with that id must not get its drivers or bills."""
+        """Raise ``NoAgreement`` if a name belongs to an outside party.
+
+        A node with the same id must not get the party's drivers or bills.
+        """
         if self.get(name).is_outside:
             raise NoAgreement(f"at {self._node_id}, {name} is the name of an outside party")
 
     def get(self, node_id: str) -> Partner:
-        """Return a partner; for any other node, one without terms."""
+        """Return a partner. For an unknown node, return a ``Partner`` without terms."""
         return self.partners.get(node_id) or Partner(id=node_id)
 
     def change(self, node_id: str, **changes: Any) -> Partner:
@@ -83,9 +86,9 @@ class Agreements:
         return partner
 
     def running_month(self, node_id: str) -> str:
-        """Return the month that new bills for a partner count in, which closes all before it.
+        """Return the month in which new bills for a partner count, and thereby close all earlier months.
 
-        This node's clock alone never takes it back, because that clock may be the wrong one.
+        This node's clock alone never moves the month back, because that clock may be wrong.
         """
         partner = self.get(node_id)
         month = max(partner.sent_month, _month_at(self._clock.now_ms(), partner))
@@ -94,7 +97,7 @@ class Agreements:
         return month
 
     def hear_month(self, node_id: str, their_month: str) -> None:
-        """Take back months that a wrong clock has begun, once the clocks of both sides say that they lie in the future."""
+        """Reset months that a wrong clock has advanced, once both sides' clocks agree that they lie in the future."""
         partner = self.get(node_id)
         latest = self._latest_month(partner)
         if their_month > latest:
@@ -105,7 +108,7 @@ class Agreements:
             self.change(node_id, received_month=their_month)
 
     def month_of_copy(self, node_id: str, their_month: str) -> str:
-        """Return the month in which a partner's bill counts here: none that is closed, and none that hasn't begun.
+        """Return the month in which a partner's bill counts here, which is never a closed or a future month.
 
         Otherwise a partner could have a charge paid twice, by putting the credit between its bills into a far month.
         """
@@ -113,7 +116,10 @@ class Agreements:
         return max(partner.received_month, min(their_month, self._latest_month(partner)))
 
     def close_received(self, node_id: str, their_month: str) -> None:
-        """Close the months before a partner's running one, once all its bills have arrived. A month that runs here stays open."""
+        """Close the months before a partner's running month, once all of the partner's bills have arrived.
+
+        A month that is still running at this node stays open.
+        """
         self.change(node_id, received_month=self.month_of_copy(node_id, their_month))
 
     def month_ahead(self, node_id: str) -> Note | None:
@@ -124,13 +130,13 @@ class Agreements:
         return Note(NoteCode.MONTH_AHEAD, {"partner": node_id, "month": partner.sent_month})
 
     def check_sends(self, owner: str) -> None:
-        """Raise ``NoAgreement`` unless this node's drivers may use the points of another."""
+        """Raise ``NoAgreement`` unless this node's drivers may use the points of the node ``owner``."""
         partner = self.get(owner)
         if reason := missing_consent(self._node_id, partner.own, owner, partner.theirs):
             raise NoAgreement(self.notes(owner)[0].text if self.is_too_old(owner) else reason)
 
     def check_accepts(self, home: str) -> None:
-        """Raise ``NoAgreement`` unless this node accepts the drivers of another."""
+        """Raise ``NoAgreement`` unless this node accepts the drivers of the node ``home``."""
         partner = self.get(home)
         if reason := missing_consent(home, partner.theirs, self._node_id, partner.own):
             raise NoAgreement(reason)
@@ -141,7 +147,7 @@ class Agreements:
         self.doubled_cards |= dict.fromkeys(claimants, note)
 
     def is_too_old(self, node_id: str) -> bool:
-        """Whether a partner doesn't know the route of partners' messages."""
+        """Whether a partner runs a version that lacks the route for partners' messages."""
         problem = self.problems.get(node_id)
         return problem is not None and is_problem(problem, NOT_FOUND)
 
@@ -161,7 +167,7 @@ class Agreements:
         return notes
 
     def _one_sided_notes(self, partner: Partner) -> Iterator[Note]:
-        """Yield a note for each direction that only one side allows, unless the agreement has ended, or is with a party."""
+        """Yield a note for each direction that only one side allows. Skips ended agreements and outside parties."""
         has_ended = partner.own is not None and not (partner.own.accept_drivers or partner.own.send_drivers)
         if has_ended or partner.is_outside:
             return

@@ -1,4 +1,4 @@
-"""What this node has vouched for at its partners: its drivers' bookings, and the checks of their cards."""
+"""Authorizations: the bookings and card checks of this node's drivers that the node has vouched for at partners."""
 
 from collections import defaultdict
 from collections.abc import Callable, Iterable
@@ -20,13 +20,16 @@ from nodes.responses.record_json import Json
 from nodes.store.journal import Journal
 
 _CHECK_COVERS_MS = 1_800_000
-"""How long after a card's check its charge may begin: the owner's 15 minutes of grace, and as much for its clock."""
+"""How long after a card's check the charge may begin: the owner's 15 minutes of grace, plus 15 for clock error."""
 _BACKLOG_MS = 86_400_000
-"""How long a card's charge may have lasted before its check. A station that was offline reports it afterwards."""
+"""How long before a card's check the charge may have begun. A station that was offline reports charges late."""
 
 
 class Authorizations:
-    """Records authorizations. Each is durable before the partner hears of it, so no honest bill can arrive without one."""
+    """Records authorizations.
+
+    Each is committed before the partner learns of it, so every honest bill has an authorization.
+    """
 
     def __init__(
         self,
@@ -45,7 +48,7 @@ class Authorizations:
         self._contracts = contracts
         self._publications = publications
         self._open_checks: defaultdict[str, dict[str, Authorization]] = defaultdict(dict)
-        """By contract and id: the checks of cards whose charge may still begin, and those that have run out lately."""
+        """Card checks whose charge may still begin, or that have expired recently, by contract and id."""
         for check in open_checks:
             self._open_checks[check.contract_id][check.id] = check
 
@@ -72,7 +75,7 @@ class Authorizations:
         self._journal.register(await self._with_published(authorization))
 
     async def has_booked(self, driver_id: str, point_id: str, key: str | None) -> bool:
-        """Whether an earlier attempt of a request has booked, or may have."""
+        """Whether an earlier attempt of the request with this key has made, or may have made, a booking."""
         contract = self._contracts.of(driver_id).get(owner_of(point_id))
         if key is None or contract is None:
             return False
@@ -84,7 +87,10 @@ class Authorizations:
         self._journal.register(Authorization(id=authorization_id, contract_id="", until_ms=0, is_deleted=True))
 
     async def cancel(self, reservation_id: str, *, is_free: bool) -> None:
-        """End the authorization of a cancelled reservation. ``is_free``: its owner says that it was cancelled in time."""
+        """End the authorization of a cancelled reservation.
+
+        ``is_free``: the point's owner says it was cancelled in time.
+        """
         now_ms = self._clock.now_ms()
         authorization = await self._store.read(queries.find_authorization, reservation_id)
         is_early = authorization is not None and now_ms + CLOCK_ERROR_MS < (authorization.from_ms or 0)
@@ -96,7 +102,8 @@ class Authorizations:
     async def confirm(self, authorization: Authorization, reservation_id: str, confirmation: Json) -> None:
         """Give an authorization its reservation's id and the confirmed price.
 
-        It takes the place of those for the same reservation: of the request's earlier attempts, and from before a move.
+        The authorization replaces others for the same reservation: from the request's earlier attempts, and from before
+        a move.
         """
         contract = self._contracts.by_id[authorization.contract_id]
         confirmed = await self._with_published(replace(authorization, id=reservation_id))
@@ -108,9 +115,9 @@ class Authorizations:
         self._journal.register(confirmed)
 
     async def for_card(self, contract: Contract, card: Card, asked: VouchCard, offline_ms: int) -> None:
-        """Vouch for one charge with a card. A repeated check for the same charge replaces the earlier one.
+        """Vouch for one charge with a card. A repeated check for the same charge replaces the earlier check.
 
-        ``offline_ms``: for that long the agreement also lets any further charges begin without a check.
+        For ``offline_ms``, the agreement also lets any further charges begin without a check.
         """
         now_ms = self._clock.now_ms()
         name = contract.key(asked.charge) if asked.charge else self._random_bytes(12).hex()
@@ -142,14 +149,20 @@ class Authorizations:
                 self._end_checks(contract_id)
 
     async def _with_published(self, authorization: Authorization) -> Authorization:
-        """Return the authorization with its point's present power and price. If the owner fails, they are read with the bill."""
+        """Return the authorization with its point's present power and price.
+
+        If the point's owner doesn't answer, both are read when the bill arrives.
+        """
         if authorization.point_id is not None:
             with suppress(RequestError):
                 return authorization.at(await self._publications.point(authorization.point_id))
         return authorization
 
     async def _with_price(self, authorization: Authorization, contract: Contract, confirmation: Json) -> Authorization:
-        """Return the authorization with the confirmation's price. If that has none, the published price stays."""
+        """Return the authorization with the confirmed price.
+
+        If the confirmation has none, the published price stays.
+        """
         try:
             price = Price.model_validate(confirmation)
         except ValueError:

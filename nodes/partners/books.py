@@ -1,4 +1,4 @@
-"""The bills between this node and its partners: entries of its own, copies of theirs, and disputes."""
+"""The bills between this node and its partners: entries for own bills, copies of partners' bills, and disputes."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping, Sequence
@@ -29,9 +29,9 @@ FindTariff = Callable[[str], Awaitable[Tariff]]
 
 
 class Books:
-    """Stores the bills between partners, and judges those that arrive.
+    """Stores the bills between partners, and validates incoming bills.
 
-    A stored row changes only when it is disputed or refused, or when that ends. ``_lock`` is held from reading it to saving it.
+    A stored row changes only with its dispute or refusal. ``_lock`` is held from reading a row to saving it.
     """
 
     def __init__(
@@ -47,9 +47,9 @@ class Books:
     ) -> None:
         self.disputes = disputes
         self.on_change: Observers[[str]] = Observers()
-        """Called with a partner that has something to hear."""
+        """Called with the id of a partner for which there is a new bill or a changed dispute."""
         self.completed: Hook[[PartnerBill], PartnerBill] = Hook(lambda entry: entry)
-        """Returns a new entry as it is to be stored."""
+        """Hook that completes a new entry before the entry is stored."""
         self._journal = journal
         self._store = store
         self._clock = clock
@@ -60,7 +60,7 @@ class Books:
         self._lock = asyncio.Lock()
 
     async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
-        """Run a query on all that has been written so far."""
+        """Run a query after all writes so far have been committed."""
         await self._journal.flushed()
         return await self._store.read(query, *arguments)
 
@@ -84,7 +84,10 @@ class Books:
         self.on_change(home)
 
     async def documents(self, rows: Sequence[PartnerBill]) -> list[tuple[Json, Json | None]]:
-        """Return the bill and tariff of each row as both sides have them: without the card, and with the node for its operator."""
+        """Return each row's bill and tariff in the form that both sides share.
+
+        The card is left out, and the node's id replaces the name of the operator who issued the bill.
+        """
         entries = [row for row in rows if row.document is None]  # this node's own bills, which are stored elsewhere
         own = await self._store.read(queries.find_bills, entries) if entries else {}
         found = []
@@ -99,9 +102,9 @@ class Books:
         return found
 
     async def take(self, partner: str, entry: Entry, tariff: Json | None) -> bool:
-        """Judge a partner's bill, and store it in one transaction with how far its bills have come. Returns whether it is new.
+        """Validate a partner's bill, and store it in one transaction with the cursor. Returns whether the bill is new.
 
-        One partner's bills must be taken one after the other. Raises ``RequestError`` if this one has to wait.
+        One partner's bills must be taken one after the other. Raises ``RequestError`` if the bill has to wait.
         """
         month = self._agreements.month_of_copy(partner, entry.month)
         copy = bills.entry_of(entry.bill, partner, entry.sequence, month, is_payable=True)
@@ -130,9 +133,10 @@ class Books:
         return found
 
     async def dispute(self, bill_id: str, reason: str | None, issued_ms: int | None = None) -> PartnerBill | None:
-        """Dispute a partner's bill, and return its copy; None: not exactly one in force has that id and time of issue.
+        """Dispute a partner's bill, and return its copy.
 
-        No reason withdraws the dispute; a bill that was refused then counts in the running month.
+        Returns None unless exactly one bill in force has that id and time of issue. If ``reason`` is None, the dispute
+        is withdrawn, and a refused bill then counts in the running month.
         """
         async with self._lock:
             meant = [copy for copy in await self.in_force(bill_id) if issued_ms in (None, copy.issued_ms)]
@@ -148,7 +152,7 @@ class Books:
         return copy
 
     async def end_refusal(self, bill_id: str) -> PartnerBill | None:
-        """End the dispute of a bill whose CDR an outside party has refused, and return its entry; None: there is none."""
+        """End the dispute of a bill whose CDR an outside party has refused. Returns the entry, or None if not found."""
         for name, partner in self._agreements.partners.items():
             keys = [key for key in self.disputes.of(name) if key.partition(" ")[0] == bill_id]
             if partner.is_outside and keys:
@@ -158,7 +162,11 @@ class Books:
         return None
 
     async def note_disputes(self, partner: str, disputes: Mapping[str, str | None], *, is_payable: bool) -> None:
-        """Store disputes that a partner has sent about this node's bills; or, ``is_payable``, that it has heard of this node's."""
+        """Store the disputes that a partner has sent about this node's bills.
+
+        With ``is_payable``, record instead that the partner has received this node's disputes about the partner's
+        bills.
+        """
         if not disputes:
             return
         async with self._lock:
@@ -170,7 +178,7 @@ class Books:
                     self._save(replace(row, dispute=disputes[row.id], is_told=True))
 
     async def rewrite_disputes(self, change: Callable[[str], str]) -> None:
-        """Change the reasons that this node's operators have given. Partners get the new ones."""
+        """Rewrite the dispute reasons that this node's operators have given. Partners receive the new texts."""
         if not self._agreements.partners:
             return
 
@@ -190,7 +198,7 @@ class Books:
         self.disputes.on_saved(row)
 
     def _contract_of(self, copy: PartnerBill) -> Contract | None:
-        """Return the contract that a bill names, unless that is one with another partner."""
+        """Return the contract that a bill names, or None if the contract is unknown or is with another partner."""
         contract = self._contracts.by_id.get(copy.contract_id)
         if contract is None or contract.partner != copy.partner:
             return None

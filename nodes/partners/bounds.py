@@ -1,5 +1,7 @@
-"""Bounds of a partner's bill. They are far above those of any bill that a node issues, and keep pricing, storing and
-exporting it quick and free of errors.
+"""Bounds for a partner's bill.
+
+The bounds are far above any bill that a node issues. They keep pricing, storing and exporting a bill quick and free of
+errors.
 """
 
 import re
@@ -26,7 +28,7 @@ _NUMBER_TEXT = re.compile(r"-?[0-9]{1,40}(\.[0-9]{1,40}|/[1-9][0-9]{0,39})?")
 
 
 def is_within_bounds(bill: Bill) -> bool:
-    """Whether a bill is one for a contract, and all its texts, numbers and times are within their bounds."""
+    """Whether a bill is for a contract, and all its texts, numbers and times are within their bounds."""
     try:
         document = orjson.dumps(bill)
     except orjson.JSONEncodeError:  # a number beyond 64 bits

@@ -21,25 +21,28 @@ _BUCKETS = 4_096
 
 
 def bucket_of(id_tag: str, owner: str | None) -> int:
-    """Return the group of a card in the searches of that owner. None: the group that version 0.4.0 uses everywhere."""
+    """Return the group of a card in an owner's searches. With ``owner`` None, return version 0.4.0's unkeyed group."""
     if owner is None:
         return crc32(id_tag.encode()) % _BUCKETS
     return int.from_bytes(hmac.digest(owner.encode(), id_tag.encode(), "sha256")[:4]) % _BUCKETS
 
 
 class Blinding:
-    """One side's secret for one search. Its methods raise ``ValueError`` for a point that would equal every other."""
+    """One side's secret for one search.
+
+    The methods raise ``ValueError`` for a curve point that would match any card.
+    """
 
     def __init__(self, random_bytes: Callable[[int], bytes]) -> None:
         self._secret = X25519PrivateKey.from_private_bytes(random_bytes(32))
 
     def question(self, id_tag: str, owner: str | None) -> FindCard:
-        """Return what the owner asks. See ``bucket_of``."""
+        """Return the owner's blinded question about a card. See ``bucket_of`` for ``owner``."""
         blinded = self._times(_point_of(id_tag))
         return FindCard(bucket=bucket_of(id_tag, owner), blinded=blinded, is_keyed=owner is not None)
 
     def answer(self, question: FindCard, id_tags: Iterable[str]) -> CardsFound:
-        """Return what a home answers that has these cards in the question's group."""
+        """Return the home's answer, given the home's cards in the question's group."""
         cards = sorted(self._times(_point_of(id_tag)) for id_tag in id_tags)
         return CardsFound(blinded=self._times(question.blinded), cards=cards)
 

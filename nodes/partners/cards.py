@@ -28,17 +28,23 @@ from nodes.store.journal import Journal
 CARD_CHECK_MS = 2_000
 """Time limit of each of the two steps of a card's check. Stations wait for 10 seconds or more."""
 CARD_GRACE_MS = 900_000
-"""How long after a card's check its charge may begin although its home is down, and a station may cache the card."""
+"""Grace period after a card's check.
+
+In this time the charge may begin although the card's home is down, and a station may cache the card.
+"""
 _CHECKS = RateLimit(per_s=40, burst=400)
 """Rate limit of one partner's messages about cards. It bounds how fast ids can be guessed."""
 _CHECKS_OF_CARD = RateLimit(per_s=1 / 300, burst=100)
-"""Rate limit of one partner's checks of one card. It bounds how many charges a partner can invent for a card that it has seen."""
+"""Rate limit of one partner's checks of one card.
+
+It bounds how many charges a partner can invent for a card that the partner has seen.
+"""
 _CARDS_COUNTED_MAX = 100_000
 _UNKNOWN = CardVouched(status=CardStatus.INVALID)
 
 
 class GuestCards:
-    """The partners' cards that have been shown at this node's stations."""
+    """Checks and remembers the partners' cards that are presented at this node's stations."""
 
     def __init__(
         self,
@@ -60,11 +66,11 @@ class GuestCards:
 
     @property
     def has_partners(self) -> bool:
-        """Whether a card may be a partner's, or have been one."""
+        """Whether the node has any partner, present or former, to which a card could belong."""
         return bool(self._agreements.partners)
 
     def card(self, id_tag: str, _station_id: str | None = None) -> Card | None:
-        """Return a card as its last ``check`` has left it. No partner pays for one that is refused."""
+        """Return a card with the result of its last ``check``. No partner pays for a refused card."""
         guest = self._cards.get(id_tag)
         if guest is None or guest.status is CardStatus.INVALID:
             return None
@@ -75,7 +81,10 @@ class GuestCards:
         return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, parent=parent_of(driver_id), created_ms=0)
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, _station_id: str | None = None) -> None:
-        """Ask the partners about a card. ``has_begun``: its station has let it charge already, at that point if it is known."""
+        """Ask the partners about a card.
+
+        ``has_begun`` means that the station has already let the card charge, at ``point_id`` if the point is known.
+        """
         known = self._cards.get(id_tag)
         unused_charge = None if known is None else known.charge
         charge = unused_charge or self._random_bytes(8).hex()
@@ -103,7 +112,10 @@ class GuestCards:
         self._journal.register(guest)
 
     async def _ask_all(self, question: VouchCard, last_home: str | None) -> CardVouched | None:
-        """Return what the card's home says; None: it is down. All are asked each time, because two may claim a card."""
+        """Return the answer of the card's home, or None if the home is down.
+
+        All partners are asked each time, because two may claim the same card.
+        """
         id_tag = question.id_tag
 
         # 1. Search without showing the card.
@@ -131,7 +143,7 @@ class GuestCards:
         return vouched if is_theirs else _UNKNOWN
 
     async def _has(self, partner: Partner, id_tag: str) -> bool | None:
-        """Whether a partner has a card; None: it doesn't respond."""
+        """Whether a partner has a card. None: the partner doesn't respond."""
         blinding = Blinding(self._random_bytes)
         question = blinding.question(id_tag, self._node_id if partner.has_keyed_groups else None)
         found = await send(self._ask, partner.id, question, CardsFound, CARD_CHECK_MS)
@@ -158,7 +170,7 @@ class HomeCards:
         cards: Mapping[str, Card],
         is_blocked: Callable[[str], bool],
     ) -> None:
-        """``cards`` are this node's, and stay current. ``is_blocked`` tells whether an operator has blocked a driver."""
+        """``cards`` is a live view of this node's cards. ``is_blocked`` tells whether an operator blocked a driver."""
         self._cards = cards
         self._is_blocked = is_blocked
         self._clock = clock
@@ -169,10 +181,13 @@ class HomeCards:
         self._rates = RateLimiter(clock, PARTNERS_MAX)
         self._card_rates = RateLimiter(clock, _CARDS_COUNTED_MAX)
         self._buckets: dict[str | None, dict[int, list[str]]] = {}
-        """By the key of ``bucket_of``: the cards of each group, deleted ones included. Each is built for its first search."""
+        """Card ids by owner (see ``bucket_of``) and group, including deleted cards.
+
+        Built at an owner's first search.
+        """
 
     def on_changed(self, former: Card | None, card: Card | None) -> None:
-        """Index a new or changed card. If a card is deleted, invalid or has another driver, end its former driver's checks."""
+        """Index a new or changed card. If a card is deleted, invalid or reassigned, end its former driver's checks."""
         if card is not None:
             for owner, buckets in self._buckets.items():
                 id_tags = buckets[bucket_of(card.id_tag, owner)]

@@ -1,4 +1,4 @@
-"""What is wrong between a node and other companies."""
+"""Alert conditions for problems between a node and other companies."""
 
 from collections.abc import Iterator
 

@@ -16,7 +16,7 @@ CONTRACT_TOKEN = "contract:"  # noqa: S105 - no secret: it counts only beside th
 
 
 def caller_under(contract: str, owner: str) -> Caller:
-    """Return the driver of a contract as the partner sees them."""
+    """Return the caller that represents a contract's driver at the partner."""
     return Caller(Principal(Role.DRIVER, contract, nodes=frozenset({owner})), CONTRACT_TOKEN + contract)
 
 
@@ -68,7 +68,10 @@ class Contracts:
         return contract
 
     def erase(self, person: Person) -> None:
-        """Give a person's contracts their pseudonym. The partners never had the name, and the bills are still owed."""
+        """Replace a person's name in their contracts with the pseudonym.
+
+        The partners never had the name, and the bills are still owed.
+        """
         for contract in self._by_driver.pop(person.name or "", {}).values():
             is_theirs = contract.created_ms < person.until_ms
             self._save(replace(contract, driver_id=person.pseudonym, secret="") if is_theirs else contract)

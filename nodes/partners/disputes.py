@@ -1,4 +1,4 @@
-"""The bills that are refused or disputed now, in memory: for alerts, and to bound what a partner can store."""
+"""In-memory index of the refused and disputed bills, used for alerts and to bound what a partner can store."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Iterator
@@ -8,9 +8,12 @@ from nodes.domain.partners.bills import PartnerBill
 from nodes.errors import PeerTimeout
 
 DISPUTED_BYTES_MAX = 20_000_000
-"""Maximum size of one partner's refused or disputed bills. Its further bills wait until disputes have ended."""
+"""Maximum total size of one partner's refused or disputed bills. Further bills wait until disputes have ended."""
 UNASKED_BYTES_MAX = 20_000_000
-"""Maximum size of one partner's credits, corrections and free bills in a day. Its further bills wait for the next day."""
+"""Maximum total size of one partner's credits, corrections and free bills per day.
+
+The partner's further bills wait for the next day.
+"""
 _DAY_MS = 86_400_000
 
 
@@ -26,7 +29,7 @@ class Disputes:
         self._by_partner: defaultdict[str, dict[str, _Dispute]] = defaultdict(dict)
         self._day = 0
         self._unasked_bytes: Counter[str] = Counter()
-        """By partner: the size of the copies that ``count_unasked`` has counted on ``_day``."""
+        """The size of the copies that ``count_unasked`` has counted on ``_day``, by partner."""
         for row in rows:
             self.on_saved(row)
 

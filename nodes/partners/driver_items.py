@@ -1,4 +1,4 @@
-"""A driver's bills and charges at partners, which their home adds to its own in every list."""
+"""A driver's bills and charges at partners, which the driver's home node merges into every list."""
 
 import asyncio
 from collections.abc import Iterable
@@ -25,9 +25,10 @@ _adapter = cache(TypeAdapter)
 
 
 class PartnerItems:
-    """Bills come from the home's copies, so a partner needn't be up. Only charges without a bill are asked for.
+    """Provides a driver's bills and charges at partners.
 
-    Each item has ``via``, the home. None has a card: a partner's bill doesn't name it.
+    Bills come from the home's copies, so the partner needn't be up. The partner is asked only for charges without a
+    bill. Each item names the home in ``via``. No item has a card, because a partner's bill doesn't name the card.
     """
 
     def __init__(self, node_id: str, partners: Partners, fan_out: FanOut, wait_ms: int) -> None:
@@ -37,19 +38,22 @@ class PartnerItems:
         self._wait_ms = wait_ms
 
     def covers(self, owner: str, query: BillQuery, caller: Caller | None) -> bool:
-        """Whether a driver's items at that node come through their own company's nodes."""
+        """Whether a driver's items at the node ``owner`` are served by the nodes of the driver's own company."""
         is_stranger = caller is not None and not caller.principal.is_for(owner)
         return is_stranger and query.driver_id is not None and owner in self._partners.agreements.partners
 
     async def bills(self, query: BillQuery) -> list[Json]:
-        """Return all that fit a query's filters."""
+        """Return the driver's bills at partners that match a query's filters."""
         copies = await self._partners.statements.of_driver(query.driver_id)
         time = "ended_ms" if query.is_by_end else "issued_ms"
         owed = _owed(copies, is_current=query.is_current)
         return [each | self._via for each in owed if _fits(each, each[time], query)]
 
     async def receipt(self, bill_id: str, driver_id: str | None) -> tuple[Json, Tariff | None] | None:
-        """Return a bill with its tariff, if it is that driver's. No driver: anybody's, also a refused one."""
+        """Return a bill with its tariff, if the bill is that driver's.
+
+        Without a driver, return any bill, even refused.
+        """
         if (found := await self._partners.statements.find(bill_id)) is None:
             return None
         bill, tariff = found
@@ -57,7 +61,7 @@ class PartnerItems:
         return (bill | self._via, tariff_from(tariff)) if is_theirs else None
 
     async def charges(self, query: ChargeQuery) -> tuple[list[Json], list[Json]]:
-        """Return all that fit a query's filters, and what a list says of the partners that didn't respond."""
+        """Return the charges that match a query's filters, and the ``missing`` entries of unresponsive partners."""
         if not (contracts := self._partners.contracts.of(query.bills.driver_id)):
             return [], []
         asked = [each for each in self._fan_out.nodes_of(None) if each in contracts]
@@ -82,7 +86,7 @@ async def _nothing() -> list[Charge]:
 
 
 def _unbilled(driver_id: str, node_id: str, body: Json) -> list[Charge]:
-    """Return a partner's sessions as they count until their bills have come."""
+    """Return a partner's sessions as unbilled charges, which is how they count until their bills have arrived."""
     sessions = [each for each in _adapter(list[Charge]).validate_python(body["items"]) if is_session_id(each.id)]
     return [
         replace(each, driver_id=driver_id, bill_id=None, status=ChargeStatus.WAITING if each.bill_id else each.status)

@@ -1,8 +1,8 @@
 """Keeps partners up to date with each other: terms, bills and disputes.
 
-A node sends ``Sync`` when it has something new, and until the partner has responded. A home that
-learns of new bills from it sends its own, whose response has them. So the home decides how far it has come, and whatever is
-sent twice counts once. While nothing changes, nothing is sent and no timer runs.
+A node sends ``Sync`` when it has something new, and repeats the message until the partner responds. A home that learns
+of new bills from a ``Sync`` sends a ``Sync`` of its own, and the response carries the bills. So the home controls the
+cursor, and whatever is sent twice counts once. While nothing changes, nothing is sent and no timer runs.
 """
 
 import asyncio
@@ -33,17 +33,20 @@ _RETRY_S = (0.5, 10.0)
 """The first and the longest pause before a failed exchange is repeated."""
 _ANSWER_MS = 5_000
 _IDLE_ROUNDS_MAX = 50
-"""Most rounds of an exchange that bring only known bills. A restored partner sends such bills, and goes on after a pause."""
+"""Maximum number of rounds per exchange that bring only known bills.
+
+A restored partner sends such bills. The exchange then continues after a pause.
+"""
 
 
 class _Round(Enum):
-    """What a message and its response have brought."""
+    """The outcome of one round: a message and its response."""
 
     NEWS = auto()
     IDLE = auto()
-    """Only bills that were known."""
+    """The round brought only bills that were known."""
     LAST = auto()
-    """Nothing: the exchange is over."""
+    """The round brought nothing, so the exchange is over."""
 
 
 class Exchange:
@@ -68,9 +71,9 @@ class Exchange:
         self._comparisons = comparisons
         self._count = count()
         self._heard: dict[str, tuple[int, int]] = {}
-        """By partner: the stamp of its latest message."""
+        """The stamp of each partner's latest message."""
         self._asked: dict[str, tuple[int, int]] = {}
-        """By partner: the stamp of its latest request. Only requests carry disputes."""
+        """The stamp of each partner's latest request. Only requests carry disputes."""
         self._due: set[str] = set()
         self._tasks: dict[str, asyncio.Task[None]] = {}
         self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
@@ -80,7 +83,7 @@ class Exchange:
 
     @property
     def is_idle(self) -> bool:
-        """Whether nothing is being exchanged, or waits for a retry."""
+        """Whether no exchange is running or waiting for a retry."""
         return all(task.done() for task in self._tasks.values())
 
     def start(self) -> None:
@@ -90,7 +93,7 @@ class Exchange:
             self.wake(node_id)
 
     def halt(self) -> None:
-        """Exchange nothing more."""
+        """Cancel all exchanges, and start no new ones."""
         self._is_running = False
         for task in self._tasks.values():
             task.cancel()
@@ -107,14 +110,17 @@ class Exchange:
             self.wake(node.node_id)
 
     def wake(self, node_id: str) -> None:
-        """Begin an exchange in the background, if this node has stated terms for the other."""
+        """Begin an exchange with a node in the background, if this node has stated terms for that node."""
         if self._is_running and self._agreements.has_terms(node_id):
             self._due.add(node_id)
             if node_id not in self._tasks or self._tasks[node_id].done():
                 self._tasks[node_id] = asyncio.create_task(self._run(node_id))
 
     async def catch_up(self, node_id: str, month: str | None = None) -> None:
-        """Exchange now, for a limited time, and also compare that month's totals. ``Agreements.problems`` has the result."""
+        """Run an exchange now, with a time limit, and also compare the totals of ``month``.
+
+        The outcome is stored in ``Agreements.problems``.
+        """
         if not self._agreements.has_terms(node_id):
             return
         try:
@@ -125,7 +131,7 @@ class Exchange:
             self.wake(node_id)
 
     async def answer(self, sender: str, message: Sync) -> Sync:
-        """Take a partner's message, and return this node's, with the bills that the partner lacks."""
+        """Process a partner's message, and return this node's reply with the bills that the partner lacks."""
         self._hear(sender, message)
         if message.stamp >= self._asked.get(sender, message.stamp):
             self._asked[sender] = message.stamp
@@ -142,7 +148,7 @@ class Exchange:
         return reply
 
     async def _run(self, node_id: str) -> None:
-        """Exchange with a partner for as long as that is due, with a growing pause after each failure."""
+        """Run exchanges with a partner while any is due, with a growing pause after each failure."""
         failures = 0
         while node_id in self._due:
             self._due.discard(node_id)
@@ -161,7 +167,7 @@ class Exchange:
         return None
 
     async def _exchange(self, node_id: str, month: str | None = None) -> bool:
-        """Send messages until neither side has anything new, and compare the totals. Returns whether that has worked."""
+        """Send messages until neither side has anything new, and compare the totals. Returns True on success."""
         async with self._locks[node_id]:
             problem = await self._rounds(node_id)
             self._agreements.problems[node_id] = problem
@@ -170,7 +176,7 @@ class Exchange:
         return problem is None
 
     async def _rounds(self, node_id: str) -> Answer | None:
-        """Return the problem that has ended the rounds, if any. A pause follows a problem."""
+        """Run rounds until nothing is new. Returns the problem that ended them, if any. A pause follows a problem."""
         idle_rounds = 0
         while idle_rounds < _IDLE_ROUNDS_MAX:
             result = await self._round(node_id)
@@ -183,7 +189,7 @@ class Exchange:
         return error_answer(PeerTimeout(node_id, "it repeats bills that this node has"))
 
     async def _round(self, node_id: str) -> _Round | Answer:
-        """Send one message, and take its response. Returns what that has brought, or the problem."""
+        """Send one message, and process the response. Returns the round's outcome, or the problem."""
         message = self._message(node_id)
         untold = await self._books.read(queries.list_untold, node_id, PAGE)
         message.disputes = {copy.id: copy.dispute for copy in untold}
@@ -209,7 +215,10 @@ class Exchange:
         return _Round.IDLE if reply.entries else _Round.LAST
 
     def _message(self, node_id: str) -> Sync:
-        """Return this node's state. It is sent only after a read of the books, which waits until it is durable."""
+        """Return a message with this node's state.
+
+        The message is sent only after a read of the books, which waits until the state is committed.
+        """
         month = self._agreements.running_month(node_id)
         partner = self._agreements.get(node_id)
         return Sync(
@@ -223,7 +232,7 @@ class Exchange:
         )
 
     def _hear(self, node_id: str, message: Sync) -> None:
-        """Keep a partner's terms, unless a later message has overtaken this one."""
+        """Store the terms in a partner's message, unless a later message has overtaken it."""
         if message.stamp >= self._heard.get(node_id, message.stamp):
             # Once keyed, always keyed: a partner that got both groups of a card would learn twice as much.
             is_keyed = message.has_keyed_groups or self._agreements.get(node_id).has_keyed_groups

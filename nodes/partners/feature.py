@@ -1,4 +1,4 @@
-"""How partners plug into a node: where requests, trips, cards, bills and erasures meet other companies."""
+"""Plugs partners into a node, with hooks in requests, trips, cards, bills and erasures."""
 
 from collections.abc import Awaitable, Iterable
 from functools import partial

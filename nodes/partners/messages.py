@@ -1,4 +1,4 @@
-"""What partners send each other. A partner may be dishonest, so all that is stored or shown is checked here."""
+"""Messages between partners. A partner may be dishonest, so everything that is stored or shown is validated here."""
 
 from collections.abc import Awaitable, Callable
 from typing import Annotated, Any, Self, TypeVar
@@ -61,7 +61,7 @@ class Sync(Message):
     """One side's state, in a request and in its response. The members are explained at ``Partner``."""
 
     stamp: tuple[_Count, _Count]
-    """The sender's epoch, and a count: of two messages that overtake each other, the later one counts."""
+    """The sender's epoch and a counter. If messages arrive out of order, the message with the higher stamp counts."""
     terms: Terms | None
     sent_key: _Text
     sent_month: _Month
@@ -95,7 +95,7 @@ class MonthTotals(Message):
 
 
 class Totals(Message):
-    """One side's sums, in a request and in its response, and the last bills that they include."""
+    """One side's monthly sums, with the keys of the last bills included. Sent in a request and in its response."""
 
     sent_key: _Text
     received_key: _Text
@@ -103,7 +103,7 @@ class Totals(Message):
 
 
 class Price(Message):
-    """The part of a reservation or session that its home keeps, to check the bill."""
+    """The price in a reservation or session, which the driver's home keeps to check the bill."""
 
     currency: _Currency
     price_per_kwh_minor: _Count
@@ -117,7 +117,7 @@ class PointFacts(Price):
 
 
 class FindCard(Message):
-    """A blinded card, and the group of cards that it would be in (``nodes.partners.card_search``)."""
+    """A search for a card: the blinded id and the card's group (``nodes.partners.card_search``)."""
 
     bucket: _Count
     blinded: _CurvePoint
@@ -125,20 +125,20 @@ class FindCard(Message):
 
 
 class CardsFound(Message):
-    """The response to ``FindCard``: its card blinded once more, and the home's cards of that group."""
+    """The response to ``FindCard``: the card blinded once more, and the home's blinded cards of that group."""
 
     blinded: _CurvePoint
     cards: Annotated[list[_CurvePoint], Field(max_length=BUCKET_CARDS_MAX)]
 
 
 class VouchCard(Message):
-    """Asks a home to vouch for a card, after the search has shown that it has the card."""
+    """Asks a home to vouch for a card, after the search has shown that the home has the card."""
 
     id_tag: Annotated[str, Field(pattern=ID_TAG_PATTERN)]
     charge: _Text | None = None
-    """A random name of the charge, the same in all of its checks. An older version sends neither this nor the point."""
+    """A random id of the charge, the same in all of its checks. Older versions send neither this id nor the point."""
     point_id: _Text | None = None
-    """Where the charge has begun; None: it hasn't, as far as is known."""
+    """The point at which the charge has begun. None: the charge hasn't begun, as far as is known."""
 
     @model_validator(mode="after")
     def _names_a_point(self) -> Self:
@@ -148,7 +148,7 @@ class VouchCard(Message):
 
 
 class CardVouched(Message):
-    """Whether a card may charge; if so, for whom."""
+    """The response to ``VouchCard``: whether the card may charge, and under which contract."""
 
     status: CardStatus
     contract_id: Annotated[str, Field(pattern=CONTRACT_PATTERN)] | None = None
@@ -158,7 +158,7 @@ Reply = TypeVar("Reply", bound=Message)
 
 
 async def send(ask: Ask, partner: str, message: Message, reply: type[Reply], timeout_ms: int) -> Reply | Answer:
-    """Return a partner's response to a message, or its problem."""
+    """Send a message to a partner, and return the response, or the problem if the request fails."""
     action = AskPartner(type(message).__name__, message.model_dump(mode="json"))
     answer = await ask(Request(partner, action, timeout_ms=timeout_ms))
     try:

@@ -54,7 +54,7 @@ class Note:
 
 
 def notes_json(notes: Sequence[Note]) -> Json:
-    """Return the two members in which a response has its notes."""
+    """Return a response's members ``notes`` and ``coded_notes``."""
     return {
         "notes": [note.text for note in notes],
         "coded_notes": [{"code": note.code, "parameters": note.parameters} for note in notes],

@@ -1,4 +1,4 @@
-"""What partners publish about their points and tariffs, read as their drivers read it."""
+"""Reads the points and tariffs that partners publish, through the same API as drivers."""
 
 from hashlib import sha256
 from urllib.parse import quote
@@ -20,12 +20,12 @@ from nodes.responses.record_json import Json
 _ANSWER_MS = 1_000
 """Time limit for reading a point or tariff. It is short, because a driver may be waiting for a confirmation."""
 _NOT_PRICES = ("country_code", "party_id", "id", "last_updated")
-"""Members that a tariff has in the API, but not beside a bill."""
+"""Members that a tariff has in the API, but not when it is sent with a bill."""
 _TRY_AGAIN = 429
 
 
 def tariff_from(data: Json | None) -> Tariff | None:
-    """Return a partner's tariff; None if there is none, or it can't be read."""
+    """Parse a partner's tariff. Returns None if the tariff is missing, too large or unreadable."""
     try:
         is_small = data is not None and len(orjson.dumps(data)) <= TARIFF_BYTES_MAX
     except orjson.JSONEncodeError:  # too deep, or a number beyond 64 bits
@@ -42,17 +42,20 @@ def digest_of(tariff: Tariff) -> str:
 class Publications:
     """Reads points and tariffs from their owner, because anybody may forge gossip.
 
-    The methods raise ``RequestError`` if it is worth trying again.
+    The methods raise ``RequestError`` if a retry may succeed.
     """
 
     def __init__(self, view: View, send: Send) -> None:
         self._view = view
         self._send = send
         self._digests: dict[tuple[str, int, str], str] = {}
-        """By partner, its epoch and a version's id. A version never changes, but a restored node uses its id again."""
+        """Cached tariff digests by partner, the partner's epoch and version id.
+
+        A version never changes, but a restored node reuses version ids.
+        """
 
     async def point(self, point_id: str) -> PublishedPoint | None:
-        """Return a point; None: its owner doesn't show it."""
+        """Return a point's published price and power, or None if the owner doesn't show the point."""
         shown = await self._read(Request(point_id, ReadPoint(), timeout_ms=_ANSWER_MS))
         try:
             return PublishedPoint(**PointFacts.model_validate(shown).model_dump())
@@ -76,7 +79,7 @@ class Publications:
         return self._digests[key]
 
     async def _read(self, request: Request) -> Json:
-        """Return the body of the response; nothing if that is a refusal."""
+        """Send a request to the owner, and return the response's body, or an empty object for a refusal."""
         owner = owner_of(request.point_id)
         answer = await self._send(request, owner)
         if answer.status >= 500 or answer.status == _TRY_AGAIN:

@@ -51,7 +51,7 @@ class Side(NamedTuple):
 
 
 def load(start: Start) -> Loaded:
-    """Return all partners and contracts, the partners' cards that may still count, the disputes, and the open checks of cards."""
+    """Return all partners and contracts, the guest cards that may still count, the disputes, and open card checks."""
     connection = start.connection
     recent = select(GuestCardRow).where(GuestCardRow.vouched_ms > start.now_ms - 1000 * OFFLINE_CARDS_S_MAX)
     open_checks = select(AuthorizationRow).where(HAS_NO_POINT, _AUTHORIZATION.until_ms > start.now_ms)
@@ -65,7 +65,7 @@ def load(start: Start) -> Loaded:
 
 
 def list_disputed(connection: Connection) -> list[PartnerBill]:
-    """Return the bills that are in dispute, and the credits that have ended one."""
+    """Return the bills that are in dispute, and the credits that have ended a dispute."""
     return records(connection, PartnerBill, select(PartnerBillRow).where(HAS_DISPUTE))
 
 
@@ -86,25 +86,28 @@ def list_copies_with_id(connection: Connection, bill_id: str) -> list[PartnerBil
 
 
 def list_sent(connection: Connection, partner: str, after: int, key: str, limit: int) -> list[PartnerBill]:
-    """Return this node's entries for a partner after the one with that sequence and id; from the first if there is none such."""
+    """Return this node's entries for a partner that follow the entry with sequence ``after`` and id ``key``.
+
+    If there is no such entry, the list starts at the first entry.
+    """
     sent = _BILLS.where(_BILL.partner == partner, _BILL.is_payable.is_(False))
     is_known = connection.execute(sent.where(_BILL.sequence == after, _BILL.id == key)).first()
     return records(connection, PartnerBill, sent.where(_BILL.sequence > (after if is_known else 0)).limit(limit))
 
 
 def list_untold(connection: Connection, partner: str, limit: int) -> list[PartnerBill]:
-    """Return copies whose disputes have changed since their owner last heard."""
+    """Return copies whose disputes have changed since the partner was last told."""
     untold = select(PartnerBillRow).where(IS_UNTOLD, _BILL.partner == partner)
     return records(connection, PartnerBill, untold.limit(limit))
 
 
 def list_copies(connection: Connection, contract_ids: Sequence[str]) -> list[PartnerBill]:
-    """Return the copies of these contracts."""
+    """Return the copies of partners' bills for these contracts."""
     return records(connection, PartnerBill, _BILLS.where(_BILL.contract_id.in_(contract_ids), _BILL.is_payable))
 
 
 def list_neighbours(connection: Connection, copy: PartnerBill) -> list[PartnerBill]:
-    """Return the copies of the same partner, contract and point. They lack their documents, which may be large."""
+    """Return the copies with the same partner, contract and point, without their documents, which may be large."""
     columns = [null().label(column.name) if column.name in ("document", "tariff") else column for column in _BILL]
     is_neighbour = _BILL.partner == copy.partner, _BILL.contract_id == copy.contract_id, _BILL.point_id == copy.point_id
     return records(connection, PartnerBill, _BILLS.with_only_columns(*columns).where(*is_neighbour, _BILL.is_payable))
@@ -117,14 +120,14 @@ def find_authorization(connection: Connection, authorization_id: str | None) -> 
 
 
 def list_authorizations(connection: Connection, contract_id: str, point_id: str, from_ms: int) -> list[Authorization]:
-    """Return a contract's authorizations that are for a point or for any, from a time on."""
+    """Return a contract's authorizations for this point or for any point that end at or after ``from_ms``."""
     is_for_point = (_AUTHORIZATION.point_id == point_id) | _AUTHORIZATION.point_id.is_(None)
     fits = _AUTHORIZATION.contract_id == contract_id, _AUTHORIZATION.until_ms >= from_ms, is_for_point
     return records(connection, Authorization, select(AuthorizationRow).where(*fits).order_by(_AUTHORIZATION.id))
 
 
 def list_same_booking(connection: Connection, authorization: Authorization, reservation_id: str) -> list[Authorization]:
-    """Return an authorization, those of its request's other attempts, and that of its reservation."""
+    """Return an authorization together with the authorizations of its request's other attempts and its reservation."""
     has_same_key = _AUTHORIZATION.key.is_not(None) & (_AUTHORIZATION.key == authorization.key)
     is_same = _AUTHORIZATION.id.in_([authorization.id, reservation_id]) | has_same_key
     is_of_contract = _AUTHORIZATION.contract_id == authorization.contract_id
@@ -133,7 +136,7 @@ def list_same_booking(connection: Connection, authorization: Authorization, rese
 
 
 def list_usable(connection: Connection, contract_id: str, point_id: str, from_ms: int) -> list[Authorization]:
-    """As ``list_authorizations``, without those of trips that were refused, or have got another point."""
+    """Like ``list_authorizations``, but without authorizations for trips that were refused or got another point."""
 
     def is_usable(authorization: Authorization) -> bool:
         trip = None if authorization.trip_id is None else find_trip(connection, authorization.trip_id)
@@ -145,7 +148,7 @@ def list_usable(connection: Connection, contract_id: str, point_id: str, from_ms
 
 
 def list_of_same_charges(connection: Connection, rows: Sequence[PartnerBill]) -> list[PartnerBill]:
-    """Return the bills and credits that are for the same sessions or reservations as these, in the same direction."""
+    """Return the bills and credits for the same sessions or reservations as ``rows``, in the same direction."""
     charges = {(row.contract_id, row.is_payable, row.booking_id) for row in rows}
     of_contracts = _BILLS.where(_BILL.contract_id.in_({row.contract_id for row in rows}))
     has_booking = _BILL.booking_id.in_({row.booking_id for row in rows}) | _BILL.booking_id.is_(None)

@@ -92,7 +92,7 @@ class PartnerList(AnswerModel):
 
 
 class RoamingAnswer(AnswerModel):
-    """Where the caller can book."""
+    """The nodes at whose points the caller can book."""
 
     nodes: list[NodeId] | None = Field(description="those of their token, and partners; null: all")
 
@@ -104,7 +104,7 @@ class MessageBody(Body):
 
 
 class StatementParameters(BaseModel):
-    """Which statement. An unknown parameter is an error."""
+    """Query parameters that select a statement. An unknown parameter is an error."""
 
     model_config = ConfigDict(extra="forbid")
 
@@ -123,7 +123,7 @@ class OwedAnswer(AnswerModel):
 
 
 class StatementAnswer(AnswerModel):
-    """What is owed for a month. A driver's has only `month`, `payable`, its times and its notes."""
+    """The amounts owed for a month. A driver's statement has only `month`, `payable`, the times and the notes."""
 
     partner: NodeId | None = None
     month: str
@@ -145,7 +145,7 @@ class StatementAnswer(AnswerModel):
 
 
 class StatementBillsParameters(ExportParameters):
-    """Which bills of a statement, and their form."""
+    """Query parameters that select a statement's bills and their format."""
 
     partner: NodeId = Field(examples=["server2"])
     month: _Month
@@ -159,7 +159,7 @@ class StatementBillsParameters(ExportParameters):
 
 
 class StatementBill(BillAnswer):
-    """A bill between partners. At the driver's own company, `driver_id` is their name."""
+    """A bill between partners. At the driver's own company, `driver_id` is the driver's name."""
 
     contract_id: str
     dispute: str | None = Field(description="its reason, while it is open")

@@ -1,4 +1,4 @@
-"""The parts of a node that deal with partners, and where their messages go."""
+"""Builds the components that deal with partners, and routes partners' messages to them."""
 
 from collections.abc import Awaitable, Callable, Mapping, Sequence
 
@@ -31,7 +31,7 @@ from nodes.util.hooks import Hook
 
 
 class Partners:
-    """A node is a *home* for its own drivers, and an *owner* for those of its partners."""
+    """The components for partners. A node is the *home* of its own drivers, and the *owner* for partners' drivers."""
 
     def __init__(
         self,
@@ -66,13 +66,13 @@ class Partners:
         self.exchange = Exchange(node_actor, view, clock, ask, agreements, books, self.comparisons)
         self.statements = Statements(store, agreements, contracts, books, self.exchange, self.comparisons)
         self.party_json: Hook[[str], Json | None] = Hook(lambda _partner: None)
-        """Returns the connection with an outside party, as operators see it."""
+        """Hook that returns the connection with an outside party, as operators see it."""
         self.party_cdrs: Hook[[str, Sequence[str]], Awaitable[list[Json]] | None] = Hook(lambda *_: None)
-        """Gets a partner and ids of its bills. For an outside party, it returns the CDRs that it gets of them."""
+        """Hook that takes a partner and bill ids, and returns the bills' CDRs if the partner is an outside party."""
         self._node_actor = node_actor
 
     async def check_agreement(self, home: str, key: str | None) -> None:
-        """Raise ``NoAgreement`` unless a partner's drivers are accepted, or a request with that key has its response already."""
+        """Raise ``NoAgreement`` unless a partner's drivers are accepted, or the key already has a stored response."""
         self.agreements.check_is_node(home)
         try:
             self.agreements.check_accepts(home)
@@ -81,7 +81,7 @@ class Partners:
                 raise
 
     def erase(self, person: Person) -> None:
-        """Forget whose contracts a person's were. Their cards are deleted, so no further charge may begin with one."""
+        """Pseudonymise a person's contracts, and end their card checks, because their cards are deleted."""
         self.authorizations.end_checks_of_driver(person.name)
         self.contracts.erase(person)
 

@@ -36,7 +36,7 @@ class Statements:
         self._comparisons = comparisons
 
     async def read(self, node_id: str, month: str | None) -> Json:
-        """Return a statement, after an exchange with the partner. No month: the running one."""
+        """Return a statement, after an exchange with the partner. ``month`` defaults to the running month."""
         await self._exchange.catch_up(node_id, month)
         running = self._agreements.running_month(node_id)
         partner = self._agreements.get(node_id)
@@ -63,7 +63,7 @@ class Statements:
         return await self.shown(await self._books.read_long(queries.list_side, side, offset, limit))
 
     async def of_driver(self, driver_id: str | None) -> list[tuple[Json, bool]]:
-        """Return the copies of a driver's bills and credits, refused ones included, and whether each is a bill in force."""
+        """Return the copies of a driver's bills and credits, even refused ones, each with whether it is in force."""
         contract_ids = [contract.id for contract in self._contracts.of(driver_id).values()]
         copies = await self._store.read_long(queries.list_copies, contract_ids) if contract_ids else []
         current = {copy.id for copy in in_force(copies)}
@@ -77,7 +77,7 @@ class Statements:
         return (await self.shown([copy]))[0]
 
     async def shown(self, rows: Sequence[PartnerBill]) -> list[tuple[Json, Json | None]]:
-        """Return rows as bills with their tariffs. A copy has the name of its driver."""
+        """Return rows as bills with their tariffs. In a copy, the driver's name replaces the contract's id."""
         documents = await self._books.documents(rows)
         replacements = await self._replacements(rows)
         for row, (bill, _) in zip(rows, documents, strict=True):
@@ -88,7 +88,7 @@ class Statements:
         return documents
 
     async def _replacements(self, rows: Sequence[PartnerBill]) -> dict[str, str]:
-        """Return for the id of each row that was corrected the id of the bill that replaces it."""
+        """Map the id of each corrected row to the id of the bill that replaces it."""
         related = await self._store.read_long(queries.list_of_same_charges, rows) if rows else []
         corrected = {row.booking_id for row in related if row.credits is not None}
         related = [row for row in related if row.booking_id in corrected]

@@ -1,4 +1,4 @@
-"""Partners compare their totals, so that books that differ can't stay unseen: after a restore, or if one side lies."""
+"""Compares totals with partners, to detect books that differ after a restore or because one side lies."""
 
 from collections import defaultdict
 from collections.abc import Iterator
@@ -17,28 +17,28 @@ _ANSWER_MS = 5_000
 
 
 class Comparisons:
-    """Both sides send their sums of some months, and each compares them with its own. Results are kept in memory."""
+    """Exchanges monthly sums with partners, and compares them with this node's sums. Results are kept in memory."""
 
     def __init__(self, ask: Ask, agreements: Agreements, books: Books) -> None:
         self._ask = ask
         self._agreements = agreements
         self._books = books
         self._differences: defaultdict[str, dict[Side, Note]] = defaultdict(dict)
-        """By partner: what its operator is told about each side of a statement that differs."""
+        """Notes for the operator, by partner, about each side of a statement that differs."""
 
     def notes(self, partner: str, month: str) -> list[Note]:
         """Return how a month's statement differs from the partner's."""
         return [note for side, note in self._differences[partner].items() if side.month == month]
 
     def last_notes(self) -> Iterator[tuple[str, str]]:
-        """Yield each partner whose totals differ in the running month or the one before, and the latest note's text."""
+        """Yield each partner whose totals differ in the running or the previous month, with the latest note's text."""
         for partner, notes in self._differences.items():
             latest = max(notes, key=lambda side: side.month, default=None)
             if latest is not None and latest.month >= _month_before(self._agreements.running_month(partner)):
                 yield partner, notes[latest].text
 
     async def compare(self, partner: str, asked_month: str | None) -> None:
-        """Compare the running month, the one before it, and one that is asked for. Nothing changes without a response."""
+        """Compare the running month, the previous month and ``asked_month``. Nothing changes without a response."""
         running = self._agreements.running_month(partner)
         months = {_month_before(running), running, asked_month or running}
         own = await self._totals(partner, sorted(months))
@@ -58,7 +58,7 @@ class Comparisons:
         return own
 
     async def _totals(self, partner: str, months: list[str]) -> Totals | None:
-        """Return the sums; None: a bill was stored while they were read, so its exchange will compare again."""
+        """Return this node's sums, or None if a bill was stored meanwhile. That bill's exchange will compare again."""
         before = self._agreements.get(partner)
         sums = await self._books.read_long(queries.sum_amounts, partner, months)
         after = self._agreements.get(partner)

@@ -1,4 +1,7 @@
-"""A driver's requests about a partner's points: the home sends them under a contract id, and translates the responses back."""
+"""Forwards a driver's requests about a partner's points.
+
+The driver's home sends each request under a contract id, and translates the response back.
+"""
 
 import re
 from collections.abc import Awaitable, Callable, Sequence
@@ -30,7 +33,10 @@ _READS = re.compile(
 )
 _HELD_MAX = 100
 _MEETING_S = 600
-"""Time after the start in which a token's unknown node counts as down. Later it is taken to be retired or not yet set up."""
+"""Time after this node's start in which an unknown node that a token names counts as down.
+
+Later, such a node is assumed to be retired or not yet set up.
+"""
 _PERSONAL_FILTERS = {"id_tag", "driver_contains"}
 
 
@@ -73,21 +79,24 @@ class Vouching:
         return list(self._contracts.of(driver_id))
 
     def with_coordinator(self, request: Request, plan: PlanTrip) -> Request:
-        """Return a trip that names a partner's point as one that the company's first node coordinates."""
+        """Redirect a trip that names a partner's point to the company's first node, which coordinates such trips."""
         caller = request.caller
         if caller is None or caller.principal.nodes is None or not self._named_partners(caller, plan):
             return request
         return replaced(request, point_id=min(caller.principal.nodes))
 
     def nodes_of_trip(self, caller: Caller, plan: PlanTrip) -> frozenset[str] | None:
-        """Return the nodes whose points a trip may have. A partner that it names can say why it refuses."""
+        """Return the nodes whose points a trip may use.
+
+        Named partners are included, so they can say why they refuse.
+        """
         nodes = caller.principal.nodes
         if nodes is None or min(nodes) != self._node_id:
             return nodes
         return nodes.union(self.usable_nodes(caller) or (), self._named_partners(caller, plan))
 
     def driver_of(self, request: Request, owner: str, sender: str | None) -> str | None:
-        """Return the driver for whom this node vouches in a request to another; None: it doesn't."""
+        """Return the driver for whom this node vouches in a request to ``owner``, or None if it doesn't vouch."""
         caller = request.caller
         action = request.action
         # A caller whose token is valid at the owner needs no contract.
@@ -159,7 +168,10 @@ class Vouching:
         return answer
 
     async def _relay(self, request: Request, home: str) -> Answer:
-        """Have another node of the company vouch. One that this process hasn't met yet may exist, and so counts as down."""
+        """Ask another node of the company to vouch.
+
+        Shortly after the start, a node that this process hasn't met yet may exist, and so counts as down.
+        """
         answer = await self._send(request, home)
         has_just_started = self._clock.monotonic_s() < self._started_s + _MEETING_S
         if has_just_started and is_problem(answer, UNKNOWN_NODE) and answer.json().get("node") == home:
@@ -204,7 +216,10 @@ class Vouching:
         return answer
 
     async def _start_reserved(self, request: Request, wish: PlugIn, driver_id: str, refusal: Answer) -> Answer:
-        """Start the driver's next reservation at a point, which outlasts the agreement. Without one, return the refusal."""
+        """Start the driver's next reservation at a point, or return ``refusal`` if there is none.
+
+        A reservation stays valid after the agreement has ended.
+        """
         owner = owner_of(request.point_id)
         if (contract := self._contracts.of(driver_id).get(owner)) is None:
             return refusal
@@ -223,7 +238,7 @@ class Vouching:
         return refusal if is_problem(answer, KEY_REUSED) else answer
 
     async def _send_under(self, contract: Contract, request: Request) -> Answer:
-        """Send a request with the contract's id in place of the driver's name, and put the name back into the response."""
+        """Send a request with the contract's id in place of the driver's name, and restore the name in the response."""
         action: Any = request.action
         if isinstance(action, CallApi):
             path, query = _path_and_query(action)
@@ -261,8 +276,10 @@ async def _answer_of(asking: Awaitable[Answer]) -> Answer:
 
 
 def _may_know_better(request: Request, answer: Answer) -> bool:
-    """Whether the company's next node is asked, whose contract the booking may have. A new booking doesn't pass a node that
-    is down or can't find the owner, because that node may have made it, or may make its repetition.
+    """Whether to ask the company's next node, because the booking may be under that node's contract.
+
+    A new booking doesn't skip a node that is down or can't find the owner, because that node may have made the booking,
+    or may make it when the request is repeated.
     """
     lacks_owner = is_problem(answer, UNKNOWN_NODE) and answer.json().get("node") == owner_of(request.point_id)
     if answer.status >= 500 or lacks_owner:
@@ -271,7 +288,7 @@ def _may_know_better(request: Request, answer: Answer) -> bool:
 
 
 def _most_cautious(answers: Sequence[Answer]) -> Answer:
-    """Return the response that claims least about a booking which no node has found. Of equal ones, the first."""
+    """Return the most cautious response about a booking that no node has found. The first wins a tie."""
     for answer in answers:
         if is_unknown(answer):
             return answer  # the request may have taken effect there

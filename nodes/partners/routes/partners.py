@@ -134,7 +134,7 @@ def _add_roaming(api: Operations, handler: RequestHandler, partners: Partners) -
 
 
 def unknown_partner(node: Core, partners: Partners, partner: str) -> Answer:
-    """Return the problem that a node is no partner."""
+    """Return the problem ``unknown-partner`` for a node that isn't a partner."""
     known = ", ".join(sorted(partners.agreements.partners)[:10]) or "none"
     return problem(PROBLEM_TYPES["unknown-partner"], f"{partner} is no partner of {node.id}, which has {known}")
 
@@ -162,7 +162,7 @@ def _groups_of(node: Core, partner: str) -> list[str]:
 
 
 def put_in_group(node: Core, tariffs: TariffCatalog, partner: str, wanted: str, by: str | None) -> None:
-    """Make the entry that stands for a partner's drivers one of that group, and of no other."""
+    """Move the entry that stands for a partner's drivers into the group ``wanted``, and out of all other groups."""
     catalog = node.actor.tariffs
     entry = f"@{partner}"
     if wanted and catalog.group(wanted) is None:

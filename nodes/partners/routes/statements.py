@@ -121,7 +121,7 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
 
 
 async def _not_disputable(node: Core, partners: Partners, bill_id: str, issued_ms: int | None) -> Answer:
-    """Return or raise why a request doesn't name one bill in force."""
+    """Return or raise the error for a dispute that doesn't name exactly one bill in force."""
     if copies := await partners.books.in_force(bill_id):
         choices = " or ".join(
             f"{copy.issued_ms} ({money_text(copy.incl_minor, copy.currency)} {copy.currency})"
@@ -134,7 +134,7 @@ async def _not_disputable(node: Core, partners: Partners, bill_id: str, issued_m
 
 
 async def _page(node: Core, partners: Partners, caller: Caller | None, asked: StatementBillsParameters) -> Answer:
-    """Return a page of the node that is asked for."""
+    """Return a page of a statement's bills from the requested node."""
 
     async def own() -> Json | Answer:
         if asked.partner not in partners.agreements.partners:
