@@ -1,8 +1,8 @@
-"""Which drivers and devices are blocked at this node, and how the other nodes learn of it.
+"""Tracks which drivers and devices are blocked at this node, and spreads the notices to other nodes.
 
-The node that an operator asks sends the notice to all that it is for. Each of them passes it on to the next two that are up,
-in a ring by their ids. So it reaches a node that was down, or that the first one didn't get to, and no node sends it to all.
-Without notices nothing is sent, and no timer runs.
+The node that an operator asks sends the notice to all nodes that the notice applies to. Each of these nodes passes the
+notice on to the next two nodes that are up, in a ring ordered by id. So a notice reaches a node that was down, or that
+the first node missed, without every node sending to all others. Without notices nothing is sent, and no timer runs.
 """
 
 import asyncio
@@ -36,28 +36,31 @@ from nodes.util.tasks import end
 
 NOTICES_PATH = "/v1/driver-notices"
 _NOTICES_MAX = 50_000
-"""About 1 kB each."""
+"""Maximum number of notices per node. A notice takes about 1 kB."""
 _RETRY_S = 2.0
 _SUCCESSORS = 2
 """How many nodes each node passes a notice on to."""
 _BEGINNINGS = (Reserve, ReserveNow, ReserveAny, ReserveWeekly, PlugIn, PrepareStop, PlanTrip)
 _USES = (StartReservation, MoveReservation)
 GUARDED = (*_BEGINNINGS, *_USES)
-"""The requests that a blocked driver may not make. A station's transaction isn't among them: what it has delivered is billed."""
+"""The requests that a blocked driver may not make.
+
+A station's transaction isn't among them, because energy that a station has delivered is billed.
+"""
 
 
 def driver_subject(driver_id: str) -> str:
-    """Return what notices call a driver."""
+    """Return the subject under which notices refer to a driver."""
     return f"driver:{name_digest(driver_id)}"
 
 
 def erasure_subject(driver_id: str) -> str:
-    """Return what notices call a driver's erasure."""
+    """Return the subject under which notices refer to a driver's erasure."""
     return f"erasure:{name_digest(driver_id)}"
 
 
 def device_subject(invitation_id: str) -> str:
-    """Return what notices call an invitation and its device."""
+    """Return the subject under which notices refer to an invitation and its device."""
     return f"device:{invitation_id}"
 
 
@@ -76,34 +79,34 @@ def _without_mail_server(_driver_id: str) -> InvitationMailer:
 
 
 class Blocks:
-    """The notices that count at this node: in memory, and durable before anybody is told."""
+    """Holds the notices that apply at this node in memory. A notice is committed before it is acknowledged."""
 
     def __init__(self, node_actor: NodeActor, view: View, clock: Clock, ask: Ask) -> None:
         self.notices: dict[str, DriverNotice] = {}
         self.texts: set[str] = set()
-        """Those of the notices."""
+        """The texts of all notices in ``notices``."""
         self.on_change: Observers[[]] = Observers()
         """Called when somebody has been blocked or unblocked."""
         self.cards: Hook[[], Iterable[Card]] = Hook(tuple)
-        """Returns the cards at this node. Their holders count as its drivers."""
+        """Hook that returns the cards at this node. The cards' holders count as the node's drivers."""
         self.invitation_mailer: Hook[[str], InvitationMailer] = Hook(_without_mail_server)
         """Returns the mailer for a driver. Raises ``NoMailServer`` or ``NoMailAddress``."""
         self.erasing: set[str] = set()
-        """Hashes of the names that this node is erasing. They are blocked meanwhile."""
+        """Hashes of the names that this node is erasing. These drivers are blocked during the erasure."""
         self._node_actor = node_actor
         self._view = view
         self._clock = clock
         self._ask = ask
         self._latest: dict[str, DriverNotice] = {}
-        """By subject."""
+        """The latest notice for each subject."""
         self._delivered: dict[str, tuple[int, set[str]]] = {}
-        """By node: its epoch, and the notices that this process of it has."""
+        """Delivered notices by node: the node's epoch, and the texts that the node has accepted in that epoch."""
         self._spreading: asyncio.Task[None] | None = None
         self._is_due = False
         self._is_running = False
         last_change_ms = max((point.updated_ms for point in node_actor.points()), default=0)
         self._down_ms = last_change_ms - LEEWAY_MS, clock.now_ms() + LEEWAY_MS
-        """When the node may have been down before this process started, by another node's clock."""
+        """The time span in which this node may have been down before this process started, with leeway for clocks."""
         for notice in node_actor.recovered(queries.load).notices:
             self._index(notice)
 
@@ -122,12 +125,12 @@ class Blocks:
         return self._past(erasure_subject(driver_id)) if self._latest else None
 
     def is_erased(self, driver_id: str, issued_ms: int) -> bool:
-        """Whether a token or an invitation of that time is of a driver who has been erased since."""
+        """Whether a token or invitation issued at ``issued_ms`` belongs to a driver who has been erased since."""
         erasure = self.erasure_of(driver_id)
         return erasure is not None and issued_ms <= erasure.at_ms
 
     def forget_name(self, driver_id: str | None, until_ms: int) -> None:
-        """Take an erased driver's name out of the notices up to a time."""
+        """Remove an erased driver's name from the notices dated before ``until_ms``."""
         for notice in list(self.notices.values()):
             if driver_id is not None and notice.driver_id == driver_id and notice.at_ms < until_ms:
                 self._save(replace(notice, driver_id=None))
@@ -137,7 +140,7 @@ class Blocks:
         return self._blocks(device_subject(invitation_id))
 
     def check_driver(self, driver_id: str) -> None:
-        """Raise ``DriverBlocked`` if a driver is."""
+        """Raise ``DriverBlocked`` if the driver is blocked."""
         if not self.is_blocked(driver_id):
             return
         block = self._latest.get(driver_subject(driver_id))
@@ -146,7 +149,7 @@ class Blocks:
         raise DriverBlocked("an operator has blocked this driver")
 
     def check_principal(self, principal: Principal) -> None:
-        """Raise ``DriverBlocked`` or ``Unauthenticated`` if a valid token no longer counts."""
+        """Raise ``DriverBlocked`` or ``Unauthenticated`` for the token of a blocked, erased or signed-out caller."""
         if not self._latest:
             return
         if principal.role is Role.DRIVER:
@@ -169,7 +172,7 @@ class Blocks:
                 self.check_driver(held.driver_id)
 
     def next_ms(self, subject: str) -> int:
-        """Return the time of a new notice: after the last one, also if another node's clock is ahead."""
+        """Return the time for a new notice: after the last related notice, even if another node's clock is ahead."""
         related = (self._past(f"{kind}:{subject.partition(':')[2]}") for kind in ("driver", "device", "erasure"))
         return max([self._clock.now_ms(), *(each.at_ms + 1 for each in related if each is not None)])
 
@@ -184,11 +187,11 @@ class Blocks:
         return expires_ms if expires_ms <= self._clock.now_ms() else None
 
     def may_be_late(self, at_ms: int, ended_ms: int) -> bool:
-        """Whether this node was down at a notice's date, or its grant has ended while it was on its way."""
+        """Whether a notice may be late for a good reason: this node was down at its date, or its grant just ended."""
         return self._down_ms[0] <= at_ms <= self._down_ms[1] or self._clock.now_ms() < ended_ms + LEEWAY_MS
 
     async def take(self, notices: Iterable[DriverNotice]) -> None:
-        """Keep those of verified notices that are new. Returns when that is durable."""
+        """Store the verified notices that are new, and wait until they are committed."""
         is_changed = False
         try:
             for notice in notices:
@@ -210,7 +213,7 @@ class Blocks:
         await self._node_actor.journal.flushed()
 
     async def deliver(self, notice: DriverNotice) -> list[str]:
-        """Keep a notice, and send it to the nodes that are up. Returns those that don't have it yet."""
+        """Store a notice, and send it to the nodes that are up. Returns the nodes that don't have the notice yet."""
         await self.take([notice])
         peers = [each for each in self._peers() if notice.is_for(each.node_id)]
         await asyncio.gather(*(self._send(each, [notice.text]) for each in peers if _may_be_up(each)))
@@ -222,13 +225,13 @@ class Blocks:
         self.wake()
 
     def wake(self, _changed: NodeView | None = None) -> None:
-        """Pass notices on, because there is a new one, or a node's state has changed."""
+        """Start passing notices on, because there is a new notice or a node's state has changed."""
         self._is_due = True
         if self._is_running and self.notices and (self._spreading is None or self._spreading.done()):
             self._spreading = asyncio.create_task(self._spread())
 
     async def stop(self) -> None:
-        """Send no more."""
+        """Stop passing notices on."""
         self._is_running = False
         await end(self._spreading)
 
@@ -240,7 +243,10 @@ class Blocks:
                 await self._clock.sleep_s(_RETRY_S)
 
     async def _pass_on(self) -> bool:
-        """Go round the ring until enough nodes have each notice. Returns whether all have responded that were asked."""
+        """Send along the ring until enough nodes have each notice.
+
+        Returns whether every node that was asked replied.
+        """
         own_id = self._node_actor.config.node_id
         ring = [each for each in self._peers() if each.state is NodeState.ALIVE]
         ring.sort(key=lambda each: (each.node_id < own_id, each.node_id))
@@ -265,7 +271,10 @@ class Blocks:
         return True
 
     async def _send(self, peer: NodeView, texts: list[str]) -> bool:
-        """Returns whether the node has responded. What it can't verify is sent again at the next occasion."""
+        """Send notices to a node, and return whether the node has responded.
+
+        Notices that the node can't verify are sent again at the next occasion.
+        """
         has = self._has(peer)
         call = CallApi("POST", NOTICES_PATH, {"items": texts})
         answer = await self._ask(Request(peer.node_id, call, timeout_ms=self._node_actor.config.limits.list_ms))
@@ -292,9 +301,9 @@ class Blocks:
         return None if latest is None or self.is_ahead(latest.at_ms) else latest
 
     def _supersede_future(self, new: DriverNotice) -> None:
-        """Date stored notices about the same subject before a new one, if they are dated in the future.
+        """Backdate stored notices about the same subject to before a new notice, if they are dated in the future.
 
-        Version 0.3.0 took such dates. The notice is in force until an operator decides again.
+        Version 0.3.0 accepted such dates. Such a notice stays in force until an operator decides again.
         """
         if new.subject in self._latest and self._past(new.subject) is None:
             del self._latest[new.subject]
@@ -318,5 +327,5 @@ def _may_be_up(peer: NodeView) -> bool:
 
 
 def _order(notice: DriverNotice) -> tuple[int, bool]:
-    """Of two notices of one moment, the block counts."""
+    """Sort key of notices. Of two notices with the same time, the block wins."""
     return notice.at_ms, notice.is_blocked

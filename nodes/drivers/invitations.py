@@ -18,14 +18,17 @@ from nodes.requests.principal import Principal, Role
 from nodes.util.long_work import paced
 
 _INVITATIONS_MAX = 50_000
-"""Open invitations and devices of one node, about 1.5 kB each."""
+"""Maximum number of open invitations and devices per node. Each takes about 1.5 kB."""
 _REPEAT_MS = 600_000
 """How long a device that has lost the response may ask again."""
 _INVALID = "this link is incomplete, has expired or was withdrawn; ask the operator for a new one"
 
 
 class Invitations:
-    """The invitations that this node takes. Without an ``authenticator`` one only tells the device its driver's name."""
+    """Creates and redeems this node's invitations.
+
+    Without an ``authenticator``, an invitation only tells the device the driver's name.
+    """
 
     def __init__(
         self, node_actor: NodeActor, clock: Clock, blocks: Blocks, authenticator: Authenticator | None
@@ -51,7 +54,7 @@ class Invitations:
         return None if found is None or found.is_over(self._clock.now_ms()) else found
 
     async def create(self, driver_id: str, by: Principal | None, authority: Authority | None) -> tuple[Invitation, str]:
-        """Return a durable invitation for the nodes of an operator, and the code of its link."""
+        """Create and commit an invitation for the operator's nodes. Returns the invitation and its link's code."""
         self._blocks.check_driver(driver_id)
         secret = Secret()
         now_ms = self._clock.now_ms()
@@ -98,7 +101,10 @@ class Invitations:
         return invitation
 
     async def accept(self, code: str, key: str | None, device: str | None) -> tuple[Invitation, str | None]:
-        """Use an invitation up, durably. Returns it, and the device's token if the node has keys."""
+        """Redeem an invitation, and commit that.
+
+        Returns the invitation, and the device's token if the node has keys.
+        """
         # No ``await`` comes before ``_save`` has changed the memory, so of two requests one finds it used.
         invitation = self.open(code, key)
         token = self._token(invitation, _parts(code)[0])
@@ -120,9 +126,10 @@ class Invitations:
             raise InvitationInvalid(_INVALID) from error
 
     def _brought(self, secret: Secret, chain: str) -> Invitation | None:
-        """Return the invitation of a link from ``recarga invite``, which brings its grant.
+        """Return the invitation for a link from ``recarga invite``, which carries its own grant.
 
-        A key of the network must have signed that itself: else an operator's used link could still invite drivers.
+        A key of the network must have signed the grant directly. Otherwise an operator's used link could still invite
+        drivers.
         """
         if self._authenticator is None or not chain or SEPARATOR in chain:
             return None

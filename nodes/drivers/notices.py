@@ -1,7 +1,7 @@
-"""Notices as text: writing and verifying them, and fetching those that a node has missed while it was down.
+"""Writes and verifies the texts of notices, and fetches the notices that a node missed while it was down.
 
-A notice says when it was signed, but whoever has an old token can write any date. So a grant that has ended signs nothing,
-except what honest nodes deliver late (``Notices._check_late``).
+A notice says when it was signed, but whoever has an old token can write any date. So a notice whose grant has ended is
+refused, except when honest nodes deliver it late (``Notices._check_late``).
 """
 
 import asyncio
@@ -24,7 +24,10 @@ from nodes.requests.principal import Role
 from nodes.requests.request import CallApi, Request
 
 CARDS_MAX = 20
-"""In an erasure's notice, whose length is limited. Each node also finds the cards that are registered there."""
+"""Maximum number of cards in an erasure's notice, whose length is limited.
+
+Each node also finds the cards that are registered there.
+"""
 
 _log = logging.getLogger(__name__)
 
@@ -37,14 +40,14 @@ class _Statement(Signed):
 
 
 class NoticePage(BaseModel):
-    """Notices that count at the node that asks."""
+    """A page of the notices that apply to the requesting node."""
 
     items: list[str]
     next_cursor: int | None
 
 
 class Notices:
-    """Converts between notices and their texts. Without an ``authenticator`` they aren't signed."""
+    """Converts between notices and their texts. Without an ``authenticator``, notices aren't signed."""
 
     def __init__(self, blocks: Blocks, authenticator: Authenticator | None) -> None:
         self._blocks = blocks
@@ -63,7 +66,7 @@ class Notices:
         return _notice(said, authority.sign(said, self._authenticator.own_key()), grant.nodes)
 
     async def receive(self, texts: Sequence[str], sender: str | None, *, is_fetched: bool = False) -> list[int]:
-        """Keep another node's notices, durably. Returns the places of those that don't count."""
+        """Verify and commit another node's notices. Returns the indexes of the refused texts."""
         verified = []
         refused = []
         for place, text in enumerate(texts):
@@ -82,7 +85,7 @@ class Notices:
         return refused
 
     async def catch_up(self, view: View, peers: Peers, node_id: str, timeout_ms: int) -> None:
-        """Fetch the notices of the configured peers, before this node serves. Those that don't respond send them later."""
+        """Fetch the configured peers' notices before this node serves. Unresponsive peers send their notices later."""
 
         async def fetch(peer_id: str, url: str) -> None:
             cursor: int | None = 0
@@ -98,7 +101,7 @@ class Notices:
         await asyncio.gather(*(fetch(each.node_id, each.url) for each in view.nodes.values() if each.url is not None))
 
     def _read(self, text: str, sender: str | None, is_fetched: bool) -> DriverNotice:
-        """Return another node's notice if it counts. Raises ``Unauthenticated`` or ``ValidationError``."""
+        """Parse and verify another node's notice. Raises ``Unauthenticated`` or ``ValidationError``."""
         if self._authenticator is None:
             return _notice(_Statement.model_validate_json(text), text, None)
         keys = self._authenticator.keys()
@@ -122,11 +125,11 @@ class Notices:
         return notice
 
     def _check_late(self, said: _Statement, ended_ms: int, is_attested: bool) -> None:
-        """Raise ``Unauthenticated`` unless a notice counts although its token has expired or was signed out.
+        """Raise ``Unauthenticated`` unless a notice is acceptable although its token has expired or was signed out.
 
-        A node that the token was for must stand behind it: as its witness or, because version 0.3.0 has none, as the peer
-        that this node has asked for it. That is enough for a block, which an operator can lift. An erasure or the end of a
-        block also needs a reason for being late that this node knows by itself.
+        A node that the token was valid for must attest the notice: as its witness or, because version 0.3.0 has no
+        witnesses, as the peer from which this node fetched the notice. That is enough for a block, which an operator
+        can lift. For an erasure or the end of a block, this node must also know of a reason for the delay by itself.
         """
         is_in_time = said.at_ms <= ended_ms + LEEWAY_MS
         if not (is_attested and is_in_time and (said.is_blocked or self._blocks.may_be_late(said.at_ms, ended_ms))):

@@ -16,14 +16,14 @@ from nodes.util.names import folded
 
 
 class Loaded(NamedTuple):
-    """The invitations are by id, oldest first."""
+    """The invitations (by id, oldest first) and notices that a node loads at its start."""
 
     invitations: dict[str, Invitation]
     notices: list[DriverNotice]
 
 
 def load(start: Start) -> Loaded:
-    """Return the invitations that haven't expired, and the notices except those about devices that have."""
+    """Return the unexpired invitations, and all notices except those about expired devices."""
     connection = start.connection
     now_ms = start.now_ms
     unexpired = select(InvitationRow).where(InvitationRow.expires_ms > now_ms).order_by(col(InvitationRow.expires_ms))
@@ -51,7 +51,7 @@ def list_drivers(connection: Connection, query: DriverQuery, others: Collection[
 
 
 def driver_names(connection: Connection, table: Table) -> Iterator[str]:
-    """Yield a table's drivers, with one look into its index for each: ``distinct`` would read all history."""
+    """Yield a table's driver names, with one index lookup per name, because ``distinct`` would read all history."""
     first = func.min(table.c.driver_id)
     names = select(first.label("name")).cte("names", recursive=True)
     following = select(first).where(table.c.driver_id > names.c.name).scalar_subquery()

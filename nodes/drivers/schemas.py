@@ -38,7 +38,7 @@ class DriverList(AnswerModel):
 
 
 class InvitationBody(Body):
-    """Whom to invite."""
+    """The driver to invite, and options for the link."""
 
     driver_id: DriverId
     is_new: bool = Field(False, description="true: also if the name differs from a known one only in case or accents")
@@ -79,14 +79,14 @@ class OpeningAnswer(AnswerModel):
 
 
 class BlockBody(Body):
-    """Whom to block or unblock."""
+    """The driver to block or unblock."""
 
     driver_id: DriverId
     blocked: bool
 
 
 class NoticeAnswer(AnswerModel):
-    """The decision is durable, and in force at all of the operator's nodes but the pending ones."""
+    """Confirms that the decision is stored, and in force at all of the operator's nodes except the pending nodes."""
 
     pending: list[NodeId] = Field(description="nodes that didn't confirm it; they get it when they are back")
 
@@ -98,7 +98,7 @@ class NoticesBody(Body):
 
 
 class ReceiptAnswer(AnswerModel):
-    """The notices are durable, except the refused ones."""
+    """Confirms that the notices are stored, except for the refused notices."""
 
     # Two models have this name, so their released names in OpenAPI include the module.
     __module__ = "nodes.api.schemas._drivers"

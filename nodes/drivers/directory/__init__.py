@@ -1,6 +1,7 @@
-"""The directory of where drivers have bookings. It lets a list in a large network ask only the nodes that have some.
+"""A directory of the nodes at which drivers have bookings, so that a list in a large network asks only those nodes.
 
-A driver's *mark*, a short hash of their id, picks two *directory nodes* (``ring``). Every node has three roles: as an owner it
-tells directory nodes its marks (``registrar``), as a directory node it knows who has a mark (``index``), and for a list it asks
-both directory nodes (``service``). Everything is in memory. docs/explanation/cluster.md gives the rules.
+A driver's *mark*, a short hash of their id, picks two *directory nodes* (``ring``). Every node has three roles. As an
+owner, it registers its marks with directory nodes (``registrar``). As a directory node, it knows which owners have a
+mark (``index``). To serve a list, it asks both directory nodes (``service``). Everything is in memory.
+docs/explanation/cluster.md gives the rules.
 """

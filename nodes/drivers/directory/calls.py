@@ -29,7 +29,7 @@ class Calls:
         self._tasks: dict[asyncio.Task[Any], None] = {}
 
     async def send(self, node_id: str, message: AskDirectory, timeout_ms: int | None = None) -> DirectoryReply | None:
-        """Return the reply of a node, which may be this one; None: the call has failed."""
+        """Send a message to a node, which may be this node. Returns the reply, or None if the call failed."""
         answer = await self._ask(Request(node_id, message, timeout_ms=timeout_ms))
         if answer.status == 404:  # a version without the directory
             return DirectoryReply(takes_part=False)
@@ -39,7 +39,7 @@ class Calls:
             return None
 
     def spawn(self, work: Coroutine[Any, Any, object]) -> asyncio.Task[Any]:
-        """Run something until it ends or the node stops."""
+        """Run a coroutine as a background task until it ends or the node stops."""
         task = asyncio.create_task(work)
         self._tasks[task] = None
         task.add_done_callback(self._tasks.pop)

@@ -1,8 +1,8 @@
-"""A node as a directory node: which owners have a mark.
+"""A node's role as a directory node: an index of the owners that have each mark.
 
-A directory node pulls from each owner the marks that it is responsible for (a *handover*), and is told of new ones. A handover
-is valid for one ring and one life of the owner. Owners without a valid one are part of every answer, so whatever a directory
-node doesn't know only costs questions.
+A directory node pulls from each owner the marks that the directory node is responsible for (a *handover*), and is told
+of new marks. A handover is valid for one ring and one life of the owner. Owners without a valid handover are part of
+every answer, so a gap in the index only causes extra requests.
 """
 
 from collections.abc import Iterable
@@ -21,14 +21,14 @@ _ROUND_PAUSE_S = 5.0
 
 @dataclass(slots=True)
 class _Handover:
-    """What an owner has said in one life. It takes registrations from before the first page is asked for."""
+    """The marks that an owner has handed over in one life. Collects registrations even before the first page."""
 
     life: tuple[int, int]
     marks: set[int] = field(default_factory=set)
 
 
 class MarkIndex:
-    """The marks that this node is a directory node for. It is empty until it is first asked."""
+    """Index of the marks for which this node is a directory node. The index is empty until the first query."""
 
     def __init__(self, network: Network, clock: Clock, calls: Calls) -> None:
         self._network = network
@@ -45,7 +45,7 @@ class MarkIndex:
         self._always_asked: set[str] = set()
         """The nodes of the ring without a complete and valid handover."""
         self._excluded: dict[str, int] = {}
-        """Owners that don't take part or have too many marks, with the epoch in which they aren't asked again."""
+        """Owners that don't take part or have too many marks, each with the epoch in which it isn't pulled again."""
         self._is_pulling = False
 
     def find(self, ring_id: str, marks: Iterable[int]) -> list[str] | None:
@@ -59,7 +59,7 @@ class MarkIndex:
         return sorted(self._always_asked.union(*(self._owners.get(mark, ()) for mark in marks)))
 
     def add(self, owner: str, marks: Iterable[int]) -> None:
-        """Note an owner's marks. Before its handover has begun that is needless: it will contain them."""
+        """Add an owner's marks. Ignored before the owner's handover has begun, because the handover will have them."""
         if (handover := self._handovers.get(owner)) is None:
             return
         for mark in set(marks) - handover.marks:
@@ -79,7 +79,7 @@ class MarkIndex:
                 self._owners[mark] = others
 
     async def pull_all(self) -> None:
-        """Ask each living owner without a valid handover for one."""
+        """Pull a handover from each living owner that has no valid handover."""
         self._follow_membership()
         for owner in sorted(self._always_asked):
             self._follow_membership()

@@ -1,4 +1,4 @@
-"""A node as an owner: it hands its drivers' marks over to their directory nodes, and registers new ones.
+"""A node's role as an owner: hands its drivers' marks over to their directory nodes, and registers new marks.
 
 One directory node's confirmation is enough, because lists ask both. A mark is in ``_marks`` before it is sent, so a directory
 node that loses or ignores a registration gets the mark with its next handover.
@@ -24,7 +24,7 @@ from nodes.util.backoff import backoff
 from nodes.util.hooks import Hook
 
 REVOCATION = -1
-"""In place of a mark: the directory node shall drop this owner's handover."""
+"""Special value in place of a mark, which tells the directory node to drop this owner's handover."""
 _RETRY_S = (0.25, 10.0)
 """The first and the longest wait for a confirmation, before the other directory node is told."""
 
@@ -35,11 +35,11 @@ def _stored_marks(connection: Connection) -> set[int]:
 
 
 class Registrar:
-    """The marks of the drivers who have a reservation, session, trip, bill or waiting entry at this node."""
+    """Registers the marks of drivers who have a reservation, session, trip, bill or waiting entry at this node."""
 
     def __init__(self, network: Network, node_actor: NodeActor, store: Store, calls: Calls) -> None:
         self.pending: dict[int, asyncio.Task[Any]] = {}
-        """By mark: registrations that no directory node has confirmed yet."""
+        """Registrations that no directory node has confirmed yet, by mark."""
         self.has_partners: Hook[[], bool] = Hook(lambda: False)
         """Whether this node has stated terms for any other company."""
         self._network = network
@@ -52,12 +52,12 @@ class Registrar:
         self._loading = asyncio.Lock()
         self._is_of_company = False
         self._handed: dict[str, Ring] = {}
-        """By directory node: the ring of its last handover."""
+        """The ring under which each directory node last pulled a handover."""
         self._indexed_ring: Ring | None = None
         self._by_directory_node: defaultdict[str, list[int]] = defaultdict(list)
-        """The marks by their directory nodes in that ring, so that a handover needn't go through all."""
+        """The marks grouped by directory node in ``_indexed_ring``, so that a handover needn't scan all marks."""
         self._queued: dict[str, dict[asyncio.Future[None], int]] = {}
-        """By directory node: the marks for its next call, under the futures that its confirmation completes."""
+        """The marks for each directory node's next call, keyed by the futures that the confirmation completes."""
 
     def on_records(self, records: Iterable[object]) -> None:
         """Register the drivers of events or records that are about to be written."""
@@ -79,15 +79,16 @@ class Registrar:
             self._keep_pending(mark, [self._deliver(mark, pair) for pair in self._pairs_for(mark, ring)])
 
     def withdraw(self) -> None:
-        """Tell directory nodes nothing from now on: this node has a company's drivers, and they may be competitors."""
+        """Withdraw from the directory: this node has a company's drivers, and directory nodes may be competitors."""
         if not self._is_of_company:
             self._is_of_company = True
             self._revoke()
 
     async def forget(self) -> None:
-        """After an erasure: read the marks anew, and let directory nodes pull them again.
+        """After an erasure, reload the marks and make the directory nodes pull them again.
 
-        Removing the one mark would be wrong if another driver has it, too, or if the message passes a later registration.
+        Removing only the erased driver's mark would be wrong if another driver has the same mark, or if the message
+        overtakes a later registration.
         """
         async with self._loading:
             self._marks = set()
@@ -157,7 +158,7 @@ class Registrar:
         self._keep_pending(REVOCATION, deliveries, self._network.limits.home_wait_ms / 1000)
 
     def _keep_pending(self, mark: int, deliveries: list[asyncio.Task[Any]], timeout_s: float | None = None) -> None:
-        """Let bookings wait for these deliveries."""
+        """Record a mark's deliveries in ``pending`` until they end, so that bookings can wait for them."""
 
         async def wait() -> None:
             await asyncio.wait(deliveries, timeout=timeout_s)
@@ -168,7 +169,7 @@ class Registrar:
             self.pending[mark] = self._calls.spawn(wait())
 
     def _deliver(self, mark: int, node_ids: Sequence[str]) -> asyncio.Task[Any]:
-        """Tell the directory nodes in turn, a living one first, until one confirms."""
+        """Send a mark to the directory nodes in turn, living nodes first, until one confirms."""
 
         async def deliver() -> None:
             confirmed: asyncio.Future[None] = asyncio.Future()
@@ -185,7 +186,7 @@ class Registrar:
         return self._calls.spawn(deliver())
 
     async def _send_queued(self, node_id: str) -> None:
-        """Call a directory node until nothing is queued for it. What is queued during a call shares the next one."""
+        """Call a directory node until its queue is empty. Marks that are queued during a call share the next call."""
         queued = self._queued[node_id]
         while queued:
             oldest = list(islice(queued, MARKS_MAX))

@@ -26,14 +26,17 @@ def mark_in(digest: str) -> int:
 
 @dataclass(frozen=True, slots=True)
 class Ring:
-    """The nodes of a large network, sorted. Dead ones are among them, so a failure moves no directory node."""
+    """The sorted nodes of a large network. Dead nodes are included, so that a failure reassigns no marks."""
 
     id: str
     """A hash of the nodes."""
     nodes: tuple[str, ...] = field(compare=False)
 
     def directory_nodes(self, mark: int) -> tuple[str, str]:
-        """Return two different nodes. The second isn't simply the next: nodes with similar names often fail together."""
+        """Return a mark's two different directory nodes.
+
+        The second isn't simply the next in the ring, because nodes with similar names often fail together.
+        """
         rest, first = divmod(mark, len(self.nodes))
         second = first + 1 + rest % (len(self.nodes) - 1)
         return self.nodes[first], self.nodes[second % len(self.nodes)]
@@ -53,7 +56,10 @@ class Network:
 
     @property
     def version(self) -> object:
-        """A value that changes with any node's state, epoch or incarnation. Observers of the membership hear only of states."""
+        """A value that changes with any node's state, epoch or incarnation.
+
+        Observers of the membership wouldn't do, because they are notified only of states.
+        """
         return len(self.peers), self._digest.text
 
     def ring(self) -> Ring | None:
@@ -70,15 +76,21 @@ class Network:
         return self._ring
 
     def use_keys(self, authenticator: "Authenticator") -> None:
-        """Tell companies' nodes by these keys from now on."""
+        """Use the authenticator's keys to recognise companies' nodes from now on."""
         self._authenticator = authenticator
 
     def is_company_node(self, node_id: str) -> bool:
-        """Whether a key is limited to nodes that include this one. Such a node gets no marks, and no answers about them."""
+        """Whether a node belongs to a company: some key is limited to a set of nodes that includes the node.
+
+        Such a node gets no marks, and no answers about marks.
+        """
         return self._authenticator is not None and self._authenticator.is_company_node(node_id)
 
     def life_of(self, node_id: str) -> tuple[int, int] | None:
-        """Return a node's epoch and incarnation, one of which rises with each restart or suspicion; None: it isn't alive."""
+        """Return a node's epoch and incarnation, or None if the node isn't alive.
+
+        One of the two numbers rises with each restart or suspicion.
+        """
         if node_id == self.node_id:
             return 0, 0
         known = self.peers[node_id]

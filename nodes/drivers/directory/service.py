@@ -1,4 +1,4 @@
-"""What the rest of a node needs of the directory: the nodes that a list must ask, and a booking's wait for its registration."""
+"""The directory's interface: finds the nodes that a list must ask, and lets a booking wait for its registration."""
 
 import asyncio
 from collections import OrderedDict
@@ -19,7 +19,10 @@ from nodes.responses.answer import Answer
 
 BOOKINGS = (Reserve, ReserveNow, ReserveAny, ReserveWeekly, PlugIn, StartReservation, PrepareStop, PlanTrip)
 _FORWARDED_MAX = 10_000
-"""Drivers for whom a node remembers where it has forwarded their bookings, in case no directory node has confirmed them."""
+"""Maximum number of marks for which a node remembers where it forwarded bookings.
+
+This memory covers bookings that no directory node has confirmed.
+"""
 
 
 class BookingDirectory:
@@ -34,10 +37,10 @@ class BookingDirectory:
         self._index = MarkIndex(self.network, clock, self.calls)
         self._limits = node_actor.config.limits
         self._forwarded: OrderedDict[int, set[str]] = OrderedDict()
-        """Owners by mark, oldest first."""
+        """The owners to which this node has forwarded bookings, by mark, oldest first."""
 
     async def locate(self, driver_id: str, caller: Caller | None) -> set[str] | None:
-        """Return the nodes that may have something of a driver; None: any."""
+        """Return the nodes that may have records of a driver. None: every node must be asked."""
         network = self.network
         ring = network.ring()
         is_companys = caller is not None and caller.principal.nodes is not None
@@ -62,7 +65,7 @@ class BookingDirectory:
         await self._index.pull_all()
 
     async def confirmed(self, request: Request) -> None:
-        """Wait until a directory node knows of a booking that this node has made, but for at most half of the request's time."""
+        """Wait until a directory node has registered this node's booking, for at most half of the request's time."""
         if (mark := _booked_mark(request)) is None:
             return
         pending = self.registrar.pending

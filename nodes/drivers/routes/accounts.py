@@ -275,7 +275,7 @@ async def _open(invitations: Invitations, body: OpeningBody) -> dict[str, Any]:
 
 
 def authority_of(handler: RequestHandler, http: HttpRequest) -> Authority | None:
-    """Return what signs the caller's invitations and notices; None: the node has no keys."""
+    """Return the authority that signs the caller's invitations and notices. None: the node has no keys."""
     caller = caller_of(http)
     return None if caller is None or handler.authenticator is None else handler.authenticator.authority(caller)
 
