@@ -1,1 +1,1 @@
-"""Mail to drivers about their bookings, and the contacts that it goes to."""
+"""Mail to drivers about their bookings, and the drivers' contacts."""

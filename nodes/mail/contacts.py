@@ -13,17 +13,20 @@ from nodes.ports import Clock
 
 _HOUR_MS = 3_600_000
 _MAILS_PER_HOUR_MAX = 10
-"""Of one driver, so that a flapping station or a script can't fill a mailbox."""
+"""Maximum number of mails per driver and hour, so that a flapping station or a script can't fill a mailbox."""
 _EARLY_MAILS_PER_HOUR_MAX = 5
-"""For reservations that begin in more than an hour. So the days of a holiday leave room for today's mail."""
+"""Lower hourly limit for mails about reservations that begin in more than an hour.
+
+Mails about the many days of a holiday thus leave room for today's mail.
+"""
 _KEPT_MS = 7 * 24 * _HOUR_MS
-"""How long a mail's row is kept at least, for operators who are asked about it."""
+"""Minimum time for which a sent mail's row is kept, so that operators can answer questions about the mail."""
 _FIRST_START = "first-start"
-"""The id of a row without a driver, whose time is the node's first start with mail about ended bookings."""
+"""Id of a special row without a driver, which records when the node first could send mail about ended bookings."""
 
 
 class Contacts:
-    """Keeps both in memory, and writes each change to the journal."""
+    """Keeps the contacts and the sent mails in memory, and writes each change to the journal."""
 
     def __init__(self, node_actor: NodeActor, clock: Clock) -> None:
         loaded = node_actor.recovered(queries.load)
@@ -32,18 +35,18 @@ class Contacts:
         self._journal = node_actor.journal
         self._clock = clock
         self._sent: dict[str, dict[str, SentMail]] = {}
-        """By driver and key."""
+        """The sent mails by driver and key."""
         for sent in loaded.sent_mails:
             self._sent.setdefault(sent.driver_id, {})[sent.id] = sent
         loaded.contacts.clear()  # an erasure must leave no copy
         loaded.sent_mails.clear()
 
     def get(self, driver_id: str) -> Contact:
-        """Return a driver's contact, or an empty one."""
+        """Return a driver's contact, or an empty contact if the driver has none."""
         return self.by_driver.get(driver_id) or Contact(id=driver_id, created_ms=self._clock.now_ms())
 
     def change(self, driver_id: str, **members: Any) -> None:
-        """Set members of a driver's contact. A new address has no ``last_error``."""
+        """Set members of a driver's contact. Changing the address clears ``last_error``."""
         before = self.get(driver_id)
         contact = replace(before, **members)
         if contact.email != before.email:
@@ -53,7 +56,10 @@ class Contacts:
             self._journal.register(contact)
 
     def allowed_from_ms(self, mail: Mail) -> int | None:
-        """Return from when the hourly limit allows a mail; None: its driver doesn't want it, or has got it."""
+        """Return the earliest time at which the hourly limits allow a mail.
+
+        Returns None if the driver has no address, has muted this kind of mail, or has already been sent the mail.
+        """
         contact = self.by_driver.get(mail.booking.driver_id)
         if contact is None or not contact.email or mail.kind in contact.muted:
             return None
@@ -68,7 +74,7 @@ class Contacts:
         return min(if_urgent_ms, _room_from_ms(times_ms, _EARLY_MAILS_PER_HOUR_MAX))
 
     def news_since_ms(self) -> int:
-        """Return how far back an ended booking can cause a mail.
+        """Return the earliest end of a booking that can still cause a mail.
 
         The first call records the time, so that neither an upgrade nor a new mail server sends old news.
         """
@@ -82,7 +88,7 @@ class Contacts:
         return max(rows[_FIRST_START].sent_ms, now_ms - NEWS_AGE_MS_MAX)
 
     def record(self, mails: list[Mail], driver_id: str, *, is_refused: bool) -> None:
-        """Note that the mails of one letter need no further attempt. Deletes the driver's old rows, so the table doesn't grow."""
+        """Record that one letter's mails need no further attempt. Deletes the driver's old rows to bound the table."""
         now_ms = self._clock.now_ms()
         sent_mails = self._sent.setdefault(driver_id, {})
         for old in list(sent_mails.values()):
@@ -96,7 +102,7 @@ class Contacts:
             self._journal.register(sent)
 
     def erase(self, person: Person) -> None:
-        """Delete a driver's contact and mails, unless they are of a new driver with the same name."""
+        """Delete a driver's contact and sent mails, unless they belong to a new driver with the same name."""
         contact = self.by_driver.get(person.name or "")
         if contact is None or contact.created_ms >= person.until_ms:
             return
@@ -115,5 +121,5 @@ class Contacts:
 
 
 def _room_from_ms(sent_ms: list[int], per_hour_max: int) -> int:
-    """Return from when fewer than so many of these sorted times are within the last hour."""
+    """Return the time from which fewer than ``per_hour_max`` of the sorted times lie within the last hour."""
     return 0 if len(sent_ms) < per_hour_max else sent_ms[-per_hour_max] + _HOUR_MS

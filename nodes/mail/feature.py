@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 
 class MailFeature(Feature):
-    """A node's contacts. Only with a ``mailer`` does it observe events, run a timer and send."""
+    """Manages a node's contacts and mail. Without a ``mailer``, no events are observed and nothing is sent."""
 
     loaders = (queries.load,)
 
@@ -56,7 +56,10 @@ class MailFeature(Feature):
             core.condition_sources.append(self.sender.conditions)
 
     def change_contact(self, driver_id: str, **members: Any) -> None:
-        """Set members of a contact, and send what that makes due. Raises ``DriverBlocked`` during the driver's erasure."""
+        """Set members of a contact, and queue the mails that this makes due.
+
+        Raises ``DriverBlocked`` during the driver's erasure.
+        """
         if name_digest(driver_id) in self._blocks.erasing:
             self._blocks.check_driver(driver_id)
         self.contacts.change(driver_id, **members)

@@ -8,7 +8,7 @@ from nodes.ports import Mailer
 
 
 class InvitationSender:
-    """Sends one driver's invitation while the operator waits. There is no retry, because the link must not be stored."""
+    """Sends one driver's invitation while the operator waits. There is no retry: the link must not be stored."""
 
     def __init__(self, contacts: Contacts, mailer: Mailer, page_url: str, driver_id: str) -> None:
         """Raises ``NoMailAddress`` if the driver has no address."""

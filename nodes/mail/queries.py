@@ -1,4 +1,4 @@
-"""Loads contacts, the rows of sent mails, and the bookings whose drivers may need bad news."""
+"""Loads contacts, the rows of sent mails, and the bookings whose drivers may have to be told bad news."""
 
 from typing import Any, NamedTuple
 
@@ -16,7 +16,7 @@ _BOOKING_ROWS = (ReservationRow, WaitingEntryRow)
 
 
 class Loaded(NamedTuple):
-    """What the node keeps in memory."""
+    """The contacts and sent mails that the node loads at its start."""
 
     contacts: list[Contact]
     sent_mails: list[SentMail]
@@ -31,10 +31,11 @@ def load(start: Start) -> Loaded:
 def bookings_with_news(
     connection: Connection, since_ms: int, booking_id: str | None
 ) -> list[Reservation | WaitingEntry]:
-    """Return the bookings that have ended against their driver's will since a time, and the entries that seek another point.
+    """Return the bookings with bad news for their drivers.
 
-    They are those of the driver who has ``booking_id``, or else of all drivers with an address. A reservation that an entry
-    replaces is left out.
+    These are the bookings that have ended against the driver's will since ``since_ms``, and the waiting entries that
+    seek another point. The query covers the driver who has ``booking_id``, or else all drivers with an address. A
+    reservation that an entry replaces is left out.
     """
     drivers: Any = select(ContactRow.id).where(ContactRow.email != "")
     if booking_id is not None:

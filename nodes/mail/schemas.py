@@ -20,7 +20,7 @@ Email = Annotated[str, Field(max_length=ADDRESS_CHARS_MAX, examples=["ana@exampl
 
 
 class ContactBody(Body):
-    """What to change. Members that are missing or null stay."""
+    """Changes to a contact. Members that are missing or null stay unchanged."""
 
     email: Email | None = Field(default=None, description="only operators set it; empty: no mail")
     staff_number: Annotated[Text, Field(max_length=STAFF_NUMBER_CHARS_MAX)] | None = Field(

@@ -30,15 +30,15 @@ from nodes.sites.service import PowerControl
 from nodes.util.backoff import backoff
 
 _RETRY_S = (5.0, 60.0)
-"""The first and the longest pause. Most mails are useful only for some minutes."""
+"""The first and the longest pause before a retry. Most mails are useful only for some minutes."""
 _REFUSALS_MAX = 5
-"""The alert also opens when this many mails in a row were refused for good, because a filter may refuse them all."""
+"""Number of permanent refusals in a row that opens the alert, because a filter may be refusing all mails."""
 _FAILING_MS = 900_000
-"""The alert opens when attempts have failed for this long, which outlasts greylisting and a server's restart."""
+"""Duration of failing attempts that opens the alert. It is longer than greylisting or a server's restart."""
 _LISTED_KINDS = (MailKind.BOOKED, MailKind.MOVED, MailKind.POINT_DOWN)
-"""The kinds of a point's mails for which one letter lists the driver's reservations at all points."""
+"""The kinds of mail for which one letter lists the driver's reservations at all points."""
 _ALL_NEWS = "*"
-"""The subject that stands for the bad news of all drivers, which is looked for once after a start."""
+"""Special subject that stands for the bad news of all drivers. It is reviewed once after the node's start."""
 
 _log = logging.getLogger(__name__)
 
@@ -49,17 +49,18 @@ class _Retry(NamedTuple):
 
 
 class MailSender:
-    """One task that reviews subjects, and sends one letter at a time.
+    """Background task that reviews subjects for due mails, and sends one letter at a time.
 
-    A subject is the id of a point, or of a booking with bad news. It is reviewed after a change, and when its next mail is
-    due. A point's mails follow from memory. Ended bookings are only in the store, so their mails are read from there.
+    A subject is the id of a point, or of a booking with bad news. A subject is reviewed after a change, and when its
+    next mail is due. A point's mails derive from the state in memory. Mails about ended bookings derive from the store,
+    because such bookings are only there.
     """
 
     def __init__(
         self, core: Core, contacts: Contacts, sites: SiteRegistry, power: PowerControl, mailer: Mailer, page_url: str
     ) -> None:
         self.retries: dict[str, _Retry] = {}
-        """By driver, so that one recipient's failures delay nobody else."""
+        """Retry state by driver, so that one recipient's failures delay nobody else."""
         self._core = core
         self._clock = core.clock
         self._contacts = contacts
@@ -69,10 +70,10 @@ class MailSender:
         self._page_url = page_url
         self._timers = PointTimers(core.clock, self.review, burst=core.config.limits.alarms_burst)
         self._to_review: dict[str, None] = {}
-        """The subjects, in order."""
+        """The subjects that wait for a review, as an ordered set."""
         self._wake = asyncio.Event()
         self._idle_causes: dict[str, tuple[int, bool]] = {}
-        """By point: since when a car without a tariff is idle, and whether its site had paused it then."""
+        """For each point with an idle car without a tariff: when idling began, and whether the site had paused it."""
         self._server_failures = 0
         self._refusals_in_a_row = 0
         self._failing_since_ms: int | None = None
@@ -94,7 +95,7 @@ class MailSender:
                 self.review(record.id)
 
     def review(self, subject: str) -> None:
-        """Look for the mails about a point or a booking soon."""
+        """Queue a point or a booking to be checked for due mails."""
         self._to_review[subject] = None
         self._wake.set()
 
@@ -104,7 +105,7 @@ class MailSender:
             yield self._alert
 
     async def run(self) -> None:
-        """Send mails until this is cancelled, or the store fails."""
+        """Send mails until the task is cancelled, or the store fails."""
         for point in self._core.actor.points():
             self.review(point.id)
         self._contacts.news_since_ms()  # records a first start before any booking can end
@@ -178,7 +179,7 @@ class MailSender:
         return self._same_letter(due, (mail for held_point in points for mail in mails_of(held_point, now_ms)))
 
     def _first_due(self, subject: str, mails: Iterable[Mail]) -> Mail | None:
-        """Return a mail that may be sent now. If there is none, set the subject's timer for the next."""
+        """Return a mail that may be sent now. If there is none, set the subject's timer for the next mail."""
         times_ms = []
         for mail in mails:
             allowed_ms = self._contacts.allowed_from_ms(mail)
@@ -199,9 +200,10 @@ class MailSender:
         return [mail for mail in alike if mail.due_ms <= soon_ms and self._contacts.allowed_from_ms(mail) is not None]
 
     def _was_paused_by_site(self, point: Point, now_ms: int) -> bool:
-        """Whether a car became idle under a limit that is too low to charge. Under a tariff, ``full_since_ms`` knows that.
+        """Whether a car became idle because its site's limit was too low to charge.
 
-        The first verdict about an idle time stays, because some cars sleep on when they are offered power again.
+        Applies only without a tariff: under a tariff, ``full_since_ms`` accounts for that. The first verdict about an
+        idle period stays, because some cars keep sleeping when they are offered power again.
         """
         session = point.session
         slot = self._power.slot(point.id)

@@ -30,7 +30,7 @@ _SUBJECTS = {
     "overstay": ("Please move your car from {}", "Por favor, retire seu carro de {}"),
     "blocked": ("Another car is still at {}", "Outro carro ainda está em {}"),
 }
-"""By ``Mail.topic``."""
+"""Subject lines in English and Portuguese, by ``Mail.topic``."""
 _OPENINGS = {
     "booked": ("Your wait is over: a point has become free.", "Sua espera acabou: um ponto ficou livre."),
     "cancelled": (
@@ -66,9 +66,9 @@ _OPENINGS = {
         "O carro do motorista anterior ainda está conectado. Se você não conseguir carregar, a reserva expira sem cobrança.",
     ),
 }
-"""The first paragraph, by ``Mail.topic``. The other topics need none."""
+"""The first paragraph of a mail, by ``Mail.topic``. Topics that aren't listed need none."""
 _HOLDS_POINT = (MailKind.BOOKED, MailKind.MOVED, MailKind.NO_SHOW)
-"""The kinds that tell a driver when to start charging."""
+"""The kinds of mail that tell a driver when to start charging."""
 _TEXTS = {
     "time": ("%Y-%m-%d %H:%M", "%d/%m/%Y %H:%M"),
     "weekdays": ("Mon Tue Wed Thu Fri Sat Sun", "seg. ter. qua. qui. sex. sáb. dom."),
@@ -102,7 +102,7 @@ _TEXTS = {
 
 
 class _Wording:
-    """Texts, times and amounts for one driver in one time zone."""
+    """Formats texts, times and amounts in one driver's language and in one time zone."""
 
     def __init__(self, language: str, zone: str | None) -> None:
         self.language = language
