@@ -9,16 +9,19 @@ from nodes.driver_import.table import NAME_CHARS_MAX, DriverRow, DriverTable
 
 
 class KnownDrivers:
-    """What the nodes already have. A driver may have several addresses or numbers here, because nodes may disagree."""
+    """The drivers that the nodes already have.
+
+    A driver may have several addresses or numbers, as nodes may disagree.
+    """
 
     def __init__(self, names: Iterable[str]) -> None:
         self.names = set(names)
         self.emails: defaultdict[str, set[str]] = defaultdict(set)
-        """By driver, in lower case."""
+        """Each driver's addresses, in lower case."""
         self.staff_numbers: defaultdict[str, set[str]] = defaultdict(set)
-        """By driver, in the form of ``_number_key``."""
+        """Each driver's staff numbers, normalised by ``_number_key``."""
         self.number_holders: defaultdict[str, set[str]] = defaultdict(set)
-        """The drivers by ``_number_key``."""
+        """The drivers who have each staff number, keyed by ``_number_key``."""
         self.card_holders: defaultdict[str, set[str]] = defaultdict(set)
         """The drivers by card."""
 
@@ -128,7 +131,7 @@ def _identify(
 
 
 def _add_rows(table: DriverTable, known: KnownDrivers, driver: PlannedDriver, rows: list[DriverRow]) -> None:
-    """Give a driver the cells of their rows, and refuse the cells that would change an address or a card's holder."""
+    """Give a driver the cells of their rows, and refuse cells that would change an address or a card's holder."""
     driver_id = driver.driver_id
     driver.cards = list(dict.fromkeys(row.card for row in rows if row.card))
     driver.groups = list(dict.fromkeys(row.group for row in rows if row.group))

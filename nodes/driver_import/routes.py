@@ -34,7 +34,7 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
     invitations = Invitations(node.actor, node.clock, blocks, handler.authenticator)
 
     async def read_known(http: HttpRequest) -> tuple[KnownDrivers, set[str]]:
-        """Return what the table is compared with, and the nodes that did not respond."""
+        """Return the known drivers to compare the table with, and the nodes that did not respond."""
         known = KnownDrivers(())
         missing_nodes = set()
         cursor = None

@@ -25,7 +25,7 @@ class RowProblemAnswer(AnswerModel):
 
 
 class ImportPreviewAnswer(AnswerModel):
-    """What an import would write. Write nothing while there are `problems`."""
+    """Preview of what an import would write. A client must write nothing while there are `problems`."""
 
     drivers: list[PlannedDriverAnswer]
     problems: list[RowProblemAnswer]

@@ -24,7 +24,10 @@ _HEADINGS = {
         ausweis kartennummer""",
     "group": "group grupo gruppe department departamento abteilung",
 }
-"""The headings of each column, in the form of ``simplified``. If a table has several, the earliest in the list counts."""
+"""The accepted headings of each column, normalised by ``simplified``.
+
+If a table has several headings for one column, the earliest in the list is used.
+"""
 _NAME_COLUMNS = ("name", "first_name", "last_name")
 _OTHER_COLUMNS = ("email", "card", "group", "staff_number")
 NAME_CHARS_MAX = 100
@@ -37,7 +40,10 @@ _EXPECTED = {
     "group": "one name with up to 64 Latin letters or digits, such as night-shift",
 }
 _NO_CARD = re.compile(r"[,;\"]|^[\d.]+E\+\d+$|^\d+\.\d+$")
-"""Several cards, or one that a spreadsheet has turned into a number: ``0012E100`` becomes ``1.2E+101``."""
+"""Matches a cell with several cards, or a card that a spreadsheet has turned into a number.
+
+For example, ``0012E100`` becomes ``1.2E+101``.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +60,7 @@ class DriverRow:
 
 @dataclass(slots=True)
 class DriverTable:
-    """The rows that have a name, and all problems and notes that have been found so far."""
+    """A parsed table of drivers: the rows that have a name, and all problems and notes found so far."""
 
     table: Table
     columns: dict[str, int]
@@ -121,7 +127,8 @@ def _find_header(rows: list[Row]) -> Row | None:
 def _full_name(drivers: DriverTable, row: Row) -> str:
     """Return a row's name, which may be spread over two columns.
 
-    Beside only one of the other two columns, "name" may hold the rest of the name: "Vorname;Name", "Nome;Sobrenome".
+    If only the first or only the last name is given, the column "name" may hold the rest of the name: "Vorname;Name",
+    "Nome;Sobrenome".
     """
     name, first_name, last_name = (drivers.cell(row, column) for column in _NAME_COLUMNS)
     has_both_parts = bool(first_name and last_name)
@@ -168,7 +175,7 @@ def _checked(column: str, text: str) -> str | None:
 
 
 def _group_name(text: str) -> str | None:
-    """Return a valid group name for a text, such as ``r-d`` for "R&D". A text that lists several groups has none."""
+    """Return a valid group name for a text, such as ``r-d`` for "R&D". Returns None if it lists several groups."""
     if re.fullmatch(SLUG_PATTERN, text.lower()):
         return text.lower()
     words = map(simplified, re.findall(r"[^\W_]+", unicodedata.normalize("NFC", text)))
