@@ -50,7 +50,7 @@ __all__ = [
 
 
 def __getattr__(name: str) -> object:
-    """Import the readers of all formats only for who reads a file."""
+    """Import the readers of all formats lazily, so that only code that reads a file pays for the import."""
     if name not in __all__:
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     return getattr(import_module(".source" if name == "files_of" else ".points_file", __name__), name)

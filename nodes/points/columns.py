@@ -1,4 +1,4 @@
-"""The usual names of the columns in a table of one's own charging points, with unit and currency."""
+"""Recognises the columns of an operator's own table of points by their usual names, with unit and currency."""
 
 import re
 from dataclasses import dataclass
@@ -57,7 +57,7 @@ _RULES = (
     ("address", ColumnRule("address adresse anschrift endereco direccion indirizzo", f"{_STATION} {_STORE} full street completo")),
     ("address", ColumnRule("street strasse")),
 )  # fmt: skip
-"""In the order in which they are tried: a column that names its unit comes before one that doesn't."""
+"""Rules that match column names to fields, in the order of trial. A column that names its unit is preferred."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,15 +66,15 @@ class Column:
 
     index: int
     unit_w: int | None = None
-    """Of a power: watts in its unit, if the name or the user says it."""
+    """For a power column: watts per unit, if the column's name or the user gives the unit."""
     currency: str | None = None
-    """Of a price: the currency in its name."""
+    """For a price column: the currency that the column's name mentions."""
     is_minor: bool = False
-    """Of a price: whether it is in cents."""
+    """For a price column: whether the prices are in cents."""
 
 
 def columns_of(table: Table, given: dict[str, str]) -> dict[str, Column]:
-    """Return the column of each field: the given one, or the first with a usual name.
+    """Return the column of each field: the column that the user named, or else the first with a usual name.
 
     Raises ``DocumentError`` if a given column doesn't exist.
     """

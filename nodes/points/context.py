@@ -1,4 +1,4 @@
-"""What the readers of all formats share besides the file: the date of prices, and the notes for the user."""
+"""Settings that the readers of all formats share, such as the date of prices, and the notes for the user."""
 
 from dataclasses import dataclass, field
 from datetime import UTC, datetime
@@ -7,11 +7,11 @@ from nodes.point_search.places import Near
 from nodes.util.names import named
 
 UNUSABLE = "entries that can't be used are left out"
-"""The note about faults in a public register, which its user can't correct."""
+"""The note for faulty entries in a public register, which the user can't correct."""
 
 
 class Notes:
-    """What a reader decided or left out, and the user should know. The same note about several points is one text."""
+    """Collects notes for the user about what a reader decided or left out. Equal notes are merged into one text."""
 
     def __init__(self) -> None:
         self._about: dict[str, dict[str, None]] = {}
@@ -31,10 +31,10 @@ def _now() -> datetime:
 
 @dataclass(frozen=True, slots=True)
 class Context:
-    """How a file is read."""
+    """Options for reading a points file, and the notes collected meanwhile."""
 
     at: datetime = field(default_factory=_now)
-    """Time whose tariffs are taken."""
+    """The time at which a tariff must be valid to be used."""
     assumes: bool = False
     """Whether usual values stand in for a power and a price that a public register lacks."""
     notes: Notes = field(default_factory=Notes)
@@ -46,7 +46,7 @@ class Context:
     """Whether ``currency`` is from the file's defaults."""
 
     def is_near(self, lat: object, lon: object) -> bool:
-        """Whether a place is in the circle. One without valid coordinates is, so that it is reported."""
+        """Whether a place is in the circle ``near``. True for invalid coordinates, so that they are reported."""
         if self.near is None or not isinstance(lat, (int, float)) or not isinstance(lon, (int, float)):
             return True
         return self.near.distance_m(lat, lon) <= self.near.radius_m

@@ -1,5 +1,6 @@
-"""A point while its file is being read: fields in Recarga's format, each with its place in the file; and units and
-connector names of other formats.
+"""Drafts of points during the reading of a file, and conversions of other formats' units and connector names.
+
+A draft has fields in Recarga's format, each with its place in the file.
 """
 
 import re
@@ -17,7 +18,7 @@ from nodes.points.context import Notes
 from nodes.util.time_zones import is_time_zone
 
 USUAL_POWER_W_MIN = 1_000
-"""Less than a household socket gives: the power was probably meant in kilowatts."""
+"""Lowest plausible power. A lower value, less than a household socket gives, was probably meant in kilowatts."""
 
 
 def watts(power_kw: float) -> int:
@@ -41,13 +42,17 @@ def minor_units(price: float | Decimal, currency: str) -> int:
 
 
 _MAX_ROUNDING = Decimal("0.05")
-"""Rounding 0.4622 EUR to cents changes it by 0.5 %. A price that changes by more than 5 % is wrong, or of another currency."""
+"""Largest relative change that rounding a price may cause.
+
+Rounding 0.4622 EUR to cents changes it by 0.5 %. A price that changes by more than 5 % is wrong, or of another
+currency.
+"""
 
 
 def rounded_minor_units(price: float | Decimal, currency: str, notes: Notes, about: str) -> int:
-    """Convert a price to the currency's minor unit, rounded half up, with a note if that changes it.
+    """Convert a price to the currency's minor unit, rounded half up, with a note if rounding changes the price.
 
-    Raises ``ValueError`` if that changes it by more than 5 %.
+    Raises ``ValueError`` if rounding changes the price by more than 5 %.
     """
     scaled = exact(price) * 10 ** minor_digits(currency)
     rounded = scaled.to_integral_value(ROUND_HALF_UP)
@@ -83,20 +88,18 @@ ALIASES: dict[str, Connector] = {
     "NACS": Connector.SAE_J3400,
     "J3400": Connector.SAE_J3400,
 }
-"""Other names of connectors, in capitals, letters and digits only. ``CCS`` alone is ambiguous: it means two connectors."""
+"""Other names of connectors, in capitals and digits only. ``CCS`` is left out, because it is ambiguous."""
 
 _NAMES = {re.sub("[^A-Z0-9]", "", connector): connector for connector in Connector} | ALIASES
 
 
 def connector_from(name: str) -> Connector | None:
-    """Return the connector with that name in any spelling (``Type 2``, ``CHAdeMO``, ``iec-62196-t2``), if there is
-    one.
-    """
+    """Return the connector with that name in any spelling (``Type 2``, ``CHAdeMO``, ``iec-62196-t2``), or None."""
     return _NAMES.get(re.sub("[^A-Z0-9]", "", name.upper()))
 
 
 def connector_hint(name: Plain) -> str:
-    """Return what to write instead of a name that is no connector's, or nothing."""
+    """Return a suggestion for an unknown connector name, or an empty string."""
     if isinstance(name, str) and re.fullmatch(r"\W*(CCS|COMBO|CCS COMBO)\W*", name.upper()):
         return "; CCS is CCS2 in Europe and Brazil, CCS1 in North America"
     return suggestion(name, Connector)
@@ -111,42 +114,45 @@ SAME_NAMES = tuple(
 """Fields with the same name in all formats: a GeoJSON property, or a member beside OCPI's own."""
 NO_DEFAULTS = ("id", "name", "location")  # what makes a point this point
 _PRICE_DECIMALS = 6
-"""Further ones are a spreadsheet's binary rounding errors."""
+"""Number of decimals that are kept of a price. Further decimals are a spreadsheet's binary rounding errors."""
 MAX_FOREIGN_ID_CHARS = 255  # of GeoJSON and OCPI, whose ids become slugs
 
 
 @dataclass(slots=True)
 class Draft:
-    """A point between file and entry. Paths are those of the document, unless called native."""
+    """A point that has been read from a file but not yet validated.
+
+    Paths refer to the document, unless they are called native, which means Recarga's own format.
+    """
 
     document: Document
     at: Path
-    """The mapping in the file that describes the point."""
+    """Path of the mapping in the file that describes the point."""
     fields: dict[str, Plain] = field(default_factory=dict)
-    """In the native format."""
+    """The point's fields in the native format."""
     origins: dict[Path, Path] = field(default_factory=dict)
-    """The document path of each native path. One that is missing is the same path under ``at``."""
+    """The document path of each native path. A native path that isn't listed has the same path under ``at``."""
     problems: list[Problem] = field(default_factory=list)
     faulty: set[str] = field(default_factory=set)
-    """Native fields that have a problem already, so that no second one is reported."""
+    """Native fields that have a problem already, so that no second problem is reported."""
     missing: dict[str, Problem] = field(default_factory=dict)
     """Problems of native fields that the file lacks."""
     former: dict[str, Plain] = field(default_factory=dict)
-    """Native fields that earlier versions read differently, with their value then."""
+    """Native fields that earlier versions read differently, with the values that those versions read."""
     usual: dict[str, Plain] | None = None
-    """Of stations in registers and tables, which may lack a price and more: native fields that stand in."""
+    """Fallback values of native fields. Set only for points from registers and tables, which may lack fields."""
     is_public: bool = False
-    """Whether it comes from a public register, of which unusable entries are left out."""
+    """Whether the point comes from a public register, whose unusable entries are left out."""
     given_id: Plain = None
-    """The id before it became a slug, if it is another format's."""
+    """The id in another format, before its conversion to a slug."""
     tariff: tuple[str, Plain, Path] | None = None
-    """The tariff that its price in another format stands for: a name for it, its data, and its place."""
+    """The tariff that represents the point's price from another format: a proposed name, the data, and the path."""
     tariff_name: str | None = None
-    """The tariff that another format names. It counts only if the file has it: earlier versions ignored it."""
+    """Name of a tariff that another format gives. Used only if the file has it: earlier versions ignored the name."""
     has_own_price: bool = True
 
     def give_price(self, price: float | Decimal, currency: str, origin: Path) -> None:
-        """Set the price per kWh, rounded half up to the minor unit. If that changes it, a tariff has the exact one."""
+        """Set the price per kWh, rounded half up to the minor unit. If rounding changes it, set an exact tariff too."""
         amount = exact(price)
         digits = minor_digits(currency)
         price_minor = int((amount * 10**digits).to_integral_value(ROUND_HALF_UP))
@@ -186,7 +192,7 @@ class Draft:
             self.give("id", slug_from(text), origin)
 
     def drop_unknown_time_zone(self) -> None:
-        """Ignore a time zone of another format that is none: files of that kind were accepted when nodes didn't read it."""
+        """Drop an invalid time zone of another format. Such files were accepted before nodes read time zones."""
         name = self.fields.get("time_zone")
         if name is None or not isinstance(name, str) or not is_time_zone(name):
             self.fields.pop("time_zone", None)
@@ -220,7 +226,7 @@ class Draft:
 
 
 def defaults_of(document: Document, problems: list[Problem]) -> dict[str, Plain]:
-    """Return the file's ``defaults``; adds problems of invalid ones."""
+    """Return the file's ``defaults``, and add a problem for each invalid default."""
     defaults = document.data.get(DEFAULTS_KEY, {}) if isinstance(document.data, dict) else {}
     if not isinstance(defaults, dict):
         problems.append(document.problem((DEFAULTS_KEY,), "expected a mapping"))

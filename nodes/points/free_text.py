@@ -13,7 +13,7 @@ from nodes.domain.point import Connector
 from nodes.points.draft import connector_from
 
 Combo: TypeAlias = Literal[Connector.IEC_62196_T1_COMBO, Connector.IEC_62196_T2_COMBO]
-"""Which connector ``CCS`` alone means: the first in North America, the second in Europe."""
+"""The connectors that ``CCS`` alone can mean: CCS1 in North America, CCS2 in Europe."""
 
 _SEPARATORS = re.compile(r"[;|/+&\n]|,| and | e | et | und | y ")
 _PATTERNS = (
@@ -49,7 +49,7 @@ def combo_at(lat: float, lon: float) -> Combo:
 
 @lru_cache(maxsize=1_000)
 def connectors_in(text: str, combo: Combo | None = None) -> tuple[Connector, ...]:
-    """Return the connectors that a text names, the fastest first. ``combo``: what ``CCS`` alone means, if that is known."""
+    """Return the connectors that a text names, fastest first. ``combo`` is what ``CCS`` alone means, if known."""
     whole = connector_from(text)
     named = {whole} if whole is not None else {_connector(part, combo) for part in _SEPARATORS.split(text)}
     return tuple(sorted((each for each in named if each is not None), key=FASTEST_FIRST.index))
@@ -66,7 +66,7 @@ def _connector(part: str, combo: Combo | None) -> Connector | None:
 
 
 _TOO_MUCH = 1e12
-"""More than any amount in a points file."""
+"""Upper bound for amounts, larger than any valid amount in a points file."""
 
 
 def amount_in(value: Plain, decimal: DecimalMark | None = None) -> float | None:
@@ -105,11 +105,17 @@ def without_fraction(text: str) -> str:
 
 _POWER = re.compile(r"(\d{1,9}(?:[.,]\d{1,9})?) ?(kw|w)?\b", re.IGNORECASE)
 MOST_KW = 1_000
-"""More than this in kilowatts is a power in watts: the fastest chargers have 400 kW, those of lorries 1,000."""
+"""Largest number without a unit that is read as kilowatts. Larger numbers are watts.
+
+The fastest chargers for cars have 400 kW, and chargers for lorries 1,000 kW.
+"""
 
 
 def power_in(text: str) -> int | None:
-    """Return the highest power in W that a text names, such as ``22 kW`` or ``11;22``; kilowatts up to 1,000."""
+    """Return the highest power in W that a text names, such as ``22 kW`` or ``11;22``.
+
+    Numbers without a unit are kilowatts up to 1,000, and watts above.
+    """
     powers = []
     for amount, unit in _POWER.findall(text):
         power = Decimal(amount.replace(",", "."))
@@ -123,7 +129,7 @@ class Price(NamedTuple):
 
     amount: Decimal
     currency: str | None
-    """None if the text names none."""
+    """The currency, or None if the text names none."""
 
 
 _SYMBOLS = {"€": "EUR", "R$": "BRL", "$": "USD", "£": "GBP", "KR": "SEK"}
@@ -153,7 +159,7 @@ def dollar_in(text: str) -> str | None:
 def price_in(text: str) -> Price | None:
     """Return the price per kWh that a text names: ``0,39 €/kWh``, ``$0.45 per kWh``, ``free``.
 
-    None if it names none, or also other charges: a part of a price would mislead.
+    Returns None if the text names no price per kWh, or also names other charges, because a partial price would mislead.
     """
     upper = text.strip().upper()
     if _FREE.match(upper):

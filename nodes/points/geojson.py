@@ -95,7 +95,7 @@ def _amount(
     keys: tuple[str, ...],
     give: Callable[[float, Path], None],
 ) -> None:
-    """Set a native field from the one of ``keys`` that is present: the first is the field itself, others are converted."""
+    """Set a native field from whichever of ``keys`` is present. The first key is native; the others are converted."""
     key = _only_one(draft, properties, defaults, keys)
     if key is None:
         return
@@ -115,7 +115,10 @@ def _amount(
 def _only_one(
     draft: Draft, properties: dict[str, Plain], defaults: dict[str, Plain], keys: tuple[str, ...]
 ) -> str | None:
-    """Return the one of these keys that is present; None after adding a problem, or if the field has a default."""
+    """Return the only one of ``keys`` that is present, or None.
+
+    Several keys are a problem. So is no key, unless the field has a default.
+    """
     given = [key for key in keys if key in properties]
     if len(given) > 1:
         draft.fault(keys[0], (*draft.at, given[1]), f"expected only one of {' and '.join(given)}")

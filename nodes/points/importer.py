@@ -22,7 +22,7 @@ _TIMEOUT_MS = 60_000
 """Timeout of a command."""
 _TRIES = 30
 _AGAIN_S = 0.05
-"""Attempts, and the pause between them, while the node is overloaded."""
+"""Pause between the ``_TRIES`` attempts of a command while the node is overloaded."""
 
 
 class PointsImporter:
@@ -35,7 +35,7 @@ class PointsImporter:
     async def import_points(
         self, entries: Iterable[tuple[str, PointSpec]], former: Mapping[str, PointSpec] | None = None
     ) -> tuple[int, int]:
-        """Create new points, and change those whose entry has changed.
+        """Create new points, and change the points whose entry has changed.
 
         Takes slugs and descriptions with ``file_digest``; ``former`` has the descriptions that earlier versions read
         differently. Returns how many points were created and how many changed.
@@ -81,17 +81,17 @@ class PointsImporter:
 
 
 def _replaced(known: PointSpec, edited: PointSpec) -> list[str]:
-    """Return the fields of the description that an entry changes. An operator may have corrected them since."""
+    """Return the fields that an edited entry overwrites, which an operator may have corrected in the meantime."""
     names = ("name", "location", "max_power_w", "connector", "currency", "terms")
     return [name for name in names if getattr(known, name) != getattr(edited, name)]
 
 
 def _edited(slug: str, known: PointSpec, entry: PointSpec, former: PointSpec) -> PointSpec:
-    """Return the description of a point whose entry was edited: the entry.
+    """Return the new description of a point whose entry has a new digest. Usually that is the entry itself.
 
-    If only the reading of the entry changed with the node's version, what was read differently is set, and the rest stays as
-    it is, including what the API changed. Files of OCPI had time zones before points did. A price that is now read as a
-    tariff stays: an upgrade must not change what drivers pay.
+    If the file is unchanged and only a new version reads it differently, only the fields that are read differently are
+    set. The other fields stay, including changes made through the API. OCPI files had time zones before points did. A
+    price that is now read as a tariff stays, because an upgrade must not change what drivers pay.
     """
     for reading in (former, replace(former, time_zone=None)):
         from nodes.points.points_file import digest_of  # the readers of all formats take long to import

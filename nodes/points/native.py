@@ -34,7 +34,7 @@ class _Strict(BaseModel):
 
 
 class LocationModel(_Strict):
-    """WGS 84, in degrees."""
+    """A point's coordinates in WGS 84 degrees, and its address."""
 
     lat: float = Field(ge=-90, le=90)
     lon: float = Field(ge=-180, le=180)
@@ -42,7 +42,7 @@ class LocationModel(_Strict):
 
 
 def _optional_field(member: Member) -> tuple[Any, Any]:
-    """Field rule: may be missing in a file."""
+    """Field rule for ``ModelOf``: every field is optional in a file."""
     return member.type, field(member, default=member.default)
 
 
@@ -55,7 +55,7 @@ class _Entry(_Strict):
 
 
 def _entry_field(member: Member) -> tuple[Any, Any] | None:
-    """Field rule of an entry: the file names a known connector, so no label is needed."""
+    """Field rule for an entry. Omits the fields that the node sets, and the label: a file names a known connector."""
     if member.name in ("connector_label", *SET_BY_NODE):
         return None
     value = member.value
@@ -74,7 +74,7 @@ class EntryModel(ModelOf[_Entry, PointSpec, _entry_field]):
     time_zone: Annotated[str, AfterValidator(checked_time_zone)] | None = None
 
     def spec(self) -> PointSpec:
-        """Return the domain's record. Raises its ``ValueError``, whose text begins with the field."""
+        """Return the entry as a ``PointSpec``. Raises ``ValueError`` with a text that begins with the field's name."""
         values = {name: value for name, value in self if name != "id"}
         location = Location(**self.location.model_dump())
         try:

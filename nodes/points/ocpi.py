@@ -94,14 +94,21 @@ def _locations(document: Document, problems: list[Problem]) -> Iterator[tuple[Pa
 
 
 PHASES = {"AC_1_PHASE": 1, "AC_3_PHASE": 3, "DC": 1}
-"""OCPI's max_voltage is line to neutral for three phases. For two phases OCPI doesn't define it, so it isn't guessed."""
+"""Number of phases by OCPI's ``power_type``.
+
+For three phases, OCPI's max_voltage is line to neutral. For two phases OCPI doesn't define the voltage, so the power
+isn't guessed.
+"""
 
 _BETWEEN_PHASES_V = 360
-"""Three-phase grids have at most 347 V from line to neutral, and at least 380 V between lines; many files give the latter."""
+"""Threshold from which a three-phase voltage is taken as line to line, which many files give.
+
+Three-phase grids have at most 347 V from line to neutral, and at least 380 V between lines.
+"""
 _OTHER_STANDARDS = re.compile("(DOMESTIC_|IEC_60309_|IEC_62196_T3|NEMA_|PANTOGRAPH_|TESLA_|CHAOJI).*")
 """OCPI's connectors that a point can't have."""
 _TOO_MUCH = 1e9
-"""More than any voltage, current or power in W."""
+"""Upper bound for numbers, larger than any voltage, current or power in W."""
 _DIGITS = re.compile("[0-9]{1,9}")
 _DEGREES = re.compile(r"-?[0-9]{1,3}(?:\.[0-9]{1,15})?")
 
@@ -180,7 +187,7 @@ def _place(draft: Draft, evse: Evse) -> None:
 
 
 def _other_standard(evse: Evse) -> str | None:
-    """Return the first connector's standard if OCPI has those of the EVSE, and a point can have none of them."""
+    """Return the first connector's standard if all of the EVSE's standards are OCPI's but unsupported for points."""
     given = evse.fields.get("connectors")
     standards = (
         [each.get("standard") if isinstance(each, dict) else None for each in given] if isinstance(given, list) else []
@@ -190,7 +197,7 @@ def _other_standard(evse: Evse) -> str | None:
 
 
 def _connector(draft: Draft, evse: Evse, notes: Notes) -> tuple[Path, dict[str, Plain]]:
-    """Set connector and power from the EVSE's known connector with the most power, and return it with its place."""
+    """Set connector and power from the EVSE's most powerful known connector. Returns its path and its fields."""
     at = (*evse.at, "connectors")
     given = evse.fields.get("connectors")
     connectors = given if isinstance(given, list) else []
@@ -215,7 +222,7 @@ def _connector(draft: Draft, evse: Evse, notes: Notes) -> tuple[Path, dict[str, 
 
 
 def _strength(connector: dict[str, Plain]) -> float:
-    """Return the power in W. An invalid power counts as the highest, so that it is chosen and reported."""
+    """Return a connector's power in W. An invalid power ranks highest, so that it is chosen and reported."""
     key, power = power_of(connector)
     if key is None:
         return -1

@@ -24,7 +24,7 @@ class TariffError(ValueError):
 
 
 class Tariffs:
-    """The tariffs of a file, by id."""
+    """The OCPI tariffs of a file, by id."""
 
     def __init__(self, document: Document, problems: list[Problem], context: Context | None = None) -> None:
         given = document.data.get(TARIFFS_KEY, []) if isinstance(document.data, dict) else []
@@ -42,9 +42,10 @@ class Tariffs:
                 problems.append(document.problem((TARIFFS_KEY, index), "expected a tariff with an id that is text"))
 
     def give_tariff(self, draft: Draft, connector: dict[str, Plain], *, has_zone: bool, has_default: bool) -> None:
-        """Give a draft its connector's tariff, if that can be read and is more than a price per kWh in whole minor units.
+        """Give a draft its connector's tariff, if the tariff is readable and more than a plain price per kWh.
 
-        A default price replaces a tariff that has more than a price per kWh.
+        A plain price is a whole number of minor units. A default price replaces a tariff that has more than a price per
+        kWh.
         """
         if not (candidates := self._candidates(connector)):
             return
@@ -126,7 +127,7 @@ def _tariff_ids(connector: dict[str, Plain]) -> list[str]:
 
 
 def _note_former_price(draft: Draft, first: dict[str, Plain]) -> None:
-    """Note the price that earlier versions took: of the first tariff, whether valid or not, and as if without tax."""
+    """Record the price that earlier versions read: from the first tariff, valid or not, ignoring included tax."""
     try:
         former = price_of(first | {"tax_included": None})
     except ValueError:
@@ -136,7 +137,7 @@ def _note_former_price(draft: Draft, first: dict[str, Plain]) -> None:
 
 
 def is_valid(tariff: dict[str, Plain], at: datetime) -> bool:
-    """Whether a tariff applies at that time. An unreadable date counts as none."""
+    """Whether a tariff applies at that time. An unreadable date is ignored."""
     start = _moment(tariff.get("start_date_time"))
     end = _moment(tariff.get("end_date_time"))
     return (start is None or start <= at) and (end is None or at < end)
@@ -170,7 +171,7 @@ def price_of(tariff: Plain) -> tuple[int, str]:
 
 
 def energy_price(tariff: Plain) -> EnergyPrice:
-    """Return a tariff's price per kWh, before VAT if its rate is known. A tariff that only charges nothing is free.
+    """Return a tariff's price per kWh, before VAT if the rate is known. A tariff with only zero prices is free.
 
     Raises ``TariffError`` naming what a point can't express or what is missing.
     """
@@ -197,7 +198,10 @@ def energy_price(tariff: Plain) -> EnergyPrice:
 
 
 def _components(element: Plain) -> list[tuple[str, float, float | None]]:
-    """Return type, price and VAT rate of an element's price components. All but those of energy cost nothing."""
+    """Return type, price and VAT rate of an element's price components.
+
+    Raises ``TariffError`` if a component other than energy has a price, or if the energy price has restrictions.
+    """
     given = element.get("price_components") if isinstance(element, dict) else None
     if not isinstance(element, dict) or not isinstance(given, list):
         raise TariffError(f"the tariff has an element without price_components{EXPLICIT}")

@@ -43,7 +43,7 @@ def is_openstreetmap(root: dict[str, Plain]) -> bool:
 
 
 def _tags(element: Plain) -> dict[str, Plain]:
-    """Return an element's tags, which are the properties of a feature or one of them."""
+    """Return an element's tags: its ``tags`` member, or else the properties of its feature."""
     if not isinstance(element, dict):
         return {}
     properties = element.get("properties", element)
@@ -106,7 +106,7 @@ def _id(element: dict[str, Plain], tags: dict[str, Plain]) -> str:
 
 
 def _place(element: dict[str, Plain]) -> tuple[Plain, Plain] | None:
-    """Return latitude and longitude; of an area, those of the middle of its outline's corners."""
+    """Return an element's latitude and longitude. For an area, return the centre of its bounding box."""
     centre = element.get("center", element)
     if isinstance(centre, dict) and "lat" in centre and "lon" in centre:
         return centre["lat"], centre["lon"]
@@ -130,7 +130,7 @@ def _corners(coordinates: Plain) -> Iterator[tuple[float, float]]:
 
 
 def _plugs(tags: dict[str, Plain]) -> list[Plug]:
-    """Return a station's charging points, the fastest first, as many as vehicles can charge at the same time."""
+    """Return a station's charging points, fastest first, limited to the number of vehicles that can charge at once."""
     capacity = _count(tags.get("capacity"))
     plugs = []
     for socket, connector in SOCKETS.items():

@@ -1,4 +1,4 @@
-"""Reads a table of one's own charging points, a row for each point or for several alike."""
+"""Reads an operator's own table of charging points, with a row for each point or for several identical points."""
 
 import re
 from collections.abc import Iterator
@@ -24,7 +24,7 @@ COLUMNS_ADVICE = (
     "(docs/reference/points_files.md#files-that-somebody-else-writes)"
 )
 _LEAST_W = 1_000
-"""No charging point for cars has less, so that a smaller number is in kilowatts."""
+"""Lowest power of a charging point for cars. A smaller number is therefore in kilowatts."""
 _REQUIRED = {
     "latitude": "latitude",
     "longitude": "longitude",
@@ -118,13 +118,13 @@ class _Reader:
         self._has_default_currency = "currency" in defaults
         self._usual_currency = None if self._has_default_currency else self._only_currency()
         self._about_prices = ""
-        """The name of their column, and one of its cells with ``$``: both may say the currency of other cells."""
+        """The price column's heading and one of its cells with ``$``. Both may tell the currency of other cells."""
         if (price := columns.get("price")) is not None:
             with_dollar = (text for text in self._table.column(price.index) if "$" in text and self._usual_currency)
             self._about_prices = f"{self._table.header[price.index]} {next(with_dollar, '')}"
 
     def is_total(self, row: Row) -> bool:
-        """Whether a row sums up others or holds units: it has no connector, and no name but one such as 'Total'."""
+        """Whether a row holds totals or units: it has no connector, and no name other than a word like 'Total'."""
         if self._text(row, "connector"):
             return False
         name = self._text(row, "id") or self._text(row, "name")
@@ -134,7 +134,7 @@ class _Reader:
         return not simplified(name) or any(map(is_total, row.cells))
 
     def is_household_socket(self, row: Row) -> bool:
-        """Whether a row names such a socket, and no connector that points can have."""
+        """Whether a row names a household or industrial socket, and no connector that points can have."""
         text = self._text(row, "connector")
         return _SOCKET.search(text) is not None and not connectors_in(text)
 
@@ -199,7 +199,7 @@ class _Reader:
         return (lon, lat) if text.upper().startswith("POINT") else (lat, lon)  # as in WKT
 
     def _unit(self) -> int:
-        """Return the unit of powers whose column doesn't name it: kilowatts if all are below 1,000."""
+        """Return watts per unit for a power column that names no unit: kilowatts if all values are below 1,000."""
         column = self._columns.get("power")
         if column is None:
             return 1
@@ -249,7 +249,7 @@ class _Reader:
         return known[0] if known else None
 
     def _currency(self, row: Row) -> str | None:
-        """Return the currency of a row's price: its own, the column's, or the only one that other rows name."""
+        """Return the currency of a row's price: the row's own, the column's, or the only currency in other rows."""
         price = self._columns.get("price")
         return _code(self._text(row, "currency")) or (price and price.currency) or self._usual_currency
 

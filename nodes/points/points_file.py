@@ -43,7 +43,7 @@ class PointEntry:
     slug: str
     """The part of the point's id after the dot."""
     spec: PointSpec
-    """With ``file_digest`` set."""
+    """The point's description, with ``file_digest`` set."""
     digest: str
     """A digest of the entry's meaning: independent of format, order and units."""
     former: PointSpec | None = None
@@ -52,20 +52,20 @@ class PointEntry:
 
 @dataclass(frozen=True, slots=True)
 class PointsFile:
-    """What a points file holds."""
+    """The contents of a points file."""
 
     entries: list[PointEntry]
     format: str
-    """Its format's name, such as ``OCPI``."""
+    """The name of the file's format, such as ``OCPI``."""
     warnings: list[str] = field(default_factory=list)
     """What was rounded, assumed or left out, and values that are probably mistakes."""
     columns: dict[str, str] = field(default_factory=dict)
-    """Of a table: the column that each of a point's fields was taken from."""
+    """For a table: the column that each of a point's fields was taken from."""
     ignored_columns: list[str] = field(default_factory=list)
-    """Of a table: the columns that nothing was taken from."""
+    """For a table: the columns that no field was taken from."""
     sites: list[SiteEntry] = field(default_factory=list)
     catalog: CatalogEntries = field(default_factory=CatalogEntries)
-    """Its tariffs and groups."""
+    """The file's tariffs and groups."""
     company: str | None = None
 
 
@@ -79,10 +79,11 @@ def read_points(path: str | os.PathLike[str]) -> list[PointEntry]:
 
 
 def read_points_file(path: str | os.PathLike[str], *, at: datetime | None = None, assumes: bool = False) -> PointsFile:
-    """Return the points of a file, with warnings and how it was read.
+    """Return the points of a file, with warnings and details of how the file was read.
 
-    ``at``: the time whose tariffs are taken, now by default. ``assumes``: whether usual values stand in for a power and a
-    price that a public register lacks; else that is an error. Raises ``DocumentError`` with all problems of the file.
+    ``at`` is the time at which tariffs must be valid, now by default. With ``assumes``, usual values stand in for a
+    power or a price that a public register lacks; otherwise that is an error. Raises ``DocumentError`` with all
+    problems of the file.
     """
     return _read(open_points_file(path), Context(assumes=assumes) if at is None else Context(at, assumes))
 
@@ -144,7 +145,7 @@ def _read(source: Source, context: Context) -> PointsFile:
 
 
 def _own_document(source: Source) -> Document | None:
-    """Return the document with sites, tariffs and groups: the file that names another, or one in Recarga's own format."""
+    """Return the document with sites, tariffs and groups: a file that names another file, or a native file."""
     for document, key in ((source.adds, FILE_KEY), (source.document, POINTS_KEY)):
         root = None if document is None or isinstance(document, TableDocument) else document.data
         if isinstance(root, dict) and key in root:
@@ -173,7 +174,7 @@ _ASSUMED = {
 def _complete(draft: Draft, lacking: dict[str, list[Draft]], context: Context) -> bool:
     """Fill in what neither the file nor its defaults have, and collect the drafts that still lack something.
 
-    Returns whether the point is kept: one of a public register without a connector isn't.
+    Returns whether the point is kept. A point from a public register is dropped if it has no connector.
     """
     given = draft.fields.get("connector")
     if isinstance(given, str) and (known := connector_from(given)) is not None:
@@ -207,9 +208,9 @@ def _complete(draft: Draft, lacking: dict[str, list[Draft]], context: Context) -
 
 
 def _without_few_lacking(drafts: list[Draft], lacking: dict[str, list[Draft]], context: Context) -> list[Draft]:
-    """Leave out the entries of a public register that lack what nearly all others have, and take them out of ``lacking``.
+    """Leave out a public register's entries that lack a field which nearly all other entries have.
 
-    What many lack is for the user to add.
+    These entries are also removed from ``lacking``. If many entries lack a field, the user has to add it.
     """
     left_out = set[int]()
     for key, those in list(lacking.items()):
@@ -227,9 +228,10 @@ def _without_few_lacking(drafts: list[Draft], lacking: dict[str, list[Draft]], c
 def _entries(
     drafts: list[Draft], tariffs: TariffsReader, problems: list[Problem], context: Context
 ) -> list[PointEntry]:
-    """Return the entries of the valid drafts, and add the problems of the others.
+    """Return the entries of the valid drafts, and add the problems of the other drafts.
 
-    Faults in a public register only leave their entries out, unless none remains. Those of the user's defaults never do.
+    A faulty entry of a public register is only left out, unless no entry remains. Faults in the user's defaults are
+    always problems.
     """
     entries = []
     unusable = list[Problem]()
@@ -250,7 +252,10 @@ def _entries(
 
 
 def _note_currency(draft: Draft, entry: PointEntry, context: Context) -> None:
-    """Add a note if a price has the default currency. In Brazil, which it is for, only for tables and registers."""
+    """Add a note if a price has the default currency.
+
+    The default is Brazil's currency, so points in Brazil get the note only if they come from a table or register.
+    """
     spec = entry.spec
     if "currency" in draft.fields or not spec.price_per_kwh_minor:
         return
@@ -268,7 +273,7 @@ def _note_currency(draft: Draft, entry: PointEntry, context: Context) -> None:
 
 
 def _lacking_problems(lacking: dict[str, list[Draft]]) -> Iterable[Problem]:
-    """Yield one problem for each field that entries of a register lack, however many those are."""
+    """Yield one problem for each field that entries of a register lack, however many entries lack it."""
     for name, drafts in lacking.items():
         names = named(str(draft.fields.get("id", "no id")) for draft in drafts)
         document = drafts[0].document
@@ -288,12 +293,12 @@ def power_warning(powers_w: Mapping[str, int]) -> str | None:
 
 _AC_CONNECTORS = (Connector.IEC_62196_T1, Connector.IEC_62196_T2, Connector.GBT_AC)
 _AC_POWER_W_MAX = 50_000
-"""Three phases with 63 A give 43 kW; some write 44 or 50."""
+"""Highest plausible power of an AC connector. Three phases with 63 A give 43 kW, and some files say 44 or 50."""
 _DC_POWER_W_MAX = 1_000_000
 
 
 def _connector_warning(entries: Iterable[PointEntry]) -> str | None:
-    """Return a warning if points have more power than their connector can carry: it was probably meant in watts."""
+    """Return a warning if points have more power than their connector can carry, which suggests a wrong unit."""
     high = {}
     for entry in entries:
         power_w = entry.spec.max_power_w
@@ -309,7 +314,7 @@ def _connector_warning(entries: Iterable[PointEntry]) -> str | None:
 
 _USUAL_PRICE_MAX_MINOR = 1_000
 _CURRENCIES_LIKE_EUR = ("AUD", "BRL", "CAD", "CHF", "EUR", "GBP", "USD")
-"""In which nobody pays 10 for a kWh."""
+"""Currencies in which a price of 10 per kWh is implausible."""
 
 
 def _price_warning(entries: Iterable[PointEntry]) -> str | None:
@@ -325,8 +330,9 @@ def _price_warning(entries: Iterable[PointEntry]) -> str | None:
 
 
 def digest_of(slug: str, spec: PointSpec) -> str:
-    """Return a short hash of an entry. Fields that are None are left out, so that a new optional field changes no
-    digest.
+    """Return a short hash of an entry.
+
+    Fields that are None are left out, so that a new optional field changes no digest.
     """
     content = {name: value for name, value in spec_json(spec).items() if value is not None}
     text = orjson.dumps([slug, content], option=orjson.OPT_SORT_KEYS)
@@ -392,7 +398,7 @@ def _former(draft: Draft) -> PointSpec | None:
 
 
 def _without_repeats(drafts: Iterable[Draft], context: Context) -> Iterable[Draft]:
-    """Leave out what a public register repeats; elsewhere, a repeated id is an error."""
+    """Leave out the repeated entries of a public register. In other files, a repeated id is an error."""
     seen = set[Plain]()
     for draft in drafts:
         slug = draft.fields.get("id") if draft.is_public else None

@@ -23,18 +23,18 @@ class Cells:
         self.row = Row(0, [])
 
     def text(self, *names: str) -> str:
-        """Return the text in the first of these columns that there is; empty if there is none."""
+        """Return the text in the first of these columns that exists, or an empty string if none exists."""
         index = self.index(*names)
         return "" if index is None else without_fraction(self.row.cells[index])
 
     def index(self, *names: str) -> int | None:
-        """Return the index of the first of these columns that there is."""
+        """Return the index of the first of these columns that exists."""
         if names[0] not in self._indices:
             self._indices[names[0]] = self.table.find(*names)
         return self._indices[names[0]]
 
     def number(self, *names: str) -> float | None:
-        """Return the number in the first of these columns that there is; None if it is empty or no number."""
+        """Return the number in the first of these columns that exists. None if the cell is empty or not a number."""
         index = self.index(*names)
         if index is None or not self.row.cells[index]:
             return None
@@ -49,7 +49,7 @@ class Register(NamedTuple):
 
     name: str
     read: Callable[[Cells], Station | None]
-    """Reads a row; None if it has no charging point."""
+    """Function that reads a row. It returns None if the row has no charging point."""
 
 
 def register_of(table: Table) -> Register | None:
@@ -151,7 +151,7 @@ _AMERICAN_AC = (
     ("J3400", Connector.SAE_J3400, "EV J3400 Power Output (kW)"),
 )
 _LEVEL_W = {"EV Level1 EVSE Num": 1_400, "EV Level2 EVSE Num": 7_200, "EV DC Fast Count": None}
-"""Powers of AC charging points that have none of their own: 120 V x 12 A, and 240 V x 30 A."""
+"""Default power by charging level: 120 V x 12 A for level 1, 240 V x 30 A for level 2, and none for DC."""
 
 
 def _american(cells: Cells) -> Station | None:

@@ -22,21 +22,21 @@ if TYPE_CHECKING:  # whoever only reads a points file needs neither actors nor a
     from nodes.sites.registry import SiteRegistry
 
 _ANY_NODE = "node"
-"""A file doesn't name its node."""
+"""Placeholder for the node's id in the ids of sites and points, because a file doesn't name its node."""
 
 
 @dataclass(frozen=True, slots=True)
 class SiteEntry:
-    """A site of a points file, with its place there."""
+    """A site of a points file, with its place in the file."""
 
     slug: str
     site: Site
-    """With ``file_digest``. Its ids lack the true node: see ``at_node``."""
+    """The site, with ``file_digest`` set. Its ids have a placeholder for the node: see ``at_node``."""
     document: Document
     at: Path
 
     def at_node(self, node_id: str) -> Site:
-        """Return the site as that node has it."""
+        """Return the site with the node's id in its own id and in its points' ids."""
         points = (replace(each, point_id=point_id(node_id, _slug(each.point_id))) for each in self.site.points)
         return replace(self.site, id=point_id(node_id, self.slug), points=tuple(points))
 
@@ -70,9 +70,10 @@ def read_sites(document: Document, given: Plain, slugs: Collection[str], warning
 def import_sites(
     entries: Sequence[SiteEntry], registry: "SiteRegistry", node_id: str, own_schedulers: Collection[str]
 ) -> None:
-    """Create new sites, and replace those whose entry has changed. Raises ``DocumentError``; then nothing is changed.
+    """Create new sites, and replace changed sites. If this raises ``DocumentError``, nothing has changed.
 
-    A site that has left the file stays, so that its points stay limited, unless the file's sites have all of them now.
+    A site that was removed from the file stays, so that its points stay limited, unless all its points now belong to
+    the file's sites.
     """
     sites = [entry.at_node(node_id) for entry in entries]
     changed = {
@@ -99,7 +100,7 @@ def import_sites(
 
 
 def _with_grid_limits(site: Site, former: Iterable[Site]) -> Site:
-    """Return a site with the grid limits of the former sites whose points it has, so that a new id lifts none."""
+    """Return a site with the grid limits of the former sites whose points it has, so that renaming lifts no limit."""
     points = {point.point_id for point in site.points}
     absorbed = (each for each in former if any(point.point_id in points for point in each.points))
     return replace(site, grid_limits=tuple(limit for each in absorbed for limit in each.grid_limits))
@@ -124,7 +125,7 @@ def _point_findings(points: Plain, site: str, slugs: Collection[str], site_of: d
 
 
 def _with_prices(document: Document, at: Path, data: dict[str, Plain], warnings: list[str]) -> Plain:
-    """Return a site's entry with the prices of the file that it names, if it does."""
+    """Return a site's entry with the prices read from its price file, if the entry names such a file."""
     given = data.get("prices")
     zone = data.get("time_zone")
     if not isinstance(given, str | dict):

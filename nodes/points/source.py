@@ -1,4 +1,4 @@
-"""Opens a points file: YAML, JSON or a table, or a small YAML file that names another and adds what that one lacks."""
+"""Opens a points file: YAML, JSON, a table, or a small YAML file that names another file and adds to it."""
 
 import os
 from dataclasses import dataclass, field
@@ -32,7 +32,7 @@ Option = Literal[
     "id", "name", "latitude", "longitude", "coordinates", "address", "power_kw", "power_w", "connector", "price_per_kwh",
     "price_per_kwh_minor", "currency", "quantity", "time_zone",
 ]  # fmt: skip
-"""What a column may hold."""
+"""The fields to which the key ``columns`` can map a table's columns."""
 
 
 class _Strict(BaseModel):
@@ -40,7 +40,7 @@ class _Strict(BaseModel):
 
 
 class NearModel(_Strict):
-    """A circle: centre in WGS 84 degrees."""
+    """A circle, with its centre in WGS 84 degrees."""
 
     lat: Annotated[float, Field(ge=-90, le=90)]
     lon: Annotated[float, Field(ge=-180, le=180)]
@@ -48,16 +48,16 @@ class NearModel(_Strict):
 
 
 class SourceModel(_Strict):
-    """A file that names another."""
+    """A points file that names another file, and adds defaults and options to it."""
 
     file: Annotated[str, Field(min_length=1)]
-    """Relative to this one."""
+    """Path of the named file, relative to the naming file."""
     sheet: Annotated[str, Field(min_length=1)] | None = None
-    """Of a workbook with several tables of points."""
+    """The sheet to read, in a workbook with several tables of points."""
     defaults: dict[str, object] = {}
     near: NearModel | None = None
     columns: dict[Option, str] = {}
-    """Names of a table's columns, where they aren't recognised."""
+    """The column's name for each field whose column isn't recognised automatically."""
     sites: list[object] = []
     tariffs: object = None
     groups: object = None
@@ -66,7 +66,7 @@ class SourceModel(_Strict):
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """An open points file, with what the file that names it adds."""
+    """An open points file, with the additions of the file that names it."""
 
     document: Document
     adds: Document | None = None
@@ -74,9 +74,9 @@ class Source:
     near: Near | None = None
     """Only the points in this circle are read."""
     columns: dict[str, Column] = field(default_factory=dict)
-    """Of a table of one's own: the column of each field."""
+    """For an operator's own table: the column of each field."""
     register: Register | None = None
-    """Of a table of a public register: which one."""
+    """The public register that the table comes from, if any."""
 
     def defaults(self, problems: list[Problem]) -> dict[str, Plain]:
         """Return the defaults that the naming file adds."""
@@ -90,7 +90,7 @@ class Source:
         return {name: document.table.header[column.index] for name, column in self.columns.items()}
 
     def ignored_columns(self) -> list[str]:
-        """Return the names of the columns of a table of one's own that no field is read from."""
+        """Return the names of the columns of an operator's own table that no field is read from."""
         document = self.document
         if not isinstance(document, TableDocument) or self.register is not None:
             return []
@@ -99,7 +99,7 @@ class Source:
 
 
 def open_points_file(path: str | os.PathLike[str]) -> Source:
-    """Open a points file, and the one that it names. Raises ``DocumentError``."""
+    """Open a points file, and the file that it names, if any. Raises ``DocumentError``."""
     document = _open(os.fspath(path))
     if isinstance(document, TableDocument):
         return _table(document, None, None, {})
@@ -136,7 +136,10 @@ def files_of(path: str | os.PathLike[str]) -> list[str]:
 
 
 def _open(name: str) -> Document:
-    """Return the document, or the table if the name says so, or the content is a list of rows or neither YAML nor JSON."""
+    """Open a file as a document or as a table.
+
+    The file is a table if its name says so, if it holds a list of rows, or if it is neither YAML nor JSON.
+    """
     if _is_workbook(name):
         return TableDocument(read_records(name, None, has_places, _SHEET_KEY))
     if name.lower().endswith(_TABLE_SUFFIXES + _WORKBOOK_SUFFIXES):  # some programs call their CSV .xls

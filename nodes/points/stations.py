@@ -1,4 +1,4 @@
-"""Stations of registers and tables, of which each has one or more charging points, to drafts of points."""
+"""Converts stations from registers and tables, each with one or more charging points, to drafts of points."""
 
 import re
 from collections.abc import Iterator
@@ -13,7 +13,7 @@ from nodes.points.draft import Draft
 from nodes.points.free_text import Price, dollar_in, without_fraction
 
 MAX_PER_STATION = 1_000
-"""Most charging points of a station: the largest have some hundred."""
+"""Maximum number of charging points per station. The largest stations have a few hundred."""
 
 USUAL_POWER_W = {
     Connector.IEC_62196_T2: 22_000,
@@ -26,7 +26,7 @@ USUAL_POWER_W = {
     Connector.IEC_62196_T2_COMBO: 150_000,
     Connector.MCS: 1_000_000,
 }
-"""What a public charging point with that connector mostly has."""
+"""The typical power of a public charging point, by connector."""
 
 
 def usual_power_w(connector: Plain) -> int | None:
@@ -39,7 +39,7 @@ _CONTROL = re.compile("[\x00-\x1f\x7f-\x9f]")
 
 @dataclass(slots=True)
 class Plug:
-    """Charging points of a station that are alike. Each has the connector with the most power."""
+    """A set of identical charging points of a station. ``connector`` is each point's most powerful connector."""
 
     connector: Connector | None
     power_w: int | None = None
@@ -59,20 +59,20 @@ class Station:
     address: str = ""
     price: Price | None = None
     currency: str | None = None
-    """That of a price without one."""
+    """The currency of a price that names none."""
     time_zone: str | None = None
     is_public: bool = True
-    """Whether it comes from a public register, of which unusable entries are left out."""
+    """Whether the station comes from a public register, whose unusable entries are left out."""
     faulty: set[str] = field(default_factory=set)
     """Fields of a point that have a problem already."""
     origins: dict[str, Path] = field(default_factory=dict)
-    """Where values were read, by their names here; others are at ``at``."""
+    """The path at which each value was read, by field name. Values that aren't listed are at ``at``."""
     price_text: str = ""
-    """All that the file says of the price and its currency, to tell which dollar ``$`` is."""
+    """The file's full text about the price and its currency, used to tell which dollar ``$`` means."""
 
 
 def drafts_of(document: Document, station: Station, context: Context) -> Iterator[Draft]:
-    """Yield a draft for each charging point. Those after the first get a number behind the station's id: ``a``, ``a-2``."""
+    """Yield a draft for each charging point. Points after the first get a numbered id: ``a``, ``a-2``."""
     if not context.is_near(station.lat, station.lon):
         return
     number = 0

@@ -5,9 +5,9 @@ from nodes.documents.tables import Table
 
 
 class TableDocument(Document):
-    """A table whose paths are the line and the index of the column, or the name of one that there isn't.
+    """A table as a ``Document``. A path is a line and a column's index, or the name of a missing column.
 
-    ``base``: the document with the file's defaults, whose paths are all others.
+    All other paths belong to ``base``, the document with the file's defaults.
     """
 
     def __init__(self, table: Table, base: Document | None = None) -> None:

@@ -1,4 +1,4 @@
-"""The ``tariffs`` and ``groups`` of a points file, and those that it writes in place: reads them, and imports them."""
+"""Reads and imports a points file's ``tariffs`` and ``groups``, and the tariffs that are written inline."""
 
 import hashlib
 import json
@@ -41,12 +41,12 @@ class CatalogEntries:
     tariffs: dict[str, TariffEntry] = field(default_factory=dict)
     groups: dict[str, tuple[str, ...]] = field(default_factory=dict)
     places: dict[str, _Place] = field(default_factory=dict)
-    """Of each tariff."""
+    """The place in the file at which each tariff is defined."""
     points: dict[str, str] = field(default_factory=dict)
-    """The tariff of each point that has one, its own or its site's."""
+    """The name of the tariff in force, by point: the point's own tariff or its site's."""
 
     def plain(self) -> dict[str, Plain]:
-        """Return them as ``tariffs`` and ``groups`` of another points file."""
+        """Return the entries as the ``tariffs`` and ``groups`` of another points file."""
         return {
             TARIFFS_KEY: {
                 name: write_tariff(_tariff(entry)) | {GROUPS_KEY: dict(entry.groups)}
@@ -56,9 +56,10 @@ class CatalogEntries:
         }
 
     def import_into(self, tariffs: "TariffCatalog", node_id: str, was_erased: Callable[[str], object]) -> None:
-        """Make new versions of those whose entry has changed. Raises ``DocumentError``; then nothing is changed.
+        """Make new versions of the tariffs and groups whose entry has changed.
 
-        What the API has changed stays while the entry does. What has left the file stays, too.
+        If this raises ``DocumentError``, nothing has changed. A change made through the API stays for as long as the
+        entry is unchanged. Tariffs and groups that were removed from the file stay too.
         """
         changed = {
             name: entry
@@ -89,7 +90,7 @@ class CatalogEntries:
 
 
 class TariffsReader:
-    """Reads the tariffs of one file, and gives each point its own. It adds what is wrong to ``problems``."""
+    """Reads the tariffs of one file, and assigns each point its tariff. Errors are added to ``problems``."""
 
     def __init__(
         self,
@@ -106,9 +107,9 @@ class TariffsReader:
         self._now_ms = round(context.at.timestamp() * 1000)
         self._faulty = set[str]()
         self._in_place: dict[str, str] = {}
-        """The names of tariffs that are written in place, by digest."""
+        """The names of tariffs that are written inline, by digest."""
         self._of_sites: dict[str, tuple[str | None, Plain]] = {}
-        """By point: its site's tariff and time zone."""
+        """The tariff and time zone of each point's site, by point."""
         self._currency = context.currency if context.is_currency_given else None
         self.sites: Plain = None
         """The file's sites, each with the name of its tariff."""
@@ -121,9 +122,9 @@ class TariffsReader:
         self._default = self._named(defaults.pop("tariff", None), place, "default", self._currency)
 
     def give(self, draft: Draft, defaults: Mapping[str, Plain]) -> None:
-        """Give a point the name of its tariff, and what follows from it. Call this before the defaults are filled in.
+        """Give a point its tariff's name, and the fields that follow from it. Call this before filling in defaults.
 
-        Its own tariff counts first, then its site's, then its own price, then the defaults' tariff.
+        The order of precedence is: the point's tariff, its site's tariff, the point's price, the defaults' tariff.
         """
         slug = str(draft.fields.get("id"))
         given = draft.fields.pop("tariff", None)
@@ -157,7 +158,7 @@ class TariffsReader:
         return None
 
     def _of_price(self, draft: Draft, slug: str, currency: str | None) -> str | None:
-        """Return the tariff that a point's price stands for; the default one, if it has no price."""
+        """Return the tariff that represents a point's price, or the default tariff if the point has no price."""
         if draft.tariff is None:
             return None if _PRICE in draft.fields else self._default
         if draft.fields.get(_PRICE) == 0:
@@ -167,7 +168,10 @@ class TariffsReader:
         return self._add_in_place(wanted, data, (draft.document, at), currency, is_foreign=True)
 
     def checked(self, draft: Draft, spec: PointSpec) -> PointSpec:
-        """Return a point's settings; without a price of its own, with its tariff's. Raises ``ValueError`` if that doesn't fit."""
+        """Check a point against its tariff, and return its settings. Raises ``ValueError`` if the tariff doesn't fit.
+
+        A point without a price of its own gets the tariff's present price.
+        """
         slug = str(draft.fields["id"])
         entry = self.entries.tariffs.get(self.entries.points.get(slug, ""))
         if entry is None:
@@ -251,7 +255,10 @@ class TariffsReader:
         return name in self.entries.tariffs or name in self._faulty or name == NO_TARIFF
 
     def _named(self, given: Plain, place: _Place, wanted: str, currency: str | None) -> str | None:
-        """Return the name of the tariff that a value of ``tariff`` names or holds; one with a problem isn't an entry's."""
+        """Return the name of the tariff that a value of ``tariff`` names or defines inline.
+
+        If the tariff has a problem, the returned name isn't in ``entries``.
+        """
         if given is None or (isinstance(given, str) and self._is_name(given)):
             return given
         if isinstance(given, str) and not given.endswith(_FILE_SUFFIXES):
@@ -263,7 +270,7 @@ class TariffsReader:
     def _add_in_place(
         self, wanted: str, data: Plain, place: _Place, currency: str | None, *, is_foreign: bool = False
     ) -> str:
-        """Add a tariff under a name like ``wanted``, unless the same one was written before. Returns its name."""
+        """Add an inline tariff under a name like ``wanted``, unless an equal tariff was added. Returns the name."""
         digest = _digest([data, currency])
         if digest not in self._in_place:
             name = slug_from(wanted)
