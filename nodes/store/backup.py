@@ -19,17 +19,16 @@ from nodes.store.sqlite.process_lock import ENDING_S, ProcessLock
 from nodes.util.files import sync_folder
 
 _PAGES_AT_ONCE = 1_000
-"""About 4 MB, between two chances to interrupt the copy."""
+"""Pages copied per step, about 4 MB. The copy can be interrupted between two steps."""
 _PIECE_BYTES = 1_048_576
 _MAGIC = b"SQLite format 3\0"
 """The first bytes of a database file. The file is empty while all pages are still in the write-ahead log."""
 _UNREADABLE = (sqlite3.SQLITE_CORRUPT, sqlite3.SQLITE_NOTADB, sqlite3.SQLITE_ERROR)
-"""Errors of a damaged database or one without the node's tables, as opposed to one in use."""
+"""Error codes of a database that is damaged or lacks the node's tables, as opposed to a database that is in use."""
 
 
 def back_up(database: Path, copy: Path) -> int:
-    """Copy a database, while the node runs, to a file that does not exist yet. Return the ``ver`` that the copy
-    reaches.
+    """Copy a database to a new file while the node runs. Returns the last ``ver`` in the copy.
 
     Uses SQLite's online backup, so that the copy includes the write-ahead log. The copy is checked and durable when
     this returns. Raises ``StoreError``; then no file is left.
@@ -60,8 +59,9 @@ def copy_pages(
 ) -> None:
     """Copy a database in one read transaction, which the commits of other connections don't disturb.
 
-    Without the transaction, SQLite starts again after each of them (https://www.sqlite.org/backup.html), and so would
-    never end at a busy node. Python handles Ctrl-C only in a function of its own, ``between_steps``.
+    Without the transaction, SQLite restarts the copy after each such commit (https://www.sqlite.org/backup.html), and
+    so would never finish at a busy node. ``between_steps`` is needed because Python handles Ctrl-C only while Python
+    code runs.
     """
     source.execute("BEGIN")
     source.execute("SELECT count(*) FROM sqlite_master").fetchone()  # the transaction begins with the first read
@@ -156,13 +156,13 @@ def _checked_copy(draft: Path, node_id: str) -> int:
 
 
 def _is_database(path: Path) -> bool:
-    """Whether the file's beginning is undamaged. Otherwise, opening it for writing would delete its log."""
+    """Whether the file is empty or has SQLite's header. Opening any other file for writing would delete its log."""
     with path.open("rb") as file:
         return file.read(len(_MAGIC)) in (_MAGIC, b"")
 
 
 def _close_log(database: Path) -> Witness | None:
-    """Write the database's log into its file, and return epoch and ``ver``; None if it cannot be read."""
+    """Write the database's log into its file, and return epoch and ``ver``. None: the database can't be read."""
     if not _is_database(database):
         return None
     try:
@@ -179,14 +179,14 @@ def _close_log(database: Path) -> Witness | None:
 
 
 def _raise_epoch_of_copy(epoch: int, draft: Path) -> None:
-    """Raise the copy's epoch above every earlier one, so that peers do not take the node for an old process."""
+    """Raise the copy's epoch to at least ``epoch``, so that peers do not take the node for an old process."""
     with _opened(draft, "mode=rw") as connection, connection:
         connection.execute("PRAGMA synchronous = FULL")
         connection.execute("UPDATE node SET epoch = max(epoch, ?)", (epoch,))
 
 
 def _pass_erasures_on(database: Path, draft: Path) -> None:
-    """Give the copy the notices of erasures, so that a node without peers carries them out again, too."""
+    """Copy the notices of erasures into the restored database, so that even a node without peers repeats them."""
     columns = "id, subject, is_blocked, at_ms, nodes, text"
     with (
         suppress(sqlite3.DatabaseError),  # one of them is damaged there, or from before there were notices
@@ -207,7 +207,7 @@ def _opened(path: Path, how: str) -> Iterator[sqlite3.Connection]:
 
 
 def _keep(database: Path, kept: Path) -> None:
-    """Give the present file a second name (hard link), so that one exists under the first name at any moment."""
+    """Keep the present file under a second name. A hard link ensures that the first name exists at every moment."""
     os.link(database, kept)
     for suffix in ("-wal", "-shm"):  # they exist only if the database could not be read
         beside = database.with_name(database.name + suffix)

@@ -1,6 +1,7 @@
-"""A batch as prepared statements and their rows, the same on all databases. The statements derive from the models.
+"""Converts a batch to prepared statements and their rows, for all databases. The statements derive from the models.
 
-The domain has applied the events, and each brings the records that it changed. They are written whole, in their last state.
+The domain has already applied the events, and each event carries the records that it changed. These records are written
+whole, in their last state.
 """
 
 from collections import defaultdict
@@ -57,7 +58,7 @@ from nodes.store.row_conversion import row_format, snapshot
 from nodes.util.names import folded
 
 _PRUNE_FACTOR = 2
-"""Expired responses to check per response written: deletes them in bounded steps."""
+"""Number of old responses checked for expiry per response written, so that deletion takes bounded steps."""
 
 
 @dataclass(frozen=True, slots=True, eq=False)
@@ -91,7 +92,7 @@ def _insert(table: Table, columns: Sequence[str], on_conflict: str = "") -> Stat
 
 
 def _upsert(table: Table, columns: Sequence[str]) -> Statement:
-    """Insert rows, or replace those that have the same value in the first column."""
+    """Return a statement that inserts rows, or replaces the rows with the same value in the first column."""
     key, *others = columns
     assigned = ", ".join(f'"{name}" = excluded."{name}"' for name in others)
     return _insert(table, columns, f'on conflict ("{key}") do update set {assigned}')
@@ -134,7 +135,10 @@ def _prune(table: Table) -> Statement:
 
 
 def _trim(table: Table, *columns: str) -> Statement:
-    """Of the rows with these values, keep only as many as the last parameter says: those with the highest ids."""
+    """Return a statement that trims the rows with given values in ``columns``, keeping the highest ids.
+
+    The last parameter is the number of rows to keep.
+    """
     delete = f"delete from {table.name} where id in"
     newest = f"select id from {table.name} where"
     of_one = " and ".join(f"{name} = ?" for name in columns) or "true"
@@ -162,7 +166,10 @@ _SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
 _INDEXED = {"stop_reason", *(column.name for index in SessionRow.__table__.indexes for column in index.columns)}
 _METERED = {name: place for place, name in enumerate(row_format(Session).columns) if name not in _INDEXED}
 _METER_SESSION = _update(SessionRow.__table__, *_METERED)
-"""Writes a session that was only read: that changes no indexed column, and SQLite rewrites the index of each that is assigned."""
+"""Statement for a session that only meter readings have changed.
+
+It assigns no indexed column, because SQLite rewrites the index of every column that is assigned.
+"""
 _metered_values = itemgetter(*_METERED.values(), 0)
 _SET_NODE_VERSION = _update(NodeRow.__table__, "ver")
 _DELETE: dict[type, Statement] = {
@@ -182,7 +189,7 @@ _DELETE: dict[type, Statement] = {
         PassRow,
     )
 }
-"""For the records whose row goes when they are deleted. A deleted card keeps its row."""
+"""The delete statement for each record class whose row is removed on deletion. A deleted card keeps its row."""
 _DELETE_OLD_CHARGE = _delete(OldChargeRow.__table__)
 _SAVE_ANSWER = _upsert(
     AnswerRow.__table__, ("key", "fingerprint", "status", "body", "location", "epoch", "seq", "created_ms")
@@ -192,7 +199,10 @@ _MEASURED = ", ".join(f"{name} = coalesce(excluded.{name}, reading.{name})" for 
 _ADD_READING = _insert(
     ReadingRow.__table__, ("session_id", *Reading._fields), f"on conflict (session_id, at_ms) do update set {_MEASURED}"
 )
-"""Stations repeat readings at the end of a transaction, often with fewer values."""
+"""Statement that adds a reading, or merges it with the stored reading of the same moment.
+
+Stations repeat readings at the end of a transaction, often with fewer values.
+"""
 _ADD_SIGNED_VALUE = _insert(SignedValueRow.__table__, SignedValueRow.__table__.c.keys(), "on conflict do nothing")
 _TRIM_EVENTS = _trim(StationEventRow.__table__, "station_id", "kind")
 _TRIM_SPANS = _trim(OnlineSpanRow.__table__, "station_id")
@@ -200,7 +210,7 @@ _TRIM_RUNS = _trim(NodeRunRow.__table__)
 _REMOVE_EVENTS = _delete_where(
     JournalRow.__table__, f"ver between {{}} and {{}} and not {OF_SETTINGS.text}", low=BigInteger(), high=BigInteger()
 )
-"""Settings stay, because they price a transaction that a station reports late."""
+"""Statement that removes a range of events. Events with settings stay: they price transactions reported late."""
 _REMOVE_READINGS = _delete_where(ReadingRow.__table__, "session_id = {}", session=SessionRow.__table__.c.id.type)
 _REMOVE_STATION_EVENTS = _delete_where(
     StationEventRow.__table__, "id = {} and last_ms = {}", event=BigInteger(), event_ms=BigInteger()
@@ -231,7 +241,10 @@ _ERASE_SIGNED_VALUES = Statement(
     "delete from signed_value where session_id = ?",
     "delete from signed_value where session_id in (select id from given)",
 )
-"""They hold the card in any encoding, and their signature wouldn't survive a change."""
+"""Statement that deletes a session's signed values in an erasure.
+
+The values can hold the card in any encoding, and their signature wouldn't survive a change.
+"""
 
 STATEMENTS = (
     _ADD_EVENT,
@@ -259,7 +272,7 @@ STATEMENTS = (
 
 
 def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
-    """Return what a batch writes. Responses older than ``answer_retention_ms`` are deleted with it."""
+    """Return the rows that a batch writes. The batch also deletes responses older than ``answer_retention_ms``."""
     rows: Rows = defaultdict(list)
     states = _last_states(batch.events)
     for record in batch.registered.values():
@@ -313,7 +326,7 @@ def _add_rewrite(rows: Rows, step: Rewrite) -> None:
 
 
 def _trims(records: Iterable[object]) -> Iterator[tuple[Statement, Sequence[Any]]]:
-    """Yield what bounds the history that these records add to, and deletes that of deleted stations."""
+    """Yield the statements that trim the histories that these records add to, or delete a deleted station's history."""
     for record in records:
         if isinstance(record, StationEvent):
             yield _TRIM_EVENTS, (record.station_id, record.kind.value, EVENTS_KEPT)
@@ -334,18 +347,18 @@ def _last_states(events: Iterable[JournalEvent]) -> list[Snapshot]:
 
 
 def _changed_beyond_metering(events: Iterable[JournalEvent]) -> set[str]:
-    """Return the ids of the records that other events than meter readings have changed."""
+    """Return the ids of the records that events other than meter readings have changed."""
     return {values[0] for _, values in _last_states(each for each in events if type(each.event) is not SessionMetered)}
 
 
 def _point_versions(events: Iterable[JournalEvent]) -> list[Sequence[Any]]:
-    """Return the version of each point, which is that of its last event. Most events change nothing else in its row."""
+    """Return each point's version, taken from its last event. Most events change nothing else in the point's row."""
     last = {each.point_id: each for each in events if not isinstance(each.event, TRIP_EVENTS)}
     return [(each.epoch, each.point_seq, each.at_ms, point_id) for point_id, each in last.items()]
 
 
 def _reading_rows(readings: Iterable[tuple[str, Reading]]) -> list[Sequence[Any]]:
-    """Return one row for each moment of a session: a statement of PostgreSQL can't change a row twice."""
+    """Return one merged row per session and moment, because a PostgreSQL statement can't change a row twice."""
     merged: dict[tuple[str, int], Reading] = {}
     for session_id, reading in readings:
         earlier = merged.get(key := (session_id, reading.at_ms))

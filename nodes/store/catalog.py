@@ -1,4 +1,4 @@
-"""Loads what the rules of points need of tariffs and groups."""
+"""Loads the catalog of tariffs and groups, which the rules of points need."""
 
 from collections.abc import Collection, Iterable
 from typing import Any
@@ -12,11 +12,11 @@ from nodes.store.models import CompanyRow, GroupRow, TariffRow
 from nodes.store.queries import records
 
 _IDS_AT_ONCE = 500
-"""Databases limit the parameters of a statement."""
+"""Maximum number of ids per query, because databases limit the parameters of a statement."""
 
 
 def load_catalog(connection: Connection, points: Iterable[Point]) -> Catalog:
-    """Return the tariffs, the last version of each group, and what bills say of the company."""
+    """Return the catalog: the tariffs, the last version of each group, and the company's details for bills."""
     catalog = Catalog(_load_tariffs(connection, points), records(connection, GroupVersion, _last_versions(GroupRow)))
     if company := connection.execute(select(CompanyRow.name, CompanyRow.address, CompanyRow.tax_number)).first():
         catalog.company, catalog.company_address, catalog.tax_number = company
@@ -24,7 +24,7 @@ def load_catalog(connection: Connection, points: Iterable[Point]) -> Catalog:
 
 
 def _load_tariffs(connection: Connection, points: Iterable[Point]) -> list[TariffVersion]:
-    """Return the last version of each tariff, those that the points and their bookings name, and those of their groups."""
+    """Return each tariff's last version, the versions that points and bookings name, and their groups' versions."""
     found = {version.id: version for version in records(connection, TariffVersion, _last_versions(TariffRow))}
     if not found:
         return []

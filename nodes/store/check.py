@@ -1,6 +1,6 @@
 """The full check of a node's database: its pages, whether every row can be read, and the rules between rows.
 
-It only reads, in one transaction, so it may run beside the node. It also takes older schemas, such as those of backups.
+The check only reads, in one transaction, so it may run beside the node. It also accepts older schemas, as in backups.
 """
 
 # ruff: noqa: S608 - all names in statements are ours
@@ -24,7 +24,7 @@ from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.file import SqliteFile
 
 _FINDINGS_MAX = 10
-"""Of each kind."""
+"""Maximum number of findings of each kind."""
 _ROWS_AT_ONCE = 1_000
 
 
@@ -74,7 +74,7 @@ _RULES = (
     _dangling("bill", "session_id", "session"),
     _dangling("bill_due", "id", "session"),
 )
-"""The table that a rule needs, the query for its violations, and their text."""
+"""The consistency rules. Each has the table that it needs, a query for violations, and a message template."""
 
 
 @dataclass(slots=True)
@@ -163,7 +163,7 @@ def _check(connection: Connection, node_id: str | None, checked: Checked) -> Non
 
 
 def _check_postgres_pages(connection: Connection, checked: Checked) -> None:
-    """Compare each index with its table, which raises an error if they differ. That needs the extension amcheck."""
+    """Compare each index with its table, using the extension amcheck. A difference raises an error."""
     permitted = (
         "select pronamespace::regnamespace::text from pg_proc"
         " where proname = 'bt_index_check' and pronargs = 2 and has_function_privilege(oid, 'execute')"
@@ -178,7 +178,10 @@ def _check_postgres_pages(connection: Connection, checked: Checked) -> None:
 
 
 def _bad_rows(connection: Connection, model: type[Row]) -> Iterator[str]:
-    """Yield the rows that can't be read, and bills that don't add up. PostgreSQL checks each page that this reads."""
+    """Yield a finding for each unreadable row, and for each bill that doesn't add up.
+
+    Reading the rows also makes PostgreSQL check their pages.
+    """
     table = model.__table__
     read: Callable[[Any], object] = tuple
     if model is JournalRow:
@@ -197,6 +200,6 @@ def _bad_rows(connection: Connection, model: type[Row]) -> Iterator[str]:
 
 
 def _adds_up(bill: Bill) -> bool:
-    """SQLite has no checksums, so only this shows a changed amount."""
+    """Whether a bill's lines add up to its totals. SQLite has no checksums, so only this reveals a changed amount."""
     sums = sum(line.excl_minor for line in bill.lines), sum(line.incl_minor for line in bill.lines)
     return sums == (bill.excl_minor, bill.incl_minor)

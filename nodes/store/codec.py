@@ -19,8 +19,9 @@ def encode_event(event: Event | TripEvent) -> str:
 
 
 def decode_event(kind: str, text: str | bytes) -> Event | TripEvent:
-    """Return the event that ``encode_event`` wrote. Raises ``ValueError``, ``KeyError`` or ``TypeError`` for other
-    text.
+    """Return the event that ``encode_event`` wrote.
+
+    Raises ``ValueError``, ``KeyError`` or ``TypeError`` for other text.
     """
     event_type: Any = TRIP_EVENT_TYPES[kind] if kind in TRIP_EVENT_TYPES else EVENT_TYPES[kind]
     event: Event | TripEvent = decoder(event_type)(orjson.loads(text))
@@ -34,8 +35,9 @@ def json_text(value: object) -> str:
 
 @cache
 def decoder(kind: Any) -> Callable[[Any], Any]:
-    """Return the function that makes a value of that type from JSON data. Missing fields of a record get their
-    defaults.
+    """Return the function that makes a value of that type from JSON data.
+
+    Missing fields of a record get their defaults.
     """
     if get_origin(kind) is Annotated:
         return decoder(kind.__origin__)

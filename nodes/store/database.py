@@ -1,5 +1,6 @@
-"""One node's database on any medium: open and upgrade it, write batches, read records. All calls block; ``SqlStore``
-runs them in threads.
+"""One node's database on any medium: opens and upgrades the database, writes batches, and reads records.
+
+All calls block. ``SqlStore`` runs them in threads.
 """
 
 import logging
@@ -46,7 +47,8 @@ def create_tables(connection: Connection) -> None:
 def schema_statements(dialect: Dialect) -> tuple[str, ...]:
     """Return the SQL that creates the tables and their indexes.
 
-    ``MetaData.create_all`` compiles it anew for each database, and the laboratory creates thousands.
+    The result is cached, because ``MetaData.create_all`` compiles the SQL anew for each database, and the laboratory
+    creates thousands.
     """
     statements: list[CreateTable | CreateIndex] = []
     for table in Row.metadata.sorted_tables:

@@ -1,7 +1,8 @@
-"""Export of a database as JSON lines, from one transaction and so of one moment.
+"""Exports a database as JSON lines. The export reads in one transaction, and so is a consistent snapshot.
 
-The first line names that moment, every other line is a row, and the last one holds the number of rows: without it
-the stream is incomplete. An export that was interrupted resumes, in a new transaction, from its ``ExportPosition``.
+The first line identifies the snapshot, and the following lines are rows. The last line holds the number of rows:
+without that line the stream is incomplete. An interrupted export resumes, in a new transaction, from its
+``ExportPosition``.
 """
 
 from base64 import urlsafe_b64decode, urlsafe_b64encode
@@ -23,30 +24,30 @@ _INTEGERS = range(2**63)
 
 @dataclass(slots=True)
 class ExportPosition:
-    """A new one begins an export, which updates it with every page."""
+    """The progress of an export, updated with every page. A new instance starts at the beginning."""
 
     export: str = ""
     node: str = ""
     schema_version: int = SCHEMA_VERSION
     ver: int = 0
-    """The last event when the export began. Its journal ends there."""
+    """The ``ver`` of the last event when the export began. The exported journal ends there."""
     removed_ver: int = 0
-    """How far retention had come then."""
+    """The ``ver`` up to which retention had removed events when the export began."""
     table: str = ""
     key: tuple[int | str, ...] = ()
-    """With ``table``: the last row so far."""
+    """Primary key of the last row exported so far, in ``table``."""
     rows: int = 0
     is_consistent: bool = True
     is_complete: bool = False
 
     def last_line(self) -> bytes:
-        """Return the line that ends a part of an export."""
+        """Return the line that ends an unfinished part of an export, with the cursor for resuming."""
         cursor = urlsafe_b64encode(orjson.dumps(astuple(self)[:-1])).rstrip(b"=").decode()
         return orjson.dumps({"next_cursor": cursor}, option=orjson.OPT_APPEND_NEWLINE)
 
 
 def position_of(cursor: str, export: str, node_id: str, ver: int) -> ExportPosition:
-    """Return where that export resumes at a node whose last event is ``ver``. Raises ``ValueError`` with the reason."""
+    """Decode an export's cursor, at a node whose last event is ``ver``. Raises ``ValueError`` with the reason."""
     fields = TypeAdapter(tuple[str, str, int, int, int, str, tuple[int | str, ...], int, bool])
     try:
         position = ExportPosition(*fields.validate_json(urlsafe_b64decode(cursor + "=="), strict=True))
@@ -92,10 +93,10 @@ class ExportedTable(StrEnum):
 def export_lines(
     connection: Connection, wanted: ExportedTable, now_ms: int, position: ExportPosition | None = None
 ) -> Generator[bytes, None, None]:
-    """Yield lines, some hundred at a time; the first time already with rows, if there are any.
+    """Yield an export's lines, a few hundred at a time. The first chunk already has rows, if there are any.
 
-    The journal comes last and ends where it did at the beginning. It is by far the longest table and its rows don't
-    change, so an export that resumes there is still of one moment.
+    The journal comes last, and ends where it ended when the export began. The journal is by far the longest table and
+    its rows don't change, so an export that resumes in the journal is still consistent.
     """
     position = position or ExportPosition()
     is_resumed = bool(position.key)
@@ -140,7 +141,7 @@ def export_lines(
 
 
 def _pages(connection: Connection, name: str, after: _Key, last_ver: int) -> Iterator[tuple[list[_Row], _Key]]:
-    """Yield a table's rows in order of its key, page by page so that memory use is bounded, each with its last key."""
+    """Yield a table's rows in key order, in pages that bound memory use. Each page comes with its last key."""
     source = Row.metadata.tables[name]
     key = list(source.primary_key.columns)
     names = [str(column.name) for column in source.columns]  # SQLAlchemy's own type of text can't be a key in JSON

@@ -38,12 +38,12 @@ class _Segment:
         self.number = number
         self.batch = Batch()
         self.size = 0
-        """The batch's records. The readings of one report are one: they can't be split, and its size is limited."""
+        """Number of records in the batch. One report's readings count as one: they can't be split, and are limited."""
         self.replies: list[tuple[Reply, Answer]] = []
 
 
 class Journal:
-    """The node's journal: numbers events, writes them in batches, and holds replies back until these are on disk.
+    """The node's journal: numbers events, writes them in batches, and holds replies until their events are on disk.
 
     ``on_durable`` is called with the events of each batch that was written, in order. ``on_failed`` is called once, when
     the store fails. From then on the journal takes no records, and every waiting reply gets the error.
@@ -78,7 +78,7 @@ class Journal:
         self._writer: asyncio.Task[None] | None = None
         self._waiting_for_room: list[Callable[[], None]] = []
         self._series: dict[str, Series] = {}
-        """By point: of the session that was read last."""
+        """The series of readings of the session that was metered last, by point."""
 
     @property
     def has_room(self) -> bool:
@@ -87,12 +87,12 @@ class Journal:
 
     @property
     def depth(self) -> int:
-        """Records that are not yet durable."""
+        """The number of records that are not yet durable."""
         return self._open.size + (self._writing.size if self._writing else 0)
 
     @property
     def head(self) -> int:
-        """The number of the newest segment that holds anything: when it is durable, all is."""
+        """The number of the newest non-empty segment. When that segment is durable, everything is durable."""
         return self._open.number if self._open.size else self._open.number - 1
 
     def pending_events(self) -> list[JournalEvent]:
@@ -146,9 +146,10 @@ class Journal:
         return self._open.number
 
     def register(self, record: Registered) -> int:
-        """Add a station, card, site or allotment in its new state; return the number of the segment that holds it.
+        """Add a record, such as a station or card, in its new state; return the number of the segment that holds it.
 
-        Stations connect until the process has ended. If the store has failed, nothing is added, and ``flushed`` raises.
+        If the store has failed, nothing is added and ``flushed`` raises. This call doesn't fail, because stations keep
+        connecting until the process has ended.
         """
         if self.failure is None:
             batch = self._open.batch
@@ -161,7 +162,7 @@ class Journal:
         return self._open.number
 
     def repeated_reading(self, session: Session) -> Reading | None:
-        """Return a running session's last reading, if that isn't written because it equals the one before."""
+        """Return a running session's last reading, if it wasn't written because it equals the previous reading."""
         series = self._series.get(session.point_id)
         is_running = series is not None and series.session_id == session.id and session.ended_ms is None
         return series.repeat if series and is_running else None
@@ -171,7 +172,8 @@ class Journal:
     ) -> int:
         """Add a session's readings, in order; return the number of the segment that holds them, or 0 if none is kept.
 
-        They begin no commit, so that they share that of the event which follows. Without one, ``flushed`` begins it.
+        Readings start no commit, so that they share the commit of the event that follows. If no event follows,
+        ``flushed`` starts the commit.
         """
         series = self._series.get(session.point_id)
         if series is None or series.session_id != session.id:
@@ -216,7 +218,10 @@ class Journal:
             await reply
 
     def fail(self, error: StoreError) -> None:
-        """Stop for good: memory may be ahead of the disk, so every waiting reply gets the error. The first error counts."""
+        """Stop the journal permanently. Only the first error counts.
+
+        Memory may be ahead of the disk, so every waiting reply gets the error.
+        """
         if self.failure is not None:
             return
         self.failure = error

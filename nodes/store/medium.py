@@ -20,8 +20,8 @@ class Medium(Protocol):
     def open(self, holder: str) -> Connection:
         """Lock the database against other processes and return the writing connection.
 
-        Raises ``StoreHeld`` with what the other process wrote about itself, another ``StoreError``, or one of
-        ``errors``; then nothing has changed.
+        Raises ``StoreHeld`` with the other process's description of itself, another ``StoreError``, or one of
+        ``errors``. In that case nothing has changed.
         """
 
     def check(self, connection: Connection) -> set[str]:
@@ -31,7 +31,7 @@ class Medium(Protocol):
         """Create what must exist before the tables do, such as a schema."""
 
     def batches(self, connection: Connection, node_id: str, epoch: int) -> BatchWriter:
-        """Prepare the writing connection for batches. It is used for nothing else afterwards."""
+        """Return a batch writer on the writing connection, which is used for nothing else afterwards."""
 
     def reading(self) -> AbstractContextManager[Connection]:
         """Return a connection for one reading transaction at a time. Raises ``StoreFailed`` when closed."""
@@ -43,7 +43,7 @@ class Medium(Protocol):
         """Check that the writing connection still works. Raises one of ``errors`` or ``StoreError``."""
 
     def socket(self) -> int | None:
-        """Return the writing connection's file descriptor if it can end while nothing is written, else None."""
+        """Return the writing connection's file descriptor if that connection can be lost while idle, else None."""
 
     def close(self) -> None:
-        """Close all connections and release the lock. Does nothing when it is closed."""
+        """Close all connections and release the lock. Does nothing if the medium is already closed."""

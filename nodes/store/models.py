@@ -35,13 +35,19 @@ from nodes.domain.waiting.entry import WaitingEntry
 from nodes.store.postgres.text import PlainText
 
 _TYPES: dict[type, Any] = {AutoString: String().with_variant(PlainText(), "postgresql"), Integer: BigInteger()}
-"""What replaces SQLModel's column types of ``str`` and ``int``. A field that needs only 32 bits says ``INTEGER``."""
+"""Replacements for SQLModel's column types of ``str`` and ``int``. A 32-bit field says ``INTEGER``."""
 _JSON: Any = Text().with_variant(PlainText(), "postgresql")
-"""JSON as text, which both databases return byte for byte."""
+"""Column type for JSON. It is text, which both databases return byte for byte."""
 _SERIAL: Any = BigInteger().with_variant(Integer, "sqlite")
-"""What counts up for ever. SQLite numbers rows by itself only under the name ``integer``, which there has 64 bits, too."""
+"""Column type for ever-growing counters.
+
+SQLite numbers rows by itself only if the type is named ``integer``, which in SQLite has 64 bits too.
+"""
 _IN_ORDER_OF_IDS = {"sqlite_with_rowid": False}
-"""For tables that hardly grow. In one that grows, each new row of another point would change another page."""
+"""Table option that stores rows in key order, meant for tables that hardly grow.
+
+In a growing table, the new rows of different points would each change a different page.
+"""
 
 
 class Row(SQLModel):
@@ -75,7 +81,7 @@ class NodeRow(Row, table=True):
     schema_version: int = Field(sa_type=INTEGER)
     epoch: int
     ver: int
-    """That of the last event."""
+    """The ``ver`` of the last event."""
     created_ms: int
     started_ms: int
 
@@ -133,7 +139,7 @@ class CompanyRow(Row, table=True):
 
 
 HOLDS_WINDOW = text("status in ('ACTIVE', 'PENDING', 'RESERVED')")
-"""Reservations in force. Written out, as ``OF_SETTINGS`` is."""
+"""Condition for reservations in force. It is literal SQL, for the same reason as ``OF_SETTINGS``."""
 
 
 class ReservationRow(Row, table=True):
@@ -179,7 +185,7 @@ class ReservationRow(Row, table=True):
 
 
 IS_WAITING = text("status = 'WAITING'")
-"""Entries that wait. Written out, as ``OF_SETTINGS`` is."""
+"""Condition for entries that are waiting. It is literal SQL, for the same reason as ``OF_SETTINGS``."""
 
 
 class WaitingEntryRow(Row, table=True):
@@ -218,7 +224,7 @@ class WaitingEntryRow(Row, table=True):
 
 _AT_STATION = column("station_id").is_not(None)
 NOT_COMPLETED = text("status <> 'COMPLETED'")
-"""Sessions that run or are invalid. Written out, as ``OF_SETTINGS`` is."""
+"""Condition for running or invalid sessions. It is literal SQL, for the same reason as ``OF_SETTINGS``."""
 
 
 class SessionRow(Row, table=True):
@@ -275,7 +281,7 @@ class SessionRow(Row, table=True):
 
 
 class ReadingRow(Row, table=True):
-    """What was measured at one moment of a session (``Reading``). The row of the session has its first register."""
+    """A session's measurements at one moment (``Reading``). The first register value is in the session's row."""
 
     __tablename__ = "reading"
     # In order of its key, although it grows: an index by session would change as many pages, and double its size.
@@ -296,7 +302,7 @@ class SignedValueRow(Row, table=True):
 
     session_id: str = Field(primary_key=True)
     digest: str = Field(primary_key=True)
-    """Of ``data``, because stations repeat it."""
+    """Digest of ``data``, which removes duplicates, because stations repeat signed values."""
     at_ms: int
     context: str | None = None
     data: str
@@ -305,11 +311,11 @@ class SignedValueRow(Row, table=True):
 
 
 _SUMMED = ("currency", "kind", "energy_wh", "excl_minor", "incl_minor")
-"""In the indexes of filters that fit many bills, so that their totals read no rows."""
+"""The columns that totals need. Indexes for broad filters include them, so that totals read no table rows."""
 
 
 class BillRow(Row, table=True):
-    """A bill or a credit. Rows are only added."""
+    """A bill or a credit. Rows are never deleted, and only an erasure changes them."""
 
     record = Bill
     __tablename__ = "bill"
@@ -370,7 +376,7 @@ class BillRow(Row, table=True):
 
 
 class OldChargeRow(Row, table=True):
-    """What lists need of a session that was over before nodes issued bills. Deleted if it gets one after all."""
+    """A summary, for lists, of a session that ended before nodes issued bills. Deleted if the session gets a bill."""
 
     __tablename__ = "old_charge"
     __table_args__ = (Index("old_charge_id", "id", unique=True), _IN_ORDER_OF_IDS)
@@ -400,7 +406,7 @@ class DueBillRow(Row, table=True):
 
 
 class PartnerRow(Row, table=True):
-    """Another node with which there is an agreement, or half of one."""
+    """A partner with which there is an agreement, or an offer from one side."""
 
     record = Partner
     __tablename__ = "partner"
@@ -432,11 +438,11 @@ class ContractRow(Row, table=True):
 
 
 HAS_NO_POINT = text("point_id is null")
-"""Checks of cards whose charge isn't known to have begun."""
+"""Condition for card checks whose charge isn't known to have begun."""
 
 
 class AuthorizationRow(Row, table=True):
-    """What this node has vouched for."""
+    """A booking or card check that this node has vouched for at a partner."""
 
     record = Authorization
     __tablename__ = "partner_authorization"
@@ -475,9 +481,9 @@ class GuestCardRow(Row, table=True):
 
 
 IS_UNTOLD = text("not is_told")
-"""Copies whose disputes their owner has still to hear. Written out, as ``OF_SETTINGS`` is."""
+"""Condition for copies with a dispute that the partner hasn't been told of. Literal SQL: see ``OF_SETTINGS``."""
 HAS_DISPUTE = text("dispute is not null or ended_dispute is not null")
-"""Bills that are in dispute, and credits that have ended one."""
+"""Condition for bills that are in dispute, and for credits that have ended a dispute."""
 
 
 class PartnerBillRow(Row, table=True):
@@ -586,7 +592,7 @@ class PassRow(Row, table=True):
 
 
 IS_UNSETTLED = text("not is_settled")
-"""Sessions whose party has still to get their last state. Written out, as ``OF_SETTINGS`` is."""
+"""Condition for sessions whose final state the party hasn't received. Literal SQL: see ``OF_SETTINGS``."""
 
 
 class PartySessionRow(Row, table=True):
@@ -609,7 +615,7 @@ class PartySessionRow(Row, table=True):
 
 
 class LocationRow(Row, table=True):
-    """Points that are published over OCPI."""
+    """A location, with its points, that is published over OCPI."""
 
     record = PublishedLocation
     __tablename__ = "ocpi_location"
@@ -800,7 +806,7 @@ class ContactRow(Row, table=True):
 
 
 class SentMailRow(Row, table=True):
-    """A recent mail, or one about a booking that isn't over."""
+    """A sent mail that is recent, or that is about a booking that isn't over."""
 
     record = SentMail
     __tablename__ = "sent_mail"
@@ -878,7 +884,7 @@ class TariffRow(Row, table=True):
 
 
 class GroupRow(Row, table=True):
-    """A version of a group of drivers. It is never changed or deleted."""
+    """A version of a group of drivers. It is never deleted, and only an erasure changes it."""
 
     record = GroupVersion
     __tablename__ = "driver_group"
@@ -930,7 +936,7 @@ class DriverNoticeRow(Row, table=True):
 
 
 class ErasureRow(Row, table=True):
-    """The erasure of a driver at this node. Once it is done, it has only hashes."""
+    """The erasure of a driver at this node. Once the erasure is done, the row has only hashes."""
 
     record = Erasure
     __tablename__ = "erasure"
@@ -945,11 +951,14 @@ class ErasureRow(Row, table=True):
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")
-"""Events with a point's settings. Written out, because a database uses a partial index only for the same words."""
+"""Condition for events with a point's settings.
+
+It is literal SQL, because a database uses a partial index only if the query has the same condition word for word.
+"""
 
 
 class JournalRow(Row, table=True):
-    """An event of a point or, under the trip's id, of a trip. ``(epoch, point_seq)`` orders those of one point or trip."""
+    """An event of a point or, under the trip's id, of a trip. ``(epoch, point_seq)`` orders the events of each."""
 
     __tablename__ = "journal"
     __table_args__ = (Index("journal_settings", "point_id", "ver", sqlite_where=OF_SETTINGS),)
@@ -982,7 +991,7 @@ class RetentionRow(Row, table=True):
 
 
 class ArchivedReadingsRow(Row, table=True):
-    """What is left of a session's readings, and the file that has them."""
+    """The summary that remains of a session's archived readings, and the archive file that has them."""
 
     record = ArchivedReadings
     __tablename__ = "archived_readings"

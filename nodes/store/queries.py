@@ -1,4 +1,4 @@
-"""Queries of points, reservations, sessions, stored responses and the journal, and what features' queries are built with.
+"""Queries of points, reservations, sessions, stored responses and the journal, and helpers for features' queries.
 
 Queries of the models run on a connection, not in an ORM session. That returns rows with the models' attributes, without
 making and tracking objects that would only be converted to records.
@@ -85,8 +85,9 @@ def _whole_table(model: type[models.Row]) -> Executable:
 
 
 def load_points(connection: Connection, epoch: int, now_ms: int = 0) -> dict[str, Point]:
-    """Return all points in that epoch, sorted by id, with their reservations and sessions in force, and the session that
-    ended last if its closing reading may still come.
+    """Return all points in that epoch, sorted by id, with their reservations and sessions in force.
+
+    A point also gets the session that ended last, if that session's closing reading may still come.
     """
     points = {point.id: point for point in all_records(connection, Point, PointRow)}
     held = select(ReservationRow).filter(HOLDS_WINDOW)
@@ -106,7 +107,7 @@ def load_points(connection: Connection, epoch: int, now_ms: int = 0) -> dict[str
 
 
 def _load_sessions(connection: Connection, points: dict[str, Point], now_ms: int) -> None:
-    """Give each point its active session, the one that ended last, and those whose end its station has yet to report."""
+    """Give each point its active session, its last ended session, and the sessions still open at its station."""
     has_no_end = col(SessionRow.ended_ms).is_(None)  # for the index
     for row in connection.execute(select(SessionRow).where(has_no_end, SessionRow.status == _ACTIVE)):
         points[row.point_id].session = session_from(row)
@@ -204,7 +205,7 @@ def journal_event_from(row: Row[Any]) -> JournalEvent:
 
 
 def journal_after(connection: Connection, after_ver: int, limit: int) -> list[JournalEvent]:
-    """Return up to ``limit`` events with a higher ``ver`` than ``after_ver``, and than all that were removed."""
+    """Return up to ``limit`` events that come after ``after_ver`` and after all removed events."""
     removed_ver = select(func.max(RetentionRow.removed_ver)).where(RetentionRow.removed_ver > after_ver)
     is_later = col(JournalRow.ver) > func.coalesce(removed_ver.scalar_subquery(), after_ver)
     query = select(JournalRow).where(is_later).order_by(col(JournalRow.ver)).limit(limit)
@@ -217,7 +218,7 @@ class _Source:
 
     model: type[ReservationRow | SessionRow | TripRow]
     made_ms: int
-    """The column that orders them."""
+    """The column with the time of creation, by which the bookings are ordered."""
     record: type[DriverBooking]
     active: tuple[str, ...] = ()
     """The statuses that count as in force."""
@@ -233,7 +234,10 @@ _SOURCES = {
 
 
 def list_bookings(connection: Connection, query: ReadBookings) -> list[DriverBooking]:
-    """Return a page of reservations, sessions or trips, newest first; of the same age, the highest id first. Each page is found by an index."""
+    """Return a page of reservations, sessions or trips, newest first.
+
+    Bookings of the same age are ordered by descending id. Each page is found by an index.
+    """
     source = _SOURCES[query.kind]
     model = source.model
     made_ms = col(source.made_ms)

@@ -24,11 +24,11 @@ class RowFormat:
         self.columns = tuple(member.column for _, member in stored)
         assert self.columns[0] == "id", f"the first field of {record.__name__} must be stored as its id"
         self.values_of = attrgetter(*(path for path, _ in stored))
-        """Returns a record's values. All are immutable, so later changes of the record don't affect them."""
+        """Function that returns a record's values. The values are immutable, so later changes don't affect them."""
         self._json = [(place, member) for place, (_, member) in enumerate(stored) if has_parts(member)]
 
     def row(self, values: Sequence[Any]) -> Sequence[Any]:
-        """Return values as their columns hold them: structured ones as JSON text."""
+        """Return values as their columns hold them, with structured values as JSON text."""
         if not self._json:
             return values
         row = list(values)
@@ -42,7 +42,7 @@ row_format = cache(RowFormat)
 
 
 def snapshot(record: object) -> Snapshot:
-    """Return a record's present state. Cheap enough for every event: JSON is made only of the state that is written."""
+    """Return a record's present state. Cheap enough for every event: only a state that is written becomes JSON."""
     kind: type = type(record)
     return kind, row_format(kind).values_of(record)
 

@@ -17,4 +17,4 @@ def _find_migrations() -> dict[int, str]:
 MIGRATIONS = _find_migrations()
 """The module of each migration, by the schema version that it leads to."""
 SCHEMA_VERSION = max(MIGRATIONS)
-"""A node refuses a database of a higher version and migrates one of a lower."""
+"""The current schema version. A node refuses a database with a higher version, and migrates an older database."""

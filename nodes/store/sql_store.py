@@ -16,8 +16,10 @@ from nodes.store.sqlite.writer_process import WriterProcess
 
 
 class SqlStore:
-    """One node's database, in a folder or at a PostgreSQL server. Another process writes the file, a thread to the server; a
-    thread reads. The event loop never blocks.
+    """One node's database, in a folder (SQLite) or at a PostgreSQL server.
+
+    A separate process writes to SQLite, and a thread writes to PostgreSQL. Threads do the reading. The event loop never
+    blocks.
     """
 
     def __init__(
@@ -91,7 +93,7 @@ class SqlStore:
         return await self._run(self._slow_reader, self._database.read, query, *arguments)
 
     async def wipe(self) -> bool:
-        """See ``Store.wipe``. PostgreSQL's files are its own."""
+        """See ``Store.wipe``. Does nothing on PostgreSQL, whose files the node can't reach."""
         try:
             return self._process is None or await self._process.wipe()
         except self._database.medium.errors as error:
@@ -100,10 +102,11 @@ class SqlStore:
     async def export(
         self, wanted: ExportedTable, now_ms: int, within_s: float, position: ExportPosition | None = None
     ) -> AsyncGenerator[bytes, None]:
-        """Yield JSON lines (``nodes.store.export``) from a thread and a connection of their own.
+        """Yield JSON lines (``nodes.store.export``), read in a thread and on a connection of their own.
 
-        Only one export runs at a time, else ``NodeBusy``. Its transaction ends after ``within_s``, however slow the reader
-        is, because it keeps an old state of the database alive. The last line then has the cursor of its ``position``.
+        Only one export runs at a time; a second raises ``NodeBusy``. The export's transaction ends after ``within_s``,
+        however slow the reader is, because the transaction keeps an old state of the database alive. The last line then
+        has the cursor for ``position``.
         """
         if self._is_exporting:
             raise NodeBusy("another export is in progress", retry_after_s=10)

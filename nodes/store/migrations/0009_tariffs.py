@@ -15,7 +15,7 @@ def upgrade(op: Operations) -> None:
 
 
 def _add_tariffs(op: Operations) -> None:
-    """Existing points and bookings get no tariff: they keep their price per kWh."""
+    """Add tariffs and groups. Existing points and bookings get no tariff: they keep their price per kWh."""
     op.add_column("charging_point", Column("tariff", STRING))
     op.add_column("charging_point", Column("tariff_id", STRING))
     op.add_column("charging_point", Column("own_price_minor", Integer))
@@ -46,7 +46,7 @@ def _add_tariffs(op: Operations) -> None:
 
 
 def _add_readings(op: Operations) -> None:
-    """Existing sessions get no readings."""
+    """Add readings and signed values. Existing sessions get no readings."""
     op.add_column("station", Column("meter_keys", JSON_TEXT))
     op.create_table(
         "reading",
@@ -71,7 +71,7 @@ def _add_readings(op: Operations) -> None:
 
 
 def _add_usage(op: Operations) -> None:
-    """What a session under a tariff is priced by."""
+    """Add the columns by which a session under a tariff is priced."""
     for name in ("idle_since_ms", "idle_fee_from_ms", "reserved_ms"):
         op.add_column("session", Column(name, BigInteger))
     for name in ("curve", "states"):
@@ -79,7 +79,7 @@ def _add_usage(op: Operations) -> None:
 
 
 def _add_bills(op: Operations) -> None:
-    """Sessions that are over get no bill: they keep their cost, and may have been invoiced by it."""
+    """Add bills. Sessions that are over get no bill: they keep their cost, which may have been invoiced."""
     op.create_table(
         "bill",
         Column("id", STRING, nullable=False),

@@ -1,4 +1,4 @@
-"""What an operator's day needs: retired points, invitations, alerts, stations' history and the search for charges."""
+"""Retired points, invitations, alerts, stations' history and the search for charges."""
 
 import unicodedata
 
@@ -19,7 +19,7 @@ def upgrade(op: Operations) -> None:
 
 
 def _add_points(op: Operations) -> None:
-    """No existing point is retired, and the company has no name yet."""
+    """Add the retirement of points, and the company. No existing point is retired, and the company has no name yet."""
     op.add_column("charging_point", Column("retired_ms", BigInteger))
     op.add_column("charging_point", Column("company", STRING))
     op.create_table(
@@ -28,7 +28,7 @@ def _add_points(op: Operations) -> None:
 
 
 def _add_station_history(op: Operations) -> None:
-    """Existing stations get no history: their uptime counts from now."""
+    """Add the history of stations. Existing stations get no history: their uptime counts from now."""
     contents: dict[str, list[SchemaItem]] = {
         "station_event": [
             *(Column(name, STRING, nullable=False) for name in ("station_id", "kind", "code")),
@@ -53,7 +53,7 @@ def _add_station_history(op: Operations) -> None:
 
 
 def _add_charges(op: Operations) -> None:
-    """What the list of charges reads: folded names, and the sessions that have no bill."""
+    """Add the data for the list of charges: folded driver names, and the sessions that have no bill."""
     op.drop_index("bill_ended", "bill")
     op.add_column("bill", Column("folded_driver", STRING))
     op.create_table(
@@ -90,14 +90,14 @@ def _add_charges(op: Operations) -> None:
 
 
 def _folded(name: str) -> str:
-    """Return what ``nodes.util.names.folded`` does in this version."""
+    """Fold a name. This is a frozen copy of ``nodes.util.names.folded`` as of this schema version."""
     marks = dict.fromkeys(range(0x300, 0x370)) | str.maketrans("øłđħ\N{LATIN SMALL LETTER DOTLESS I}", "oldhi")
     bare = unicodedata.normalize("NFKD", name).casefold().translate(marks)
     return " ".join(unicodedata.normalize("NFC", bare).lower().split())
 
 
 def _add_alerts(op: Operations) -> None:
-    """The node's start withdraws the cards that are blocked or deleted already."""
+    """Add alerts, webhook messages and withdrawals. The node's start withdraws cards already blocked or deleted."""
     op.add_column("station", Column("withdrawal", BigInteger))
     op.create_table(
         "card_withdrawal", Column("id", STRING, primary_key=True), Column("number", BigInteger, nullable=False)
@@ -123,7 +123,7 @@ def _add_alerts(op: Operations) -> None:
 
 
 def _add_invitations(op: Operations) -> None:
-    """Nobody is invited or blocked yet."""
+    """Add empty tables for invitations and notices."""
     op.create_table(
         "invitation",
         Column("id", STRING, primary_key=True),

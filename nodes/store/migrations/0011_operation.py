@@ -1,4 +1,4 @@
-"""What years in operation need."""
+"""Tables for erasures and retention, and indexes for a fast start."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Column, Integer, text
@@ -14,7 +14,7 @@ def upgrade(op: Operations) -> None:
 
 
 def _add_retention(op: Operations) -> None:
-    """Nothing is archived yet."""
+    """Add empty tables for retention and archived readings."""
     op.create_table(
         "retention",
         Column("id", STRING, primary_key=True),
@@ -33,7 +33,7 @@ def _add_retention(op: Operations) -> None:
 
 
 def _index_what_a_start_loads(op: Operations) -> None:
-    """Reservations in force, sessions that run or have just ended, and the last ones of a point."""
+    """Index the reservations in force, the sessions that run or have just ended, and a point's last sessions."""
     where = text("status in ('ACTIVE', 'PENDING', 'RESERVED')")
     op.create_index("reservation_in_force", "reservation", ["created_ms"], sqlite_where=where, postgresql_where=where)
     op.create_index("session_ended", "session", ["ended_ms"])

@@ -18,7 +18,7 @@ _TABLES = {
         booking_id:text? credits:text? currency:text incl_minor:int document:json? tariff:json? spent:text?
         is_refused:bool dispute:text? is_told:bool""",
 }
-"""The columns after ``id``, each with its type; ``?``: it may be null."""
+"""The columns of each table after ``id``, as ``name:type``. A ``?`` marks a nullable column."""
 
 
 def upgrade(op: Operations) -> None:

@@ -1,4 +1,4 @@
-"""What a home needs to check a partner's bill: the confirmed price, the trip, and the copy that a credit cancels."""
+"""Columns for checking a partner's bill: the confirmed price, the trip, and the copy that a credit cancels."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Column, text

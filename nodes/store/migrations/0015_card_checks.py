@@ -1,4 +1,4 @@
-"""What a home knew when it vouched, and the one charge that a card's check is for."""
+"""Columns for the facts that a home knew when it vouched, and for the one charge that a card's check covers."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Boolean, Column, text

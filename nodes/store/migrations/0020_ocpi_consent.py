@@ -1,4 +1,4 @@
-"""What OCPI needs for late charges, hubs, CDRs that fail alone, and tariffs that are no longer used."""
+"""OCPI columns for late charges, hubs, CDRs that are set aside, and tariffs that are no longer used."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Column

@@ -5,6 +5,6 @@ from sqlalchemy import String, Text
 from nodes.store.postgres.text import PlainText
 
 STRING = String().with_variant(PlainText(), "postgresql")
-"""For a ``str`` or an enumeration."""
+"""Column type for a ``str`` or an enumeration."""
 JSON_TEXT = Text().with_variant(PlainText(), "postgresql")
-"""For a tuple or a nested record."""
+"""Column type for a tuple or a nested record."""

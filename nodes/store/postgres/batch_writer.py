@@ -1,4 +1,4 @@
-"""A batch as one call of a PostgreSQL function, and so one round trip.
+"""Writes a batch with one call of a PostgreSQL function, and so in one round trip.
 
 Rows are passed as JSON. The function first compares the epoch: if another process has opened the database since, the batch is
 refused.
@@ -33,8 +33,9 @@ class PostgresBatchWriter:
     def __init__(
         self, connection: "psycopg.Connection[Any]", node_id: str, epoch: int, check_commit: Callable[[], None]
     ) -> None:
-        """Create this version's function in the node's schema. ``check_commit`` raises an error if a commit that
-        succeeded isn't durable.
+        """Create this version's function in the node's schema.
+
+        ``check_commit`` raises an error if a commit that succeeded isn't durable.
         """
         self._check_commit = check_commit
         self._node_id = node_id

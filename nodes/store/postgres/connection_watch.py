@@ -12,7 +12,7 @@ from contextlib import suppress
 from nodes.errors import StoreError
 
 _CHECK_S = 5.0
-"""Longest time between checks for what the socket doesn't show, such as ``fsync`` turned off at the server."""
+"""Longest time between health checks, which find what the socket doesn't show, such as ``fsync`` turned off."""
 
 
 class SessionWatch:

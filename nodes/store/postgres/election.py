@@ -1,8 +1,8 @@
-"""Which of a node's processes serves: they compete for an advisory lock on the primary server.
+"""Elects which of a node's processes serves. The processes compete for an advisory lock on the primary server.
 
-The lock has a session of its own, beside the writing one, so that a long start or a long commit doesn't make its holder look
-silent. The holder's other sessions are marked by a shared lock; its successor ends them. A process without ``--standby`` takes
-neither lock, and nobody ends its sessions.
+The lock has its own session, separate from the writing session, so that a long start or a long commit doesn't make the
+holder look silent. The holder's other sessions are marked by a shared lock, and the holder's successor terminates them.
+A process without ``--standby`` takes neither lock, and nobody terminates its sessions.
 """
 
 import asyncio
@@ -37,25 +37,28 @@ from nodes.store.postgres.url import each_host, parameters
 from nodes.store.schema_version import SCHEMA_VERSION
 
 _POLL_S = 0.05
-"""Between two tries for the lock. A statement that waited for it would keep VACUUM from cleaning the whole database."""
+"""Pause between two tries for the lock.
+
+A statement that waited for the lock would keep VACUUM from cleaning the whole database.
+"""
 _INSPECT_S = 0.5
-"""Between two looks at a server and at the lock's holder, and between two tries to connect."""
+"""Pause between two inspections of a server and the lock's holder, and between two tries to connect."""
 _CONNECT_S = 3
-"""How long a host that doesn't respond delays the first takeover."""
+"""Connect timeout, and so the time by which an unresponsive host delays the first takeover."""
 _ABLE_S = 5
-"""How long a standby counts as able after its last look at the server, which may hang."""
+"""How long a standby counts as able to take over after its last inspection of the server, which may hang."""
 _TIMELINE = "select case when not pg_is_in_recovery() then left(pg_walfile_name(pg_current_wal_lsn()), 8) end"
-"""Each promotion begins a higher timeline."""
+"""Query for a primary's timeline; null on a standby server. Each promotion begins a higher timeline."""
 _PRIMARY = "select case when not pg_is_in_recovery() then '1' end"
-"""In place of ``_TIMELINE``: all primaries count the same."""
+"""Substitute for ``_TIMELINE`` under which all primaries rank the same."""
 _AS_LOGIN = "select set_config('role', 'none', true) where not pg_has_role('pg_signal_backend', 'usage'); "
-"""Precedes statements about other sessions. These belong to the login, and not to the role that it assumes."""
+"""Prefix for statements about other sessions, which belong to the login and not to the role that it assumes."""
 _MAY_END = (
     "state is not null "
     "and (pg_has_role(usesysid, 'usage') or pg_has_role('pg_signal_backend', 'usage') "
     "and not (select rolsuper from pg_roles where oid = usesysid))"
 )
-"""Whether a session can be watched and ended."""
+"""SQL condition: whether this role can observe and terminate a session."""
 _OWNS = """select coalesce(
     (select has_schema_privilege(oid, 'create')
         and not exists(select from pg_class where relnamespace = own.oid and not pg_has_role(relowner, 'usage'))
@@ -70,18 +73,24 @@ class LockSession:
 
     def __init__(self, url: URL, node_id: str, connection: "psycopg.AsyncConnection[Any]") -> None:
         self.url = url
-        """With one host."""
+        """The database URL, with a single host."""
         self.node_id = node_id
         self.key = lock_key(node_id, " lease")
         self.standbys = 0
         """How many processes were able to take over at the last renewal."""
         self.has_standby = False
         self.is_new = False
-        """Whether the database had no tables of the node at the last look."""
+        """Whether the database had no tables of the node at the last inspection."""
         self.is_serving: Callable[[], bool] = lambda: False
-        """Whether the holder has passed rollback detection. It sets this, and its standbys see the result."""
+        """Callback that tells whether the holder has passed rollback detection.
+
+        The holder sets the callback, and its standbys see the result.
+        """
         self.follows_serving = False
-        """Whether the last holder had, and this session has watched the database since: then it is no outdated copy."""
+        """Whether the previous holder was serving, and this session has watched the database ever since.
+
+        In that case the database is not an outdated copy.
+        """
         self.admission = ""
         """See ``PostgresSchema``."""
         self._schema = PostgresSchema(url, node_id)
@@ -92,8 +101,9 @@ class LockSession:
         connection.add_notice_handler(self._on_notice)
 
     async def one(self, sql: str) -> tuple[Any, ...] | None:
-        """Run a statement, or several, and return the last one's first row. Without parameters they are one packet, so a frozen client is
-        ``idle``.
+        """Run one or several statements, and return the first row of the last statement.
+
+        Statements without parameters are sent as one packet, so a frozen client shows as ``idle``.
         """
         cursor = await self.connection.execute(sql.encode())
         while cursor.nextset():
@@ -106,7 +116,7 @@ class LockSession:
         return (await self.one(sql) or (None,))[0]
 
     async def value_or(self, sql: str, substitute: str) -> Any:
-        """As ``value``. Once the server has refused the statement, as managed services do with some, run the substitute."""
+        """Like ``value``, but runs ``substitute`` once the server has refused ``sql``, as managed services may do."""
         if sql not in self._refused:
             try:
                 return await self.value(sql)
@@ -122,7 +132,7 @@ class LockSession:
         return f"recarga {self.node_id} {state}"
 
     async def take_over(self) -> None:
-        """With the lock, end the sessions of its last holder, and wait until the database can be opened."""
+        """After taking the lock, terminate the last holder's sessions, and wait until the database can be opened."""
         marker = lock_key(self.node_id, " sessions")
         writing = lock_key(self.node_id)
         pid = await self.value(f"select pg_backend_pid(), {self.named('starting')}")
@@ -152,7 +162,11 @@ class LockSession:
         await self.connection.close()
 
     async def _commit(self) -> None:
-        """Write to the log alone. A primary that has been replaced still answers, but no synchronous standby confirms it."""
+        """Count the able standbys, and commit a write to the write-ahead log alone.
+
+        The commit detects a primary that has been replaced: such a server still answers, but no synchronous standby
+        confirms the commit.
+        """
         waiting = f"application_name = '{self.title('waiting')}' and datname = current_database()"
         is_awake = f"coalesce(state_change > now() - interval '{_ABLE_S} s', true)"  # null: another login's is hidden
         self.standbys = await self.value(
@@ -177,13 +191,13 @@ class LockSession:
 class _Host:
     url: URL
     timeline: int | None = None
-    """0: it is no primary, or can't be reached. None: not known yet."""
+    """The host's timeline. 0: the host is not a primary, or can't be reached. None: not known yet."""
     is_connected: bool = False
     able_until_s: float = 0.0
     refuses: bool = False
-    """It runs, but refuses the login."""
+    """Whether the server runs, but refuses the login."""
     problem: str = ""
-    """The last one in the log."""
+    """The host's last problem that was logged."""
 
 
 class Election:
@@ -202,11 +216,11 @@ class Election:
 
     @property
     def is_able(self) -> bool:
-        """Whether another process has the lock, and this one could replace it now."""
+        """Whether another process has the lock, and this process could replace the holder now."""
         return any(monotonic() < host.able_until_s for host in self._hosts)
 
     async def win(self) -> LockSession:
-        """Wait until this process has the lock. Raises ``StoreError`` for what waiting doesn't cure."""
+        """Wait until this process has the lock. Raises ``StoreError`` for problems that waiting doesn't solve."""
         self._tasks = [asyncio.create_task(self._watch(host)) for host in self._hosts]
         try:
             done, _ = await asyncio.wait(self._tasks, return_when=asyncio.FIRST_COMPLETED)
@@ -256,7 +270,7 @@ class Election:
         return LockSession(host.url, self._node_id, connection)
 
     async def _compete(self, host: _Host, session: LockSession) -> None:
-        """Return when the session has the lock."""
+        """Compete for the lock at one host, and return when the session has the lock."""
         backends = {await session.value(BACKEND) for _ in range(3)}
         await asyncio.to_thread(check_pooler, session.name, session.connection.info, backends)
         settings = SERVER | {"application_name": session.title("checking"), "lock_timeout": "100"}

@@ -21,8 +21,10 @@ from nodes.store.postgres.batch_writer import SUPERSEDED, PostgresBatchWriter
 from nodes.store.postgres.url import each_host, without_password
 
 _LOCK_TIMEOUT_MS = 2_000
-"""How long to wait for the advisory lock. When a process was killed, the server releases its lock within this time, even on
-a slow disk."""
+"""How long to wait for the advisory lock.
+
+When a process was killed, the server releases its lock within this time, even on a slow disk.
+"""
 
 # Two nodes must not serve at a time, so a node has to notice a broken connection before the server gives its lock to another:
 # the node within 11 s (CLIENT), the server after 30 s (SERVER).
@@ -47,14 +49,20 @@ SERVER = {
     "statement_timeout": "0",
     "transaction_timeout": "0",
 }
-"""Settings of every session. Those that the server's version doesn't have are left out."""
+"""Settings of every session. Settings that the server's version doesn't have are left out."""
 STANDBY_WAIT = "SyncRepWaitForLSN"
-"""PostgreSQL's function that waits for the synchronous standby. If somebody cancels the wait, the commit succeeds with a
-warning from there, whose text depends on the server's language."""
+"""Name of PostgreSQL's function that waits for the synchronous standby.
+
+If somebody cancels the wait, the commit succeeds with a warning from that function. The warning's text depends on the
+server's language.
+"""
 KEEP_COMMITS = (
     "select set_config('synchronous_commit', replace(current_setting('synchronous_commit'), 'local', 'on'), false)"
 )
-"""Fixes the setting for a session, whatever the server's configuration becomes. ``local`` wouldn't wait for the synchronous standby."""
+"""Statement that pins ``synchronous_commit`` for a session, whatever the server's configuration becomes.
+
+It turns ``local`` into ``on``, because ``local`` wouldn't wait for the synchronous standby.
+"""
 BACKEND = "select pg_backend_pid()"
 _VERSION_MIN = 13
 _NAME_CHARS_MAX = 63
@@ -66,7 +74,7 @@ for _table in Row.metadata.tables.values():
 
 
 def lock_key(node_id: str, suffix: str = "") -> int:
-    """Return the key of an advisory lock; without a suffix, that of the writing connection."""
+    """Return the key of an advisory lock. Without a suffix, return the key of the writing connection's lock."""
     return int.from_bytes(hashlib.sha256(f"recarga_{node_id}{suffix}".encode()).digest()[:8], signed=True)
 
 
@@ -80,9 +88,10 @@ def holders(key: int) -> str:
 
 
 def check_pooler(name: str, info: psycopg.ConnectionInfo, backends: set[int]) -> None:
-    """Raise ``StoreFailed`` if a connection has no session of its own. ``backends`` are those that have run its statements.
+    """Raise ``StoreFailed`` if a connection has no server session of its own.
 
-    A pooler in transaction or statement mode either takes turns, or gives the next client the backend that was used last.
+    ``backends`` are the server processes that have run the connection's statements. A pooler in transaction or
+    statement mode either rotates backends, or gives the next client the backend that was used last.
     """
     if backends == {info.backend_pid}:  # a pooler makes one up
         return
@@ -103,7 +112,7 @@ class PostgresSchema:
     errors: tuple[type[Exception], ...] = (SQLAlchemyError, psycopg.Error, OSError)
 
     def __init__(self, url: URL, node_id: str, admission: str | None = None) -> None:
-        """``admission``: a query that each new session runs, and that returns no row if the process has lost its lease."""
+        """``admission`` is a query that each new session runs. It returns no row if the process lost its lease."""
         self._schema = f"recarga_{node_id}"
         self.name = f"{without_password(url)} schema {self._schema}"
         self._url = url
@@ -112,7 +121,7 @@ class PostgresSchema:
         self._engine: Engine | None = None
         self._connection: Connection | None = None
         self._place: dict[str, str] = {}
-        """Of several hosts, the one that has the writing connection."""
+        """Connection parameters of the host that has the writing connection, if the URL has several hosts."""
         self._epoch = 0
         self._is_unreplicated = False
 
@@ -240,7 +249,7 @@ class PostgresSchema:
 
         @event.listens_for(engine, "do_connect")
         def follow_writer(_dialect: Any, _record: Any, _arguments: Any, options: dict[str, Any]) -> None:
-            """Read where the lock is. After a failover, another of the hosts may have another process's data."""
+            """Connect to the host with the lock. After a failover, another host may have another process's data."""
             options.update(self._place)
 
         return engine
@@ -320,4 +329,4 @@ _MEANINGS: dict[str, tuple[type[StoreError], str]] = {
     "53": (StoreFailed, "the server is out of resources, such as connections"),
     "57": (StoreFailed, "the server ended the connection"),
 } | dict.fromkeys(("22", "23", "25", "40", "42", "55", "58", "P0", "XX"), (StoreFailed, _FAILED))
-"""By SQLSTATE, or its first two characters (PostgreSQL's appendix A)."""
+"""The error class and message by SQLSTATE, or by its first two characters (PostgreSQL's appendix A)."""

@@ -13,7 +13,7 @@ DRIVER = "postgresql+psycopg"
 _EXPECTED = f"{DRIVER}://user:password@host:port/database"
 _UNREADABLE = f"--database-url: expected {_EXPECTED}; write @ : / and % in a password as %40 %3A %2F and %25"
 _HOSTS = re.compile(r"[\w+]+://(?:[^:/]*(?::[^@]*)?@)?([^/?]*)")
-"""Finds the hosts where SQLAlchemy does."""
+"""Finds the hosts in a URL, at the same place as SQLAlchemy does."""
 _HOST = re.compile(r"(?:\[(.+)\]|([^:@]+))(?::([0-9]+))?")
 
 
@@ -43,7 +43,7 @@ def parse_database_url(text: str) -> URL:
 
 
 def _read(text: str) -> URL:
-    """Also read libpq's ``host1:port1,host2:port2``, which SQLAlchemy knows only as parameters."""
+    """Parse a URL, including libpq's ``host1:port1,host2:port2``, which SQLAlchemy accepts only as parameters."""
     found = _HOSTS.match(text)
     if found is None or ":" not in found[1].rpartition(",")[0]:
         return make_url(text)

@@ -40,13 +40,13 @@ FLEETING = (
 _VERSION_MIN = (3, 33, 0)
 """The first version with ``UPDATE FROM``."""
 _CHECKED_BYTES_MAX = 8_000_000
-"""A start checks all pages of a file up to this size, which takes a few hundredths of a second."""
+"""Largest file of which a start checks all pages. That takes a few hundredths of a second."""
 
 
 class SqliteFile:
     """A database file, as a ``Medium``. ``settings`` are the pragmas of every connection.
 
-    Batches are executed by the ``writer``; None: at once, by the caller's thread.
+    Batches are executed by the ``writer``. Without a writer, the caller's thread executes them at once.
     """
 
     errors: tuple[type[Exception], ...] = (SQLAlchemyError, sqlite3.Error, OSError)
@@ -58,7 +58,7 @@ class SqliteFile:
         self._writer = writer
         self._lock = ProcessLock(path.with_suffix(".lock"))
         self._damage_mark = path.with_suffix(".damaged")
-        """Exists from when a running node meets a damaged page until a start has checked all pages."""
+        """Marker file that exists from when a node meets a damaged page until a start has checked all pages."""
         self._engine: Engine | None = None
         self._connection: Connection | None = None
 
@@ -79,7 +79,10 @@ class SqliteFile:
         return self._connection
 
     def check(self, connection: Connection) -> set[str]:
-        """See ``Medium.check``. Of a large file, only the pages that are read are checked, unless it is known as damaged."""
+        """See ``Medium.check``. A large file gets a full check only if it is marked as damaged.
+
+        Otherwise only the pages that are read are checked.
+        """
         if self._path.stat().st_size <= _CHECKED_BYTES_MAX or self._damage_mark.exists():
             findings = [str(row[0]) for row in connection.exec_driver_sql("PRAGMA quick_check(3)")]
             if findings != ["ok"]:
@@ -159,12 +162,15 @@ def open_engine(path: Path, settings: tuple[str, ...] = DURABLE) -> Engine:
 
 
 _COMPILED: LRUCache[Any, Any] = LRUCache(500)
-"""Compiled statements of all files. The laboratory opens thousands, and compiling is 40 % of opening a new one."""
+"""Cache of compiled statements, shared by all files.
+
+The laboratory opens thousands of files, and compiling takes 40 % of the time to open a new file.
+"""
 
 
 @cache
 def _dialect() -> Dialect:
-    """Return the dialect of all files: it is part of the keys of compiled statements."""
+    """Return the dialect that all files share, because the dialect is part of the keys of compiled statements."""
     engine = create_engine("sqlite://")
     engine.connect().close()  # it learns SQLite's version from its first connection
     engine.dispose()
@@ -172,7 +178,7 @@ def _dialect() -> Dialect:
 
 
 def sqlite_url(path: Path) -> URL:
-    """Return SQLAlchemy's URL of a file. As text, its path would end at a question mark."""
+    """Return SQLAlchemy's URL object for a file. In a URL string, the path would end at a question mark."""
     return URL.create("sqlite", database=str(path))
 
 

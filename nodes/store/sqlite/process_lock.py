@@ -1,5 +1,6 @@
-"""Allows one process per database: an advisory lock on a file beside it, which the kernel releases when its process
-ends.
+"""Allows one process per database, by an advisory lock on a file beside the database.
+
+The kernel releases the lock when the process ends.
 """
 
 import errno
@@ -23,8 +24,9 @@ class ProcessLock:
         self._file: int | None = None
 
     def acquire(self, holder: str, wait_s: float = 0.0) -> None:
-        """Lock the file, and wait so long for it. Raises ``StoreHeld`` with what the present holder wrote; ``StoreReadOnly`` or
-        ``StoreFull``.
+        """Lock the file, waiting up to ``wait_s``.
+
+        Raises ``StoreHeld`` with the present holder's description, ``StoreReadOnly`` or ``StoreFull``.
         """
         try:
             file = os.open(self._path, os.O_RDWR | os.O_CREAT | os.O_CLOEXEC, 0o644)

@@ -1,6 +1,7 @@
-"""``python -m nodes.store.sqlite.schema``: print the SQL that creates a node's tables, which is committed as ``schema.sql``.
+"""``python -m nodes.store.sqlite.schema``: prints the SQL that creates a node's tables.
 
-The laboratory writes databases with it that no node has opened, without importing SQLAlchemy.
+The output is committed as ``schema.sql``. With that file, the laboratory writes databases that no node has opened,
+without importing SQLAlchemy.
 """
 
 import sys

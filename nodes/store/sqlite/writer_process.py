@@ -1,7 +1,8 @@
 """A process that writes a node's SQLite file.
 
-In a thread, each statement needs the interpreter lock several times, and waits each time until the busy event loop releases
-it; meanwhile the requests whose commit is on disk wait, too. That cost a third of the node's throughput.
+In a thread, each statement would need the interpreter lock several times, and would wait each time until the busy event
+loop releases the lock. Meanwhile the requests whose commit is on disk would wait too. Writing in a thread cost a third
+of the node's throughput.
 """
 
 import asyncio
@@ -77,7 +78,7 @@ class WriterProcess:
         self.execute("commit" if error is None else "rollback")
 
     def watch(self, on_lost: Callable[[], None]) -> None:
-        """Call back if the process ends before ``end`` is called. From now on its answers are read by the running loop."""
+        """Call back if the process ends before ``end`` is called. The running loop now reads the process's answers."""
         assert self._socket is not None
         self._on_lost = on_lost
         if self._loop is None:
@@ -107,7 +108,7 @@ class WriterProcess:
         return await committed
 
     def end(self) -> None:
-        """Let the process end after the batches that it has, and wait for that."""
+        """Let the process finish the batches that it has received, and wait until the process has ended."""
         self._on_lost = lambda: None
         if self._socket is not None:
             with suppress(OSError):  # it has ended by itself
@@ -142,7 +143,7 @@ class WriterProcess:
             _complete(self._waiting.popleft(), _error(*result) if isinstance(result, list) else result)
 
     def _lose(self) -> None:
-        """The process has ended."""
+        """Handle the end of the process: close the socket, fail the waiting commits, and call back."""
         assert self._socket is not None
         if self._loop is not None:
             self._loop.remove_reader(self._socket)

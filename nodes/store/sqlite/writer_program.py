@@ -1,7 +1,7 @@
-"""Program of a node's writer process: executes statements on an SQLite file. ``writer_process`` starts and describes it.
+"""The program of a node's writer process, which executes statements on an SQLite file.
 
-Called with the file descriptor of its socket, the path of the database, and the connection's pragmas. It imports nothing of
-``nodes``, to start fast.
+``writer_process`` starts and describes the process. The arguments are the file descriptor of its socket, the path of
+the database, and the connection's pragmas. The program imports nothing of ``nodes``, to start fast.
 """
 
 import ctypes
@@ -23,14 +23,17 @@ except ImportError:  # in isolated mode, Python ignores the user's packages and 
     from json import loads  # type: ignore[assignment] # it has more parameters
 
 LENGTH_BYTES = 8
-"""Each message is JSON text, after its length (little-endian): a batch, or null for ``Checkpoints.wipe``."""
+"""Size of a message's little-endian length prefix. A request is JSON: a batch, or null for ``Checkpoints.wipe``."""
 _PR_SET_PDEATHSIG = 1
 _CHECKPOINT_ROWS = 2_000
 """Changed rows between two checkpoints: about 6 MB of log under load."""
 _CHECKPOINT_S = 60.0
-"""Time between two checkpoints of a quiet node. Only after one does a log shrink that a long reader has made grow."""
+"""Time between two checkpoints of a quiet node.
+
+A log that a long reader has made grow shrinks only after a checkpoint.
+"""
 _REBUILT_BYTES_MAX = 64 * 10**6
-"""Commits wait while a file is rebuilt: about half a second at this size."""
+"""Largest file that ``wipe`` rebuilds. Commits wait during a rebuild, about half a second at this size."""
 _READERS_MS = 50
 """How long commits wait for readers, so that the log can be emptied."""
 
@@ -64,7 +67,7 @@ def main(file_descriptor: int, path: str, *settings: str) -> None:
 
 
 class Checkpoints:
-    """Copies SQLite's log into the database, mostly beside the commits, which otherwise wait for it 15 % of the time.
+    """Runs SQLite's checkpoints, mostly in parallel with the commits, which would otherwise wait 15 % of the time.
 
     1. A thread copies what the log holds, and syncs the file. SQLite itself syncs only when it has copied the whole log.
     2. Between two commits, the writer copies the little that came meanwhile. Only then can the log start from its beginning.
@@ -100,10 +103,10 @@ class Checkpoints:
             _checkpoint(self._writer)
 
     def wipe(self) -> bool:
-        """Remove old copies of rows: empty the log, and rebuild a small file. False if a reader or a full disk is in the way.
+        """Remove old copies of rows: empty the log, and rebuild the file if it is small.
 
-        ``secure_delete`` isn't enough: a page that is split keeps copies of the rows that have left it, and older versions
-        wrote without that setting.
+        Returns False if a reader or a full disk prevents that. ``secure_delete`` isn't enough: a page that is split
+        keeps copies of the rows that have left it, and older versions wrote without that setting.
         """
         if self._thread is not None:
             self._thread.join()
