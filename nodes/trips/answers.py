@@ -24,7 +24,7 @@ def trip_answer(trip: Trip, status: int = 200) -> Answer:
 
 
 def refused_answer(refusal: Answer, trip_id: str, stop: int) -> Answer:
-    """Return the response to a trip that was refused: the stop's own problem, with the number of the stop."""
+    """Return the response to a refused trip: the stop's own problem, with the stop's index."""
     body = refusal.json() | {"trip_id": trip_id, "stop": stop}
     body["detail"] = f"stop {stop}: {body['detail']}"
     body.pop("witness", None)
@@ -58,7 +58,7 @@ def is_final(answer: Answer) -> bool:
 
 
 def is_busy(answer: Answer) -> bool:
-    """Whether nothing was begun and a retry may succeed in a moment."""
+    """Whether a response means that nothing was begun, and that a retry may succeed in a moment."""
     if is_final(answer) or is_unknown(answer):
         return False
     return slug_of(answer) not in _NOWHERE

@@ -1,9 +1,9 @@
 """The trip coordinator: one record per trip, one durable decision, and a task that completes the trip.
 
-The order makes a trip atomic: first all owners prepare their stops, then the decision on this node's disk, then any
-response or message that depends on it. A trip without a durable decision counts as aborted (presumed abort), so a
-coordinator may forget an undecided trip in a crash. A confirmation is sent to every owner until it acknowledges,
-across restarts.
+A trip is atomic because of this order: first all owners prepare their stops, then the decision is written to this
+node's disk, and only then is any response or message sent that depends on the decision. A trip without a durable
+decision counts as aborted (presumed abort), so a coordinator may forget an undecided trip in a crash. A confirmation is
+sent to every owner until the owner acknowledges it, across restarts.
 """
 
 import asyncio
@@ -49,16 +49,19 @@ from nodes.util.tasks import end
 _log = logging.getLogger(__name__)
 
 _ABORT_TRIES = 5
-"""How often an abort is sent. An owner that doesn't receive it asks, and gets the response that there is no such trip."""
+"""Maximum number of attempts to send an abort.
+
+An owner that misses the abort asks the coordinator, and learns that the trip is aborted or unknown.
+"""
 _PARTNER_SHARE = 0.25
-"""Of ``trips_max``, for the decided trips with a stop at one partner."""
+"""Share of ``trips_max`` that the decided trips with a stop at one partner may take."""
 _RESTARTED = "its coordinator restarted before it was decided"
 _ANSWER_MS = 5_000
-"""Time limit of one request to an owner. No driver waits for it, and a retry costs as much as waiting."""
+"""Time limit of one request to an owner. No driver waits for the request, and a retry costs as much as waiting."""
 
 
 class DecisionDelivery:
-    """Sends a request to an owner until the response is final, with exponential backoff and without a limit."""
+    """Sends a request to an owner until the response is final, with exponential backoff and by default no limit."""
 
     def __init__(self, ask: Ask, clock: Clock, limits: Limits) -> None:
         self._ask = ask
@@ -86,7 +89,7 @@ class DecisionDelivery:
 
 
 class Coordinator:
-    """Decides the trips whose coordinator this node is. At most ``trips_max`` are in flight."""
+    """Decides the trips that this node coordinates. At most ``trips_max`` are in flight."""
 
     def __init__(
         self,
@@ -97,13 +100,14 @@ class Coordinator:
         candidates: Candidates,
         locate: Locate | None = None,
     ) -> None:
-        """``ask`` sends a request to the owner of its point, this node or another. ``locate``: None if ``candidates`` knows the
-        points of all nodes.
+        """``ask`` sends a request to the owner of its point, which may be this node.
+
+        ``locate`` is None if ``candidates`` knows the points of all nodes.
         """
         self.nodes_of_trip: Hook[[Caller, PlanTrip], frozenset[str] | None] = Hook(_nodes_of_token)
-        """Returns the nodes whose points a caller's trip may have; None: all."""
+        """Hook that returns the nodes whose points a caller's trip may use. None: all nodes."""
         self.partners_of: Hook[[str], Container[str]] = Hook(lambda _driver_id: ())
-        """Returns the nodes that know a driver under a contract, and must not learn their name."""
+        """Hook that returns the nodes that know a driver under a contract, and must not learn the driver's name."""
         self._locate = locate
         self._node_actor = node_actor
         self._trip_store = TripStore(node_actor, store, clock)
@@ -123,9 +127,7 @@ class Coordinator:
         return [each.trip for each in self._trip_store.active_trips.values() if each.trip.driver_id == driver_id]
 
     def start(self, recovered: Sequence[Trip]) -> None:
-        """Resume the trips of the previous process: abort those without a decision, deliver the decisions of the
-        others.
-        """
+        """Resume the previous process's trips: abort the undecided trips, and deliver the decisions of the others."""
         for trip in recovered:
             active = self._trip_store.recover(trip)
             if trip.cancel_asked:
@@ -133,10 +135,9 @@ class Coordinator:
             self._start_task(active)
 
     async def plan(self, request: Request, timing: TripTiming) -> Answer:
-        """Reserve all stops of a trip, or none. ``timing`` measures the caller's time. Raises ``RequestError`` or
-        ``StoreError``.
+        """Reserve all stops of a trip, or none. Raises ``RequestError`` or ``StoreError``.
 
-        If the caller cancels the wait, the trip is decided all the same.
+        ``timing`` measures the caller's time. If the caller cancels the wait, the trip is decided all the same.
         """
         assert isinstance(request.action, PlanTrip) and request.key is not None
         deadline_s = self._clock.monotonic_s() + self._limits.wait_ms(request.timeout_ms) / 1000
@@ -203,7 +204,7 @@ class Coordinator:
         return trip_answer(active.trip)
 
     async def decide(self, query: ReadDecision) -> tuple[TripStatus, bool]:
-        """Return the trip's status, and whether that reservation belongs to it. Without a record it is ``ABORTED``.
+        """Return a trip's status, and whether the reservation belongs to the trip. An unknown trip is ``ABORTED``.
 
         Raises ``StoreError``. Every status but ``PENDING`` is final.
         """
@@ -216,8 +217,9 @@ class Coordinator:
         return status, any(stop.reservation_id == query.reservation_id for stop in active.trip.stops)
 
     async def stop(self) -> None:
-        """Accept no more trips and wait, for a limited time, for those in flight. Decisions not delivered yet are
-        delivered after the restart.
+        """Accept no more trips, and wait for a limited time for the trips in flight.
+
+        Decisions that aren't delivered yet are delivered after the restart.
         """
         self._draining = True
         active_trips = list(self._trip_store.active_trips.values())
@@ -233,8 +235,9 @@ class Coordinator:
                     outcome.ready.set()  # callers get 202; the next process has the result
 
     def _begin(self, request: Request, action: PlanTrip, key: str) -> ActiveTrip | Answer:
-        """Begin a trip. There is no ``await`` between the lookup of the key and here, so that a key begins only one
-        trip.
+        """Begin a trip.
+
+        There is no ``await`` between the lookup of the key and this call, so that a key begins only one trip.
         """
         self._check_draining()
         if (at := first_overlap([(stop.start_ms, stop.end_ms) for stop in action.stops])) is not None:
@@ -254,8 +257,9 @@ class Coordinator:
         return active
 
     def _check_partners_keep_up(self, caller: Caller, wanted: Sequence[WantedStop]) -> None:
-        """Raise ``NodeBusy`` if a partner of the trip has its share of the trips in flight. One that acknowledges no decision
-        then blocks only the trips that name it.
+        """Raise ``NodeBusy`` if a partner of the trip has used up its share of the trips in flight.
+
+        A partner that acknowledges no decision thus blocks only the trips that name that partner.
         """
         most = self._limits.trips_max * _PARTNER_SHARE
         if len(self) < most:
@@ -320,7 +324,7 @@ class Coordinator:
         self._trip_store.record(active, TripConfirmed(outcome), lambda trip: trip_answer(trip, 201))
 
     async def _abort(self, active: ActiveTrip, failure: Failure, places: Sequence[tuple[int, str]]) -> None:
-        """Decide to abort. The response is stored only if a caller relies on it and a later one would differ."""
+        """Decide to abort a trip. The response is cached only if it is final, or if a caller got 202 and will ask."""
         answer = refused_answer(failure.answer, active.trip.id, failure.stop)
         event = TripAborted(slug_of(answer), failure.stop)
         if is_final(answer):  # a retry would get the same
@@ -338,7 +342,7 @@ class Coordinator:
         await asyncio.gather(*(self._delivery.send(request, active.timing, tries=_ABORT_TRIES) for request in requests))
 
     async def _commit(self, active: ActiveTrip) -> None:
-        """Confirm every stop at its owner until it acknowledges. The driver's response doesn't wait for this."""
+        """Confirm every stop at its owner, retrying until acknowledged. The driver's response doesn't wait for this."""
         await self._trip_store.durable(active)  # no owner and no driver may learn of a decision that a crash could undo
         active.planning.ready.set()
         requests = [
@@ -382,7 +386,7 @@ class Coordinator:
         return CancelOutcome.CANCELED if answer is not None and answer.status == 200 else CancelOutcome.KEPT
 
     async def _outcome(self, active: ActiveTrip, outcome: Outcome, deadline_s: float) -> Answer:
-        """Return the result of a trip, or that it is pending when the deadline has passed."""
+        """Return the result of a trip, or a 202 response if the deadline passes first."""
         await self._wait(outcome, deadline_s)
         if outcome.answer is None:
             outcome.caller_got_202 = True

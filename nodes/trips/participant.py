@@ -1,8 +1,8 @@
-"""The participant's side of two-phase commit: stops in doubt, prepared without a decision yet.
+"""The participant's side of two-phase commit: resolves stops in doubt, which are prepared but have no decision yet.
 
-Their owner asks the coordinator and, if that is unreachable, the owners of the trip's other stops (the cooperative
-termination protocol of Bernstein, Hadzilacos and Goodman, *Concurrency Control and Recovery in Database Systems*,
-ch. 7.4). It never decides alone.
+The stop's owner asks the coordinator and, if the coordinator is unreachable, the owners of the trip's other stops (the
+cooperative termination protocol of Bernstein, Hadzilacos and Goodman, *Concurrency Control and Recovery in Database
+Systems*, ch. 7.4). An owner never decides alone.
 """
 
 import asyncio
@@ -39,8 +39,10 @@ class InDoubtStops:
         ask: Ask,
         is_rival: Callable[[str], bool] = lambda _node_id: False,
     ) -> None:
-        """``ask`` sends a request to the node that it is for, this one or another. ``is_rival``: whether a node is another
-        company's. Such a node isn't asked about this company's trips, and its own trips don't delay them.
+        """``ask`` sends a request to its target node, which may be this node.
+
+        ``is_rival`` tells whether a node is another company's. Such a node isn't asked about this company's trips, and
+        its own trips don't delay this company's trips.
         """
         self._is_rival = is_rival
         self._node_actor = node_actor
@@ -49,7 +51,7 @@ class InDoubtStops:
         self._ask = ask
         self._limits = node_actor.config.limits
         self._due: dict[str, tuple[float, int]] = {}
-        """By reservation: when to ask (process time), and how often that was done."""
+        """For each reservation in doubt: when to ask next (monotonic time), and the number of attempts so far."""
         self._task: asyncio.Task[None] | None = None
         self._stopped = False
 
@@ -75,7 +77,7 @@ class InDoubtStops:
                 self._due.pop(event.reservation_id, None)
 
     async def stop(self) -> None:
-        """End the task. The next process resumes it."""
+        """End the task. The next process resumes the stops in doubt."""
         self._stopped = True
         await end(self._task)
 

@@ -22,10 +22,12 @@ from nodes.trips.timing import TripTiming
 from nodes.util.tasks import end
 
 Candidates = Callable[..., "Sequence[WantedStop] | Answer"]
-"""Returns the candidate points of each stop in a ``PlanTrip``, or the problem that a stop has none. ``nodes``: only points
-of these."""
+"""Function that returns the candidate points of each stop in a ``PlanTrip``, or a problem if a stop has none.
+
+Its argument ``nodes`` limits the candidates to the points of those nodes.
+"""
 Locate = Callable[[PlanTrip, frozenset[str] | None], Awaitable[PlanTrip | Answer]]
-"""Finds the points of stops near a place that other nodes hold: see ``locate_stops``."""
+"""Function that finds other nodes' points for the stops that name a place: see ``locate_stops``."""
 
 
 def candidates(
@@ -33,8 +35,9 @@ def candidates(
 ) -> Sequence[WantedStop] | Answer:
     """Return the points to try for each stop, best first: in the given order, or the nearest that seem available.
 
-    Returns a problem if a stop has none. Whether a point is available is known only to its owner. Raises
-    ``TokenForOtherNodes`` if a stop names only points of others than ``nodes``, those that the caller's token is for.
+    Returns a problem if a stop has no candidate. Only a point's owner knows whether the point is available. ``nodes``
+    are the nodes that the caller's token is for. Raises ``TokenForOtherNodes`` if a stop names only points of other
+    nodes.
     """
     wanted: list[WantedStop] = []
     for at, stop in enumerate(plan.stops):
@@ -52,9 +55,10 @@ def candidates(
 async def locate_stops(
     search: NetworkSearch, limit: int, plan: PlanTrip, nodes: frozenset[str] | None
 ) -> PlanTrip | Answer:
-    """Return a plan with the nearest points for the stops that name a place, if other nodes may hold these.
+    """Return a plan with the nearest points for the stops that name a place, if other nodes may hold such points.
 
-    Returns a problem if none is found where an area is missing: that is no reason to refuse the trip for good.
+    If no point is found while an area is missing from the search, returns a temporary problem, because that is no
+    reason to refuse the trip for good.
     """
 
     async def locate(stop: StopWish) -> StopWish | Answer:
@@ -95,13 +99,13 @@ def _filters(stop: StopWish, nodes: frozenset[str] | None) -> Filters:
 
 
 _PAUSE_S = 0.05
-"""Pause before a prepare is retried whose response was lost: a network round trip."""
+"""Base pause, about one network round trip, before a prepare is retried after a lost or busy response."""
 _BUSY_S = 3.0
 """How long to retry at an overloaded owner if the stop has no other point. After that the driver may retry."""
 _LOST_TRIES = 2
-"""How often to retry when responses are lost, if the stop has another point."""
+"""Maximum number of attempts at a point whose responses are lost, if the stop has another point."""
 _ANSWER_MS = 2_000
-"""Time limit of one prepare. It is retried under the same idempotency key."""
+"""Time limit of one prepare request, which is retried under the same idempotency key."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -118,11 +122,16 @@ class Preparation:
     def __init__(
         self, trip: Trip, ask: Ask, clock: Clock, deadline_s: float, timing: TripTiming, caller: Caller | None = None
     ) -> None:
-        """``deadline_s`` is the process time at which it gives up; ``timing`` records which node it waits for. At nodes that
-        the ``caller``'s token isn't for, this node vouches for the driver.
+        """``deadline_s`` is the monotonic time at which the preparation gives up.
+
+        ``timing`` records which node is being waited for. At nodes that the ``caller``'s token isn't for, this node
+        vouches for the driver.
         """
         self.may_hold: dict[tuple[int, str], None] = {}
-        """Stops and points that may have prepared a window: those that the trip doesn't use must be released there."""
+        """Pairs of stop and point at which a window may be prepared.
+
+        Windows that the trip doesn't use need a release.
+        """
         self._trip = trip
         self._caller = caller
         self._ask = ask
@@ -147,9 +156,10 @@ class Preparation:
         return failure
 
     async def _stop(self, at: int, wanted: WantedStop) -> HeldStop | Failure:
-        """Try the points of a stop, best first, and overloaded ones once more at the end.
+        """Try the points of a stop, best first, and retry overloaded points at the end.
 
-        If all refuse, the response is the first refusal that names a free window.
+        If all points refuse, the response is the refusal that names the earliest free window, or else the first
+        refusal.
         """
         refusals: list[Answer] = []
         left = list(enumerate(wanted.points))
@@ -220,6 +230,6 @@ async def _first_failure(tasks: Sequence[asyncio.Task[HeldStop | Failure]]) -> F
 
 
 def _next_free_ms(refusal: Answer) -> tuple[bool, int]:
-    """Sort key of refusals: those that name the next free window, earliest first, then the others."""
+    """Sort key that puts refusals with a next free window first, the earliest window at the front."""
     free_ms = refusal.json().get("next_free_start_ms")
     return free_ms is None, free_ms or 0

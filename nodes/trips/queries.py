@@ -11,8 +11,10 @@ from nodes.store.queries import first_record, records
 
 
 def load(start: Start) -> list[Trip]:
-    """Return the trips that are under way (``Trip.is_under_way``), sorted by id: those that the previous process left without
-    a decision, or whose decision not every owner has acknowledged.
+    """Return the trips that are under way (``Trip.is_under_way``), sorted by id.
+
+    These are the trips that the previous process left undecided or half cancelled, or whose decision not every owner
+    has acknowledged.
     """
     is_under_way = or_(col(TripRow.settled).is_(False), col(TripRow.cancel_asked).is_(True))
     return records(start.connection, Trip, select(TripRow).where(is_under_way).order_by(TripRow.id))
@@ -24,6 +26,6 @@ def find_trip(connection: Connection, trip_id: str) -> Trip | None:
 
 
 def find_stops(connection: Connection, trip_id: str) -> list[Reservation]:
-    """Return a trip's stops on this node's points, whoever coordinates it."""
+    """Return a trip's stops on this node's points, whichever node coordinates the trip."""
     query = select(ReservationRow).where(ReservationRow.trip_id == trip_id).order_by(col(ReservationRow.trip_stop))
     return records(connection, Reservation, query)

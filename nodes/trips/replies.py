@@ -1,5 +1,7 @@
-"""Checks what the owners and coordinators of other nodes reply. One may be another company's, and any exception in a trip's
-task stops the node, so a reply that doesn't fit counts as a lost one.
+"""Validates the replies of other nodes, as owners or coordinators.
+
+The other node may be another company's, and any exception in a trip's task stops this node. So an invalid reply counts
+as a lost reply.
 """
 
 from typing import Annotated, TypeVar
@@ -16,7 +18,7 @@ from nodes.responses.answer import Answer
 from nodes.responses.problems import error_answer
 
 _REPLY_BYTES_MAX = 65_536
-"""Of a reply about a stop. A refusal is stored under the trip's key."""
+"""Maximum size of a reply about a stop. It is limited because a refusal is stored under the trip's key."""
 
 _Millis = Annotated[int, Field(ge=0, le=MS_MAX)]
 _Count = Annotated[int, Field(ge=0, le=2**53)]
@@ -60,7 +62,7 @@ Reply = TypeVar("Reply", bound=_Reply)
 
 
 def read_reply(answer: Answer, reply: type[Reply]) -> Reply | None:
-    """Return the body of a response; None if it is no such reply."""
+    """Parse a response's body as the model ``reply``. Returns None if the body is invalid or too large."""
     try:
         return reply.model_validate_json(answer.body) if len(answer.body) <= _REPLY_BYTES_MAX else None
     except ValueError:
@@ -68,7 +70,7 @@ def read_reply(answer: Answer, reply: type[Reply]) -> Reply | None:
 
 
 def checked_preparation(answer: Answer, point_id: str, asked: PrepareStop) -> Answer:
-    """Return the response to a prepare if it is the stop that was asked for, or a problem; otherwise that it was lost."""
+    """Return the response to a prepare if it is the requested stop or a valid problem, and otherwise a timeout."""
     if answer.status >= 400:
         is_sound = read_reply(answer, _Refusal) is not None
     else:

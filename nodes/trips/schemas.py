@@ -27,7 +27,7 @@ from nodes.requests.request import Nearby, PlanTrip, StopWish, coordinator_of
 from nodes.responses.record_models import ModelOf
 
 STOPS_MAX = 20
-"""Most stops of one trip."""
+"""Maximum number of stops per trip."""
 _ANY_OF_MAX = 10
 _RADIUS_M_MAX = 200_000
 
@@ -108,13 +108,13 @@ class PrepareBody(Body):
 
 
 class CommitBody(Body):
-    """The trip of a prepared stop that is confirmed."""
+    """Confirms a prepared stop, and names the stop's trip."""
 
     trip_id: TripId
 
 
 class AbortBody(Body):
-    """A prepared stop of a trip that is released."""
+    """Identifies a prepared stop to release."""
 
     point_id: PointId
     trip_id: TripId
@@ -151,7 +151,7 @@ class TripAnswer(ModelOf[_OfTrip, Trip, response_field]):
 
 
 class TripPage(HeldPageAnswer):
-    """Trips."""
+    """A page of trips."""
 
     items: list[TripAnswer]
 

@@ -31,7 +31,7 @@ class Trips:
         is_rival: Callable[[str], bool] = lambda _node_id: False,
         locate: Locate | None = None,
     ) -> None:
-        """``ask`` sends a request to the node that it is for, this one or another.
+        """``ask`` sends a request to its target node, which may be this node.
 
         ``is_rival``: see ``InDoubtStops``. ``locate``: see ``Coordinator``.
         """
@@ -67,7 +67,7 @@ class Trips:
                     return Answer(200, orjson.dumps({"known": await self.in_doubt.known(action)}))
 
     async def _handle(self, request: Request, action: PlanTrip | CancelTrip | ReadTrip) -> Answer:
-        """Execute a driver's request, with ``Server-Timing`` if it asks for that."""
+        """Execute a driver's request, and add ``Server-Timing`` if the request asks for it."""
         timing = TripTiming(self._clock, self._node_actor.config.node_id)
         if isinstance(action, ReadTrip):
             answer = await self.coordinator.read(action, timing)

@@ -10,16 +10,16 @@ from nodes.responses.answer import Timing
 
 
 class Part(IntEnum):
-    """What a trip waits for. Of several at once only the highest counts, so that no time counts twice."""
+    """The phases in which a trip waits. If several overlap, only the highest counts, so that no time counts twice."""
 
     DECIDE = 0
-    """None of the following."""
+    """Time that belongs to none of the other parts."""
     QUEUE = 1
-    """Its turn: room in the journal, and reads of the key or the trip from the store."""
+    """Waiting for room in the journal, and for reads of the key or the trip from the store."""
     WRITE = 2
-    """The coordinator itself: preparing stops at its own points, and the decision on disk."""
+    """Waiting for the coordinator itself: to prepare stops at its own points, and to write the decision to disk."""
     FORWARD = 3
-    """Another node that owns a stop, including the pauses between attempts."""
+    """Waiting for another node that owns a stop, including the pauses between attempts."""
 
 
 class TripTiming:

@@ -1,4 +1,4 @@
-"""The trips that a node coordinates: those in flight in memory, all of them in the journal and the database."""
+"""Stores the trips that a node coordinates: trips in flight in memory, and all trips in the journal and database."""
 
 import asyncio
 from collections.abc import Callable
@@ -35,24 +35,24 @@ class ActiveTrip:
 
     trip: Trip
     timing: TripTiming
-    """Its timing since this node accepted it."""
+    """The trip's timing since this node accepted the trip."""
     begun: TripBegun | None = None
-    """The event that began it, until that is in the journal."""
+    """The event that began the trip. None once that event is in the journal."""
     segment: int = 0
     """The journal segment that holds the trip's last event."""
     planning: Outcome = field(default_factory=Outcome)
     cancelling: Outcome | None = None
     task: asyncio.Task[None] | None = None
     is_recovered: bool = False
-    """Whether the previous process began it."""
+    """Whether the previous process began the trip."""
     replaced: list[tuple[int, str]] = field(default_factory=list)
     """Stops and points that may have prepared a window that the trip doesn't use."""
     caller: Caller | None = None
-    """Who has asked for it, if this process has begun it."""
+    """The caller who asked for the trip, if this process began the trip."""
 
 
 _READS_MAX = 4
-"""How often the store is read for a key whose response was evicted from memory meanwhile."""
+"""Maximum number of reads of the store for a key whose response was evicted from memory meanwhile."""
 
 
 class TripStore:
@@ -76,9 +76,10 @@ class TripStore:
         return active
 
     def begin(self, event: TripBegun, key: str) -> ActiveTrip:
-        """Begin a new trip. It is journaled together with its decision, or earlier by ``ensure_journaled``.
+        """Begin a new trip. Raises ``NodeBusy``.
 
-        Raises ``NodeBusy``. A crash before that forgets the trip, which aborts it.
+        The trip is journaled together with its decision, or earlier by ``ensure_journaled``. A crash before that
+        forgets the trip, and so aborts it.
         """
         self._count += 1
         identifier = trip_id(self._node_actor.config.node_id, self._node_actor.epoch, self._count)
@@ -88,8 +89,9 @@ class TripStore:
         return active
 
     async def ensure_journaled(self, active: ActiveTrip) -> None:
-        """Journal the beginning of a trip, for a caller that will ask for it by id after a crash. Raises
-        ``StoreError``.
+        """Journal the beginning of a trip, so that a caller can ask for the trip by id even after a crash.
+
+        Raises ``StoreError``.
         """
         if active.begun is not None:
             await self.room(active.timing)
@@ -151,7 +153,7 @@ class TripStore:
             del self._looked_up[identifier]
 
     def record(self, active: ActiveTrip, event: TripEvent, answer: Callable[[Trip], Answer] | None = None) -> None:
-        """Journal an event of a trip, and cache the response that its key has from now on."""
+        """Journal an event of a trip. With ``answer``, also cache the response for the trip's idempotency key."""
         journal = self._node_actor.journal
         trip = active.trip
         if journal.failure is not None:
