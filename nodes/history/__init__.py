@@ -1,1 +1,1 @@
-"""What happens to old data: archives, and the export and erasure of a driver's data."""
+"""Archives of old history, and the export and erasure of a driver's data."""

@@ -1,4 +1,4 @@
-"""The archive of one node: files that never change, of JSON lines as the export writes them, compressed by gzip."""
+"""The archive of one node: immutable gzip files of JSON lines, in the format of the export."""
 
 import asyncio
 import errno
@@ -14,9 +14,9 @@ import orjson
 from nodes.util.files import sync_folder
 
 _GZIP = 31
-"""zlib's ``wbits`` for that format."""
+"""zlib's ``wbits`` for the gzip format."""
 _FREE_BYTES_MIN = 64 * 10**6
-"""Left on the disk, which may be the database's."""
+"""Free space that the archive leaves on the disk, which the database may share."""
 
 
 class Draft:
@@ -37,7 +37,7 @@ class Draft:
             self._append(data)
 
     def finish(self) -> None:
-        """Write the end."""
+        """Write the end of the compressed stream."""
         self._append(self._compressor.flush())
 
     def _append(self, data: bytes) -> None:
@@ -49,7 +49,7 @@ class Draft:
 
 
 class ArchiveFolder:
-    """Writes below ``root/<node id>``, in a thread. All calls raise ``OSError``."""
+    """The folder ``root/<node id>`` with a node's archive files. The methods raise ``OSError``."""
 
     def __init__(self, root: Path, node_id: str, epoch: int) -> None:
         self.root = root
@@ -58,7 +58,7 @@ class ArchiveFolder:
         self._numbers = count(1)
 
     async def run(self, step: Callable[..., None], *arguments: object) -> None:
-        """Call one of the blocking methods of this class or of a draft."""
+        """Run a blocking method of this class or of a draft in a thread."""
         await asyncio.to_thread(step, *arguments)
 
     def new_draft(self) -> Draft:
@@ -85,7 +85,7 @@ class ArchiveFolder:
             os.fsync(file.fileno())
 
     def publish(self, draft: Draft, name: str) -> None:
-        """Give a draft its name, durably. A file of that name is from an earlier attempt, and is replaced."""
+        """Rename a draft to its final name, durably. An existing file is from an earlier attempt, and is replaced."""
         path = self.root / name
         path.parent.mkdir(exist_ok=True)
         draft.path.replace(path)

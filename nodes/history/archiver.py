@@ -1,13 +1,14 @@
 """Archives a node's old history and removes it from the database, one file after the other, in small steps.
 
-A file has a day's events, the readings of the sessions that these closed, and the stations' events up to then. Its content and
-name follow from the database alone, so every attempt makes the same file, in any process and on any disk:
+A file has a day's events, the readings of the sessions that these events closed, and the stations' events up to then.
+The file's content and name follow from the database alone, so every attempt makes the same file, in any process and on
+any disk:
 
 1. Write a hidden draft, and sync it.
 2. Commit. A process that was replaced meanwhile, and may have missed rows, fails here.
 3. Rename the draft, and sync its folder.
 4. Commit that the file exists. After a kill before this, the next process begins again at 1.
-5. Delete its rows. Each step commits how far it got.
+5. Delete the file's rows from the database. Each step commits how far it got.
 """
 
 import asyncio
@@ -37,18 +38,18 @@ _DAY_MS = 86_400_000
 
 
 class Archiver:
-    """Does nothing unless the node has ``keep_history_s`` and ``archive``."""
+    """Moves old history from the database to archive files. Idle without ``keep_history_s`` and ``archive``."""
 
     def __init__(self, config: NodeConfig, journal: Journal, store: Store, clock: Clock) -> None:
         self.folder = None if config.archive is None else ArchiveFolder(config.archive, config.node_id, journal.epoch)
         self.state = RetentionState(id=config.node_id, clock_ms=clock.now_ms())
-        """The stored one, once the first round has begun."""
+        """The progress of archiving. It is the stored state once the first round has begun."""
         self.failure: str | None = None
         """Why the archive can't be written."""
         self.removed: Counter[str] = Counter()
-        """Rows by table, in this process."""
+        """The number of rows that this process has removed, by table."""
         self.backlog_s = 0.0
-        """Since when the oldest period is due."""
+        """How long the oldest period has been due for archiving."""
         self._limits = config.limits
         self._keep_ms = (config.keep_history_s or 0) * 1000
         self._period_ms = min(_DAY_MS, self._keep_ms)  # shorter only in the laboratory
@@ -65,7 +66,7 @@ class Archiver:
         self._resume()
 
     def halt(self) -> None:
-        """Change nothing more."""
+        """Cancel the background task, so that nothing more is changed."""
         self._is_started = False
         self._interrupt()
 
@@ -76,7 +77,7 @@ class Archiver:
 
     @contextmanager
     def paused(self) -> Iterator[None]:
-        """Give up the unfinished file, and begin none within the context: for whoever changes old rows."""
+        """Pause archiving within the context, for code that changes old rows. An unfinished file is abandoned."""
         self._pauses += 1
         self._interrupt()
         try:
@@ -133,7 +134,7 @@ class Archiver:
                 return
 
     async def _due_period(self) -> Period | None:
-        """Return the period to archive next, if there is one and the clock is believed."""
+        """Return the period to archive next. Returns None if none is due, or if the clock has jumped recently."""
         now_ms = self._clock.now_ms()
         jump_ms = self._limits.clock_jump_s * 1000
         state = self.state.at(now_ms, jump_ms)
@@ -168,7 +169,7 @@ class Archiver:
         _log.info("archived history in %s", folder.root / name)
 
     async def _write(self, folder: ArchiveFolder, draft: Draft, period: Period) -> int:
-        """Write all lines of a file. Return the id of its last event of a station, or 0."""
+        """Write all lines of a file. Returns the id of the file's last station event, or 0."""
         head = {"export": "archive", "schema_version": SCHEMA_VERSION, "node": self.state.id, **period._asdict()}
         await folder.run(draft.add, [head])
         ver = period.first_ver - 1
@@ -188,7 +189,10 @@ class Archiver:
         return station_event_id
 
     async def _remove(self) -> None:
-        """Delete the rows of the last file. They are found as they were for it: closed sessions get no more readings."""
+        """Delete the rows of the last archive file from the database.
+
+        The same queries find the same rows as when the file was written, because closed sessions get no more readings.
+        """
         state = self.state
         after_id = 0
         while after_id < state.station_event_id and (rows := await self._station_events(after_id, state.until_ms)):
@@ -224,7 +228,7 @@ class Archiver:
         await self._journal.flushed(self._journal.register(state))
 
     async def _wait(self) -> None:
-        """Wait for the next round, by both kinds of time: the civil one may run faster, or be set back."""
+        """Wait for the next round, by both the monotonic and the wall clock, which may run faster or be set back."""
         wait_ms = min(self._limits.archive_check_s * 1000, self._period_ms)
         is_due = asyncio.Event()
         timers = (
@@ -248,12 +252,15 @@ def _utc(at_ms: int) -> datetime:
 
 _DAY_S = 86_400
 _UNITS_S = {"s": 1, "h": 3_600, "d": _DAY_S, "w": 7 * _DAY_S, "y": 365 * _DAY_S}
-"""Without ``m``, which some read as minutes and some as months."""
+"""Seconds per unit of ``--keep-history``. There is no ``m``, which could mean minutes or months."""
 _KEEP_S_MAX = 1_000 * _UNITS_S["y"]
 
 
 def parse_keep_history(text: str, *, may_be_short: bool = False) -> int:
-    """Return a time such as ``400d`` in seconds. ``may_be_short``: in the laboratory. Raises ``ConfigError``."""
+    """Parse a duration such as ``400d`` to seconds. Raises ``ConfigError``.
+
+    ``may_be_short`` allows less than a day, for the laboratory.
+    """
     match = re.fullmatch(r"([0-9]{1,12}) ?([shdwy])", text.strip().lower())
     if match is None:
         raise ConfigError(f"--keep-history: expected a whole number and h, d, w or y, such as 400d, got {text[:100]!r}")
@@ -266,7 +273,7 @@ def parse_keep_history(text: str, *, may_be_short: bool = False) -> int:
 
 
 def archive_folder(archive: Path | None, data: Path | None) -> Path:
-    """Return the archive's folder. ``data``: that of SQLite; None with PostgreSQL. Raises ``ConfigError``."""
+    """Return the archive's folder. ``data`` is SQLite's folder, or None with PostgreSQL. Raises ``ConfigError``."""
     if archive is not None:
         return archive.absolute()
     if data is None:

@@ -3,9 +3,9 @@
 Every step can be repeated, so after a crash an erasure begins again:
 
 1. The driver is blocked, and their reservations are cancelled. What can't be ended is waited for.
-2. They are taken out of memory, so that nothing writes them again, and then out of the tables.
-3. The stations drop their cards; until then the node keeps these, without the name.
-4. The store removes the old copies of their rows from its files.
+2. The driver is removed from memory, so that nothing writes the name again, and then from the tables.
+3. The stations drop the driver's cards. Until then the node keeps the cards, without the name.
+4. The store removes the old copies of the driver's rows from its files.
 """
 
 import asyncio
@@ -37,18 +37,22 @@ from nodes.util.hooks import Observers
 from nodes.util.tasks import end
 
 RewriteTexts = Callable[[Callable[[str], str]], Awaitable[None]]
-"""Applies a change to all of a feature's free texts."""
+"""Function that applies a change to all of a feature's free texts."""
 _CLOCKS_MS = 60_000
 """How far the clocks of nodes may differ, as for tokens."""
 _POLL_S = (1.0, 10.0)
-"""The first and the longest pause. The first lets requests in flight end, and the notice's second: tokens count in seconds."""
+"""The first and the longest pause between rounds.
+
+The first pause lets requests in flight end. It also lets the second of the notice's date pass, because tokens are dated
+in whole seconds.
+"""
 _WAITS = {ReservationStatus.PENDING: "trip", ReservationStatus.RESERVED: "reservation"}
 
 _log = logging.getLogger(__name__)
 
 
 class Eraser:
-    """A node's erasures. Without any that is unfinished, no timer runs."""
+    """Carries out a node's erasures. No timer runs unless an erasure is unfinished."""
 
     def __init__(
         self,
@@ -68,9 +72,9 @@ class Eraser:
     ) -> None:
         """``on_erased`` is called when a driver's rows have been rewritten."""
         self.on_erasing: Observers[[Person]] = Observers()
-        """Called when a driver must be taken out of memory. What the observers write is in one transaction."""
+        """Called when a driver must be removed from memory. The observers' writes share one transaction."""
         self.text_rewriters: list[RewriteTexts] = []
-        """A feature that keeps free texts, which may name a driver, adds itself."""
+        """The rewriters of features that keep free texts, which may name a driver. Each feature adds its own."""
         self._node_actor = node_actor
         self._journal = node_actor.journal
         self._store = store
@@ -89,7 +93,7 @@ class Eraser:
         self._erasures = {each.id: each for each in node_actor.recovered(queries.load)}
         self._waits: dict[str, list[str]] = {}
         self._wiped: set[str] = set()
-        """Erasures that wait for stations, and of which nothing else is left in the files."""
+        """Ids of the erasures whose old rows are wiped from the files, and that may still wait for stations."""
         self._task: asyncio.Task[None] | None = None
         self._is_running = False
         self._rounds = 0
@@ -98,7 +102,7 @@ class Eraser:
         self.on_notices()
 
     def on_notices(self) -> None:
-        """Begin the erasures of new notices, in their transaction."""
+        """Begin the erasures of new notices, in the same transaction as the notices."""
         for notice in self._blocks.notices.values():
             if notice.is_erasure and _id_of(notice) not in self._erasures:
                 # If this process has started since, all that it has taken is of a new driver.
@@ -121,7 +125,7 @@ class Eraser:
         self.on_notices()
 
     def halt(self) -> None:
-        """Change nothing more."""
+        """Cancel the background task, so that nothing more is changed."""
         self._is_running = False
         if self._task is not None:
             self._task.cancel()
@@ -132,7 +136,7 @@ class Eraser:
         await end(self._task)
 
     def progress(self, notice: DriverNotice) -> tuple[int | None, list[str], list[str]]:
-        """Return when a notice's erasure was done, what it waits for, and for which stations."""
+        """Return the progress of a notice's erasure: when it was done, what it waits for, and for which stations."""
         erasure = self._erasures[_id_of(notice)]
         waits = self._waits.get(erasure.id, [])
         return erasure.done_ms, waits, self._stations_behind(erasure) if "stations" in waits else []
@@ -166,7 +170,7 @@ class Eraser:
         return None
 
     async def _advance(self, erasure: Erasure) -> list[str]:
-        """Do what can be done now. Returns what it waits for."""
+        """Advance an erasure as far as is possible now. Returns what the erasure waits for."""
         if erasure.secret is not None:
             person = await self._find(erasure)
             erasure = self._save(replace(erasure, name=person.name, cards=tuple(sorted(person.cards))))
@@ -208,7 +212,7 @@ class Eraser:
         return [each for each in held if each.id in person.bookings or each.created_ms < person.until_ms]
 
     async def _cancel(self, person: Person) -> None:
-        """Cancel reservations as their driver would. One that its terms keep ends as a no-show."""
+        """Cancel a person's reservations as the driver would. A reservation that its terms keep ends as a no-show."""
         for held in self._held(person):
             if held.status is ReservationStatus.RESERVED:
                 await self._ask(Request(held.point_id, Cancel(held.id)))
@@ -287,7 +291,7 @@ def _id_of(notice: DriverNotice) -> str:
 
 
 def _rename(session: Session, person: Person) -> None:
-    """Rename a session that is over, and whose meter may still report. Its bill then has the pseudonym."""
+    """Pseudonymise an ended session whose meter may still report, so that its bill gets the pseudonym."""
     members = {name: getattr(session, name) for name in ("id", "reservation_id", "driver_id", "id_tag", "start_key")}
     new = person.without(members, session.started_ms)
     session.driver_id = new["driver_id"]

@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class HistoryFeature(Feature):
-    """``archiver`` removes old history, and ``eraser`` the name of a driver."""
+    """Archives old history (``archiver``), and erases drivers (``eraser``)."""
 
     loaders = (queries.load,)
 

@@ -34,13 +34,13 @@ _BEGINS = {
     "bill": "started_ms",
     "old_charge": "started_ms",
 }
-"""The tables of bookings, and when a row's began."""
+"""The tables of bookings, each with the column that holds the booking's beginning."""
 _INDEXED = ("reservation", "session", "trip", "bill", "waiting_entry")
-"""By driver."""
+"""The tables that have an index by driver."""
 _SCANNED_ROWS = 10_000
-"""Of one step; the database compares them, in about 10 ms."""
+"""Maximum number of rows scanned in one step. The database compares them in about 10 ms."""
 _LARGE_ROWS = 5
-"""Of one step: groups may have 20,000 drivers, and sessions are exported with their readings."""
+"""Maximum number of large rows in one step. A group may have 20,000 drivers; a session comes with its readings."""
 _DRIVER_IN_JSON = re.compile(r'"driver_id":("(?:[^"\\]|\\.)*")')
 _CARD_IN_JSON = re.compile(r'"id_tag":("(?:[^"\\]|\\.)*")')
 _HAS_FAULT = '"fault":"'
@@ -54,12 +54,12 @@ _SHOWN = {
     "station_event": ("station_id", "code", "at_ms", "last_ms", "count", "connector", "id_tag"),
     "idempotency_key": ("key", "fingerprint", "status", "location", "created_ms"),
 }
-"""What an export has of rows that also hold others' data, or secrets."""
+"""The columns that an export shows, for tables whose rows also hold other people's data or secrets."""
 EXPORTED = (*_INDEXED, *_SHOWN, "contact", "sent_mail", "station", "journal")
 
 
 def find_person(connection: Connection, erasure: Erasure) -> Person:
-    """Return whom an unfinished erasure is about."""
+    """Return the person whom an unfinished erasure is about, with their cards, bookings and groups."""
     assert erasure.secret is not None
     name = erasure.name or next((each for each in _known_names(connection) if _is_of(erasure, each)), None)
     person = Person(erasure.secret, erasure.until_ms, name, frozenset(_cards(connection, erasure, name)))
@@ -89,7 +89,7 @@ def _is_of(erasure: Erasure, name: str) -> bool:
 
 
 def _known_names(connection: Connection) -> Iterator[str]:
-    """Yield the names of all drivers, those that are quick to find first: a notice has only a hash."""
+    """Yield the names of all drivers, to match against a notice's hash. Names that are quick to find come first."""
     for table in _INDEXED:
         yield from driver_names(connection, _TABLES[table])
     card = _TABLES["card"].c
@@ -109,7 +109,7 @@ def _known_names(connection: Connection) -> Iterator[str]:
 
 
 def _cards(connection: Connection, erasure: Erasure, name: str | None) -> set[str]:
-    """Return the cards that the driver had last, and those of the notice that aren't somebody else's here."""
+    """Return the cards that the driver had last, and the notice's cards unless they are somebody else's here."""
     card = _TABLES["card"].c
     station = _TABLES["station"].c
     cards = set(erasure.cards)
@@ -127,7 +127,7 @@ def _cards(connection: Connection, erasure: Erasure, name: str | None) -> set[st
 
 
 def next_rewrite(connection: Connection, person: Person, table: str, after: Key | None, limit: int) -> Rewrite:
-    """Return what takes a person out of up to ``limit`` rows of a table that follow a key."""
+    """Return the changes that remove a person from up to ``limit`` rows of a table, after the key ``after``."""
     source = _TABLES[table]
     key, *columns = REWRITTEN[table]
     limit = _LARGE_ROWS if table == "driver_group" else limit
@@ -187,7 +187,10 @@ def _page(
     *,
     scans: bool = True,
 ) -> tuple[list[Json], Key | None]:
-    """Return wanted rows in the order of their keys, and the key to go on after. ``scans``: no index finds them."""
+    """Return the wanted rows in key order, and the key after which to continue.
+
+    ``scans`` means that no index finds the rows, so the number of scanned rows is limited too.
+    """
     key = table.c[REWRITTEN.get(table.name, ("id",))[0]]
     is_later = true() if after is None else key > after
     bound = select(key).where(is_later).order_by(key).offset(_SCANNED_ROWS).limit(1)
@@ -217,7 +220,10 @@ def _event(person: Person, row: Json, _table: str) -> Json:
 
 
 def _response(person: Person, row: Json, _table: str) -> Json:
-    """Keep its key in use, so that a late repetition of the request doesn't book under the name again."""
+    """Remove a person from a cached response.
+
+    The response's key stays in use, so that a late repetition of the request doesn't book under the name again.
+    """
     body = _json_without(person, row["body"], row["created_ms"])
     data = orjson.loads(row["body"])
     is_theirs = row["created_ms"] < person.until_ms and person.name is not None and _is_request_of(person.name, row)
@@ -233,7 +239,11 @@ def _is_request_of(name: str, row: Json) -> bool:
 
 
 def _group(person: Person, row: Json, _table: str) -> Json:
-    """Old versions say which tariff was due. The digest of the file's list would confirm a guess of the name."""
+    """Replace a person's name in a version of a group by the pseudonym.
+
+    Old versions stay, because they show which tariff was due. The digest of the file's list is removed, because it
+    would confirm a guess of the name.
+    """
     drivers = orjson.loads(row["drivers"])
     if row["name"] not in person.groups or person.name not in drivers:
         return row
@@ -273,13 +283,13 @@ _RULES: dict[str, Callable[[Person, Json, str], Json | None]] = {
     "card": _card,
     "station_event": _station_event,
 }
-"""By table: return a row without the person; None: delete it."""
+"""Functions, by table, that return a row without the person, or None if the row is to be deleted."""
 
 
 def export_driver(
     connection: Connection, driver_id: str, table: str, after: Key | None, limit: int
 ) -> tuple[list[Json], Key | None]:
-    """Return some of a driver's rows in a table, and the key to go on after; None: there are no more."""
+    """Return a page of a driver's rows in a table, and the key after which to continue (None at the end)."""
     source = _TABLES[table]
     card = _TABLES["card"].c
     in_use = select(card.id, card.created_ms).where(card.driver_id == driver_id, card.is_deleted.is_not(True))
@@ -326,7 +336,7 @@ def _is_exported(table: str, row: Json, driver_id: str, cards: dict[str, int]) -
 
 
 def _at_station(station: Json, driver_id: str, cards: dict[str, int]) -> Iterator[Json]:
-    """Yield what a station keeps of the driver that is in no session."""
+    """Yield a station's entries about the driver that belong to no session."""
     for kind in ("pending", "unassigned", "app_tags"):
         for entry in station[kind] or ():
             id_tag = (entry["id_tag"] or "").upper()

@@ -1,4 +1,4 @@
-"""Reads erasures, and what retention archives. Each query of the archive is bounded, and none needs an index of its own."""
+"""Reads erasures, and the history to archive. Each query for the archive is bounded, and needs no extra index."""
 
 from typing import Any
 
@@ -39,12 +39,12 @@ def load(start: Start) -> list[Erasure]:
 
 
 def find_retention(connection: Connection) -> RetentionState | None:
-    """Return how far history is archived; None: it was never limited."""
+    """Return how far history is archived. None: the node has never limited its history."""
     return first_record(connection, RetentionState, select(RetentionRow))
 
 
 def find_old_period(connection: Connection, query: PeriodQuery) -> Period | None:
-    """Return the events of the next file of the archive, if it is due."""
+    """Return the period and range of events for the next archive file, or None if no file is due."""
     first_ver = query.after_ver + 1
     plausible = select(_VER, _AT_MS).where(first_ver <= _VER, query.latest_ms >= _AT_MS).order_by(_VER).limit(1)
     first = connection.execute(plausible).first()
@@ -62,7 +62,10 @@ def find_old_period(connection: Connection, query: PeriodQuery) -> Period | None
 
 
 def read_piece(connection: Connection, first_ver: int, last_ver: int, rows_max: int) -> Piece:
-    """Return the first of these events with their readings: about that many rows, but all of a session's."""
+    """Return the first events of a range, with the readings of the sessions that these events closed.
+
+    The piece has about ``rows_max`` rows, but a session's readings are never split.
+    """
     events = _rows(connection, _EVENTS, first=first_ver, last=min(last_ver, first_ver + rows_max - 1))
     session_ids = [_session_id(event) for event in events]
     named = sorted({session_id for session_id in session_ids if session_id is not None})
@@ -88,7 +91,10 @@ def list_old_station_events(connection: Connection, after_id: int, until_ms: int
 
 
 def _session_id(event: dict[str, Any]) -> str | None:
-    """Return the session of which an event may be the last. Most are readings of a running one, and need no parsing."""
+    """Return the id of the session whose last event this may be, else None.
+
+    Most events are meter readings of a running session, and need no parsing.
+    """
     may_be_last = event["type"].startswith("session.") and event["type"] != SessionMetered.type
     return orjson.loads(event["data"])["session_id"] if may_be_last else None
 

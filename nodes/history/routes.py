@@ -162,7 +162,7 @@ def _add_erasure(
         return _erasure_answer(states)
 
     async def cards_of(driver_id: str, caller: Caller | None) -> set[str]:
-        """A card that only one node knows may have been refused at the stations of another."""
+        """Return a driver's cards from all nodes: a card that one node knows may have been refused at another."""
 
         async def own() -> list[str]:
             return [card.id_tag for card in registry.cards.values() if card.driver_id == driver_id]
@@ -229,7 +229,7 @@ def _whose(http: HttpRequest, named: str | None) -> str:
 
 
 def _node_ids(node: Core, caller: Caller | None) -> list[str]:
-    """Return the nodes that the caller's token is for, also those that this one doesn't know: they may hold data."""
+    """Return the nodes that the caller's token is for, including nodes unknown here, because they may hold data."""
     wanted = None if caller is None else caller.principal.nodes
     return node.fan_out.nodes_of(None) if wanted is None else sorted(wanted)
 

@@ -29,7 +29,7 @@ class DataPage(AnswerModel):
 
 
 class ErasureBody(Body):
-    """Whom to erase."""
+    """The driver to erase."""
 
     driver_id: DriverId
 
@@ -42,7 +42,7 @@ class ErasureBody(Body):
 
 
 class NodeErasure(AnswerModel):
-    """How far one node is."""
+    """The progress of an erasure at one node."""
 
     node: NodeId
     state: Literal["done", "working", "waiting", "not-received", "unreachable", "too-old", "not-asked"] = Field(
@@ -59,7 +59,7 @@ class NodeErasure(AnswerModel):
 
 
 class ErasureAnswer(AnswerModel):
-    """How far an erasure is."""
+    """The progress of an erasure at all nodes."""
 
     is_done: bool = Field(description="at all nodes that are listed")
     nodes: list[NodeErasure] = Field(min_length=1)
