@@ -209,7 +209,6 @@ class PostgresSchema:
                 self._own().execute("select pg_advisory_unlock_all()")
             with suppress(*self.errors):
                 self._connection.invalidate()  # else the pool would reset it, and log a traceback if it is broken
-                self._connection.invalidate()  # else the pool logs a traceback if the server has ended the connection
                 self._connection.close()
             self._connection = None
         if self._engine is not None:
