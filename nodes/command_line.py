@@ -70,8 +70,8 @@ def _hide_types_of_flags(command: Any) -> None:
     for option in [*command.params, command.get_help_option(typer.Context(command))]:
         if getattr(option, "is_flag", False):
             option.metavar = ""
-    for each in getattr(command, "commands", {}).values():
-        _hide_types_of_flags(each)
+    for subcommand in getattr(command, "commands", {}).values():
+        _hide_types_of_flags(subcommand)
 
 
 @contextmanager

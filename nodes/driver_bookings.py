@@ -77,7 +77,7 @@ class DriverBookings:
         """Return a page of what is on this node and durable. Raises ``RequestError`` or ``StoreError``."""
         with self._node_actor.count_request():
             found = await self._store.read(list_bookings, replace(query, limit=query.limit + 1))
-        items = [self._json(each) for each in found[: query.limit]]
+        items = [self._json(booking) for booking in found[: query.limit]]
         return BookingsPage(items, _cursor(query.kind, items[-1]) if len(found) > query.limit else None, [])
 
     def _json(self, booking: DriverBooking) -> Json:

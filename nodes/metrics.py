@@ -203,8 +203,8 @@ class _State(Collector):
             "recarga_peer_breaker_refused", "Requests rejected by a peer's open circuit breaker", labels=["peer"]
         )
         for peer, its_state, its_openings, its_refusals in self._node.peers.states():
-            for each in BreakerState:
-                state.add_metric([peer, each], int(each is its_state))
+            for breaker_state in BreakerState:
+                state.add_metric([peer, breaker_state], int(breaker_state is its_state))
             opened.add_metric([peer], its_openings)
             refused.add_metric([peer], its_refusals)
         return state, opened, refused

@@ -95,7 +95,7 @@ def _gaps_after(command: Command, point: Point, now_ms: int) -> list[str]:
 
 def retired_answer(point: Point, cancelled: Iterable[Reservation], witness: Witness, now_ms: int) -> Answer:
     """Return the response to the retirement of a point, with up to ``_AFFECTED_MAX`` of the cancelled reservations."""
-    affected = [reservation_json(each) for each in islice(cancelled, _AFFECTED_MAX)]
+    affected = [reservation_json(reservation) for reservation in islice(cancelled, _AFFECTED_MAX)]
     return Answer(200, json_bytes(point_json(point, now_ms) | {"affected_reservations": affected}), witness)
 
 

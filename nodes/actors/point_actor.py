@@ -296,8 +296,10 @@ class PointActor:
         subject = self._change(decision, now_ms, request.key)
         if isinstance(action, POINT_COMMANDS):
             if isinstance(action, ChangePoint) and action.retired:
-                over = (self.just_ended(each.reservation_id) for each in decision if type(each) is ReservationReleased)
-                cancelled = (each for each in over if isinstance(each, Reservation))
+                over = (
+                    self.just_ended(event.reservation_id) for event in decision if type(event) is ReservationReleased
+                )
+                cancelled = (booking for booking in over if isinstance(booking, Reservation))
                 return retired_answer(self.point, cancelled, self.witness, now_ms)
             subject = self.point
         elif subject is None:
@@ -348,7 +350,7 @@ class PointActor:
             subject = records[0]
             changed += records
             if isinstance(event, (ReservationReleased, SessionStopped)):
-                ended += (each for each in records if isinstance(each, (Reservation, Session)))
+                ended += (record for record in records if isinstance(record, (Reservation, Session)))
         self.segment = self._context.journal.append(point.id, seq, now_ms, events, key, changed)
         if isinstance(subject, Session) and subject.station_id is None and subject.metered_ms == now_ms:
             # Reported through the API; ``nodes.ocpp`` adds those of stations.

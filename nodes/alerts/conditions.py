@@ -56,7 +56,7 @@ class Space:
 
 
 def _disk_of(folder: Path) -> Disk:
-    existing = next(each for each in (folder, *folder.absolute().parents) if each.exists())
+    existing = next(path for path in (folder, *folder.absolute().parents) if path.exists())
     usage = shutil.disk_usage(existing)
     return Disk(usage.free, usage.total, existing.stat().st_dev)
 
@@ -99,9 +99,9 @@ class Conditions:
     async def suspects(self, known: Mapping[Key, Alert], now_ms: int) -> set[str]:
         """Return the ids of the stations and points that have a problem or an alert. Requests are served meanwhile."""
         of_stations = (
-            self._of_station(each, known, now_ms) for each in list(self._stations.registry.stations.values())
+            self._of_station(station, known, now_ms) for station in list(self._stations.registry.stations.values())
         )
-        of_points = (self._of_point(each, known, now_ms) for each in self._node_actor.points())
+        of_points = (self._of_point(point, known, now_ms) for point in self._node_actor.points())
         found: set[str] = set()
         for number, conditions in enumerate(chain(of_stations, of_points), 1):
             found.update(condition.subject for condition in conditions)
@@ -188,8 +188,10 @@ class Conditions:
 
     def _of_station(self, station: Station, known: Container[Key], now_ms: int) -> Iterator[Condition]:
         yield from self._offline(station, known, now_ms)
-        if reports := [each for each in station.unassigned if each.bill_id is None]:
-            energy_wh = sum(each.energy_wh or 0 for each in reports)
+        if reports := [
+            unassigned_report for unassigned_report in station.unassigned if unassigned_report.bill_id is None
+        ]:
+            energy_wh = sum(report.energy_wh or 0 for report in reports)
             details = AlertDetails(station_id=station.id, reports=len(reports), energy_wh=energy_wh)
             yield Condition(AlertKind.UNBILLED_ENERGY, station.id, now_ms, details)
 
@@ -197,7 +199,7 @@ class Conditions:
         actor = self._stations.actors.get(station.id)
         if station.registration is not Registration.ACCEPTED or (actor is not None and actor.connection is not None):
             return
-        points = [self._node_actor.point(each.point_id) for each in station.connectors]
+        points = [self._node_actor.point(connector.point_id) for connector in station.connectors]
         if points and all(point is None or point.maintenance for point in points):
             return
         # No station could connect while the node was down.

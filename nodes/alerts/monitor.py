@@ -39,7 +39,7 @@ class AlertMonitor:
         self.conditions = conditions
         self._clock = clock
         self._alerts: dict[Key, Alert] = {
-            (each.kind, each.subject): each for each in node_actor.recovered(queries.load).alerts
+            (alert.kind, alert.subject): alert for alert in node_actor.recovered(queries.load).alerts
         }
         self._numbers = count(1)
         self._quiet_until_s = clock.monotonic_s()
@@ -62,7 +62,7 @@ class AlertMonitor:
 
     def open_alerts(self) -> list[Alert]:
         """Return the open alerts as of the last check."""
-        return [each for each in self._alerts.values() if each.closed_ms is None]
+        return [alert for alert in self._alerts.values() if alert.closed_ms is None]
 
     def _on_bill(self, bill: Bill) -> None:
         """Open the alerts about a gap in a new bill's tariff and about a missing payer, and close those that a correction deals with.
@@ -124,7 +124,7 @@ class AlertMonitor:
     async def read(self) -> list[Json]:
         """Check now, and return the open alerts when they are durable. Raises ``StoreError``."""
         await self._check()
-        items = [self._json(each) for each in self.open_alerts()]
+        items = [self._json(alert) for alert in self.open_alerts()]
         await self._journal.flushed()
         return items
 
@@ -169,13 +169,13 @@ class AlertMonitor:
         pause_s = self._limits.alert_pause_s
         receivers = self.webhooks.receivers
         alerts = list(self._alerts.values())
-        new = [each for each in alerts if not receivers.keys() <= set(each.told)]
+        new = [alert for alert in alerts if not receivers.keys() <= set(alert.told)]
         over = [
-            each for each in alerts if each.closed_ms is not None and abs(now_ms - each.closed_ms) >= pause_s * 1000
+            alert for alert in alerts if alert.closed_ms is not None and abs(now_ms - alert.closed_ms) >= pause_s * 1000
         ]
         for key in receivers:
-            self.webhooks.queue(key, "alert.opened", [self._json(each) for each in new if key not in each.told])
-            self.webhooks.queue(key, "alert.closed", [self._json(each) for each in over])
+            self.webhooks.queue(key, "alert.opened", [self._json(alert) for alert in new if key not in alert.told])
+            self.webhooks.queue(key, "alert.closed", [self._json(alert) for alert in over])
         for alert in new:
             self._save(replace(alert, told=tuple(receivers)))
         for alert in over:

@@ -78,5 +78,5 @@ def _alerts_from(node_id: str, body: Json) -> list[Json]:
 
 
 def _list(items: list[Json], nodes: list[str], missing: list[Json]) -> Answer:
-    items.sort(key=lambda each: (-each["since_ms"], each["subject"]))
+    items.sort(key=lambda item: (-item["since_ms"], item["subject"]))
     return ok({"items": items, "nodes": nodes, "missing": missing})

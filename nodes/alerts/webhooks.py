@@ -48,13 +48,13 @@ class Webhooks:
         self._journal = node_actor.journal
         self._clock = clock
         self._recovered = node_actor.recovered(queries.load).messages
-        self._number = max((each.number for each in self._recovered), default=0)
+        self._number = max((message.number for message in self._recovered), default=0)
         self._tasks: list[asyncio.Task[None]] = []
         self._is_testing = False
 
     def start(self, receivers: Sequence[Receiver]) -> None:
         """Begin to send, first what the last process has left."""
-        self.receivers = {each.key: _Outbox(each) for each in receivers}
+        self.receivers = {receiver.key: _Outbox(receiver) for receiver in receivers}
         for message in self._recovered:
             if message.receiver in self.receivers:
                 self.receivers[message.receiver].messages[message.id] = message
@@ -64,7 +64,7 @@ class Webhooks:
         self._recovered.clear()
         if self.dropped:
             _log.warning("%d webhooks are dropped: their address is no longer configured", self.dropped)
-        self._tasks = [asyncio.create_task(self._send(each)) for each in self.receivers.values()]
+        self._tasks = [asyncio.create_task(self._send(receiver)) for receiver in self.receivers.values()]
 
     def stop(self) -> None:
         """Send nothing more. A message under way is sent again by the next process."""
@@ -90,7 +90,7 @@ class Webhooks:
             body = message.body
             for alert in orjson.loads(body)["data"]["alerts"]:
                 if (fault := alert["details"].get("fault")) and change(fault) != fault:
-                    old, new = (orjson.dumps(each).decode()[1:-1] for each in (fault, change(fault)))
+                    old, new = (orjson.dumps(text).decode()[1:-1] for text in (fault, change(fault)))
                     body = body.replace(f'"fault":"{old}"', f'"fault":"{new}"').replace(f"({old})", f"({new})")
             if body != message.body:
                 self._journal.register(replace(message, body=body))
@@ -98,7 +98,7 @@ class Webhooks:
 
         self._recovered[:] = map(changed, self._recovered)
         for outbox in self.receivers.values():
-            outbox.messages.update({key: changed(each) for key, each in outbox.messages.items()})
+            outbox.messages.update({key: changed(message) for key, message in outbox.messages.items()})
 
     async def test(self) -> list[Json]:
         """Send a test event to each receiver, once, and return the outcomes. Raises ``NodeBusy``."""

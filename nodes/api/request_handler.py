@@ -167,7 +167,7 @@ class RequestHandler:
             node.check_history()
             return await self.answer(http, answer)
         path = "/v1/" + http.scope["raw_path"].decode("ascii").partition("/v1/")[2]
-        query = urlencode([each for each in http.query_params.multi_items() if each[0] != "node"])
+        query = urlencode([parameter for parameter in http.query_params.multi_items() if parameter[0] != "node"])
         if body is None and http.method in ("PUT", "POST"):
             body = orjson.loads(await http.body())
         call = CallApi(http.method, f"{path}?{query}" if query else path, body)

@@ -131,7 +131,7 @@ def revoke(
         jwks, revocations = read_key_file(file)
         now_s = int(time.time())
         revoked = _revocation(token_file, jti, sub, role, now_s)
-        kept = [each for each in revocations if each.until_s > now_s]
+        kept = [revocation for revocation in revocations if revocation.until_s > now_s]
         write_key_file(file, jwks, [*kept, revoked], is_new=False)
 
 

@@ -65,7 +65,7 @@ def _certify(
     subject = x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
     draft = _draft(subject, authority.subject, key, _CERTIFICATE_DAYS)
     if not is_client:
-        names = [_general(each) for each in dict.fromkeys((name, "localhost", "127.0.0.1"))]
+        names = [_general(host_name) for host_name in dict.fromkeys((name, "localhost", "127.0.0.1"))]
         draft = draft.add_extension(x509.SubjectAlternativeName(names), critical=False)
     usage = ExtendedKeyUsageOID.CLIENT_AUTH if is_client else ExtendedKeyUsageOID.SERVER_AUTH
     draft = draft.add_extension(x509.ExtendedKeyUsage([usage]), critical=False)

@@ -95,7 +95,7 @@ def write_key_file(
         raise ConfigError(f"{path}: more than {KEYS_MAX} keys; remove those whose tokens have expired")
     if len(revocations) > REVOKED_MAX:
         raise ConfigError(f"{path}: more than {REVOKED_MAX} revocations; remove the key of the tokens instead")
-    revoked = {REVOKED_MEMBER: [each.json() for each in revocations]} if revocations else {}
+    revoked = {REVOKED_MEMBER: [revocation.json() for revocation in revocations]} if revocations else {}
     text = orjson.dumps({"keys": jwks, **revoked}, option=orjson.OPT_INDENT_2 | orjson.OPT_APPEND_NEWLINE)
     try:
         mode, owner = (0o600, None) if is_new else _rights_of(path)
@@ -143,7 +143,7 @@ def _own_keys(text: bytes | str, where: str, signer: Signer, nodes: frozenset[st
         others = {
             name for key in keys.keys if key.signs and key.is_for(role, sub, key.nodes) for name in key.nodes or ()
         }
-        roles = {each for key in keys.keys if key.signs for each in key.roles}
+        roles = {role for key in keys.keys if key.signs for role in key.roles}
         hint = f", only for the nodes {', '.join(sorted(others))} (--node)" if others else ""
         hint = hint if role in roles else f", only for {', '.join(sorted(roles))}"
         at = "" if nodes is None else f" at {', '.join(sorted(nodes))}"

@@ -44,18 +44,18 @@ class Revoked:
     def __init__(self, revocations: Iterable[Revocation] = ()) -> None:
         self._jtis: set[str] = set()
         self._subs: dict[str, list[Revocation]] = {}
-        for each in revocations:
-            if each.jti is not None:
-                self._jtis.add(each.jti)
-            elif each.sub is not None:
-                self._subs.setdefault(each.sub, []).append(each)
+        for revocation in revocations:
+            if revocation.jti is not None:
+                self._jtis.add(revocation.jti)
+            elif revocation.sub is not None:
+                self._subs.setdefault(revocation.sub, []).append(revocation)
 
     def covers(self, jti: object, role: Role, sub: str, issued_s: float) -> bool:
         """Whether a token is revoked."""
         if jti in self._jtis:
             return True
         found = self._subs.get(sub, ())
-        return any(each.role in (None, role) and issued_s < each.before_s for each in found)
+        return any(revocation.role in (None, role) and issued_s < revocation.before_s for revocation in found)
 
 
 NOTHING_REVOKED = Revoked()

@@ -121,7 +121,10 @@ def verify(
     except jwt.InvalidTokenError as error:
         raise Unauthenticated("the token is invalid, or a claim is missing") from error
     audience = [claims["aud"]] if isinstance(claims["aud"], str) else claims["aud"]
-    nodes = frozenset(each.removeprefix(_ADDRESSEE) for each in audience if each.startswith(_ADDRESSEE)) or None
+    nodes = (
+        frozenset(addressee.removeprefix(_ADDRESSEE) for addressee in audience if addressee.startswith(_ADDRESSEE))
+        or None
+    )
     found = replace(_principal(claims, now_ms), nodes=nodes)
     if found.role is Role.NODE and nodes is not None and node_id not in nodes:
         raise Unauthenticated("the token is for another node")

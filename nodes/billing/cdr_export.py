@@ -50,13 +50,13 @@ class CdrFormat:
         """Return the CDR of a bill's JSON. A credit has its bill's data, with only ``total_cost`` negated."""
         bill = bill_from(json)
         is_credit = bill.kind is BillKind.CREDIT
-        periods = tuple(each.period() for each in bill.periods) or (_whole_charge(bill),)
+        periods = tuple(period.period() for period in bill.periods) or (_whole_charge(bill),)
         priced = Priced(bill.currency, bill.excl_minor, bill.incl_minor, bill.lines, bill.taxes, periods)
         priced = priced.negated() if is_credit else priced
         owner = party_members(self.party)
         tariff_id = bill.tariff_id or flat_tariff_id(bill.price_per_kwh_minor, bill.currency)
         tariff = tariff or simple_tariff(bill.price_per_kwh_minor, bill.currency)
-        if of_gross := {tax.name for each in tariff.components for tax in each.taxes if tax.is_of_gross}:
+        if of_gross := {tax.name for component in tariff.components for tax in component.taxes if tax.is_of_gross}:
             rates = {tax: decimal_text(_net_rate(tax, tariff), 0, 4) for tax in priced.taxes if tax.name in of_gross}
             priced = replace(
                 priced, taxes=tuple(replace(tax, percent=rates.get(tax, tax.percent)) for tax in priced.taxes)
@@ -105,7 +105,7 @@ class CdrFormat:
     def _location(self, bill: Bill) -> Json:
         place = bill.place
         connector = connector_json(place.connector, place.max_power_w)
-        found = next(filter(None, (each.fullmatch(place.address or "") for each in _PLACES)), None)
+        found = next(filter(None, (pattern.fullmatch(place.address or "") for pattern in _PLACES)), None)
         parts = {"street": place.address or "unknown", "city": "unknown"} if found is None else found.groupdict()
         return {
             "id": ocpi_id(bill.site_id or bill.point_id),
@@ -174,7 +174,9 @@ def _whole_charge(bill: Bill) -> Period:
 
 def _net_rate(tax: TaxAmount, tariff: Tariff) -> Fraction:
     """Return a tax on the gross price in percent of the net price, which is how OCPI has all rates."""
-    added = next(each.tax_percent for each in tariff.components if tax.name in [name for name, *_ in each.taxes])
+    added = next(
+        component.tax_percent for component in tariff.components if tax.name in [name for name, *_ in component.taxes]
+    )
     return Fraction(tax.percent or 0) * (100 + added) / 100
 
 

@@ -101,7 +101,9 @@ class BillOperator:
         station = self._stations.registry.stations.get(station_id)
         if station is None:
             return problem(UNKNOWN_STATION, f"there is no station {station_id}")
-        report = next((each for each in station.unassigned if each.number == number), None)
+        report = next(
+            (unassigned_report for unassigned_report in station.unassigned if unassigned_report.number == number), None
+        )
         if report is None:
             return problem(_NOT_ASSIGNABLE, f"{station_id} has no report {number}: it was billed or dismissed")
         if report.bill_id is not None:
@@ -111,7 +113,9 @@ class BillOperator:
                 return _preview(bill, former) if is_preview else await self._repeated(bill)
             detail = f"the report is billed already, by {bill.id}; correct that bill if it is wrong"
             return problem(_NOT_ASSIGNABLE, detail, bill_id=bill.id)
-        if any(each.id == report.transaction_id and each.ended_ms is None for each in station.pending):
+        if any(
+            transaction.id == report.transaction_id and transaction.ended_ms is None for transaction in station.pending
+        ):
             return problem(_NOT_ASSIGNABLE, "its transaction is still running, and may get a bill of its own")
         drafted = await self._draft(station, report, assignment)
         if isinstance(drafted, Answer):

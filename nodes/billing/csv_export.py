@@ -132,7 +132,7 @@ class CsvFormat:
             str(bill["number"]),
             bill["kind"],
             bill["cause"],
-            *(f"{each:%Y-%m-%d %H:%M:%S}" for each in times),
+            *(f"{moment:%Y-%m-%d %H:%M:%S}" for moment in times),
             str(self.zone),
             *map(_as_text, (*place, bill["driver_id"], bill["id_tag"], bill["tariff_id"])),
             number(bill["energy_wh"], 3),

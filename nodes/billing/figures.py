@@ -51,7 +51,7 @@ class NetworkFigures:
         current, previous = query.periods()
         steps = current.steps(current.total_until_ms)
         steps_before = previous.steps(current.total_until_ms)
-        totals = [(each.edges_ms[0], each.total_until_ms) for each in (current, previous)]
+        totals = [(period.edges_ms[0], period.total_until_ms) for period in (current, previous)]
         intervals = [*totals, *steps, *steps_before]
         call = api_get("/v1/figures", period=query.kind, time_zone=query.time_zone, now_ms=query.now_ms, date=query.day)
         own = partial(self._own, cuts_ms(current, previous), intervals)

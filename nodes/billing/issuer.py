@@ -57,7 +57,7 @@ class BillIssuer:
         self.lock = asyncio.Lock()
         self.issued: Counter[BillCause] = Counter()
         """Bills since the node's start, without credits."""
-        self.due = {each.id: each for each in node_actor.recovered(queries.load).due_bills}
+        self.due = {due_bill.id: due_bill for due_bill in node_actor.recovered(queries.load).due_bills}
         """By session."""
         self.failed: set[str] = set()
         """The sessions whose billing raised an error."""
@@ -139,16 +139,16 @@ class BillIssuer:
         draft.replaces = None if former is None else former.id
         now_ms = self._clock.now_ms()
         node_id = self._node_actor.config.node_id
-        for each in (draft,) if credit is None else (credit, draft):
+        for document in (draft,) if credit is None else (credit, draft):
             self._number += 1
-            each.id = bill_id(node_id, self._number)
-            each.number = self._number
-            each.issued_ms = now_ms
-            each.cause = cause
-            each.issued_by = by
-            each.reason = why
-            self._journal.register(each)
-            self.on_numbered(each)
+            document.id = bill_id(node_id, self._number)
+            document.number = self._number
+            document.issued_ms = now_ms
+            document.cause = cause
+            document.issued_by = by
+            document.reason = why
+            self._journal.register(document)
+            self.on_numbered(document)
         self.issued[cause] += 1
         self.on_issued(draft)
         return credit, draft
@@ -195,7 +195,7 @@ class BillIssuer:
 
     def _wake_for_next(self) -> None:
         if self.due:
-            self._wake_at(min(each.due_ms for each in self.due.values()))
+            self._wake_at(min(due_bill.due_ms for due_bill in self.due.values()))
 
     def _wake_at(self, at_ms: int) -> None:
         if not self._is_running or self._task is not None:  # the task sets the timer when it ends
@@ -213,7 +213,7 @@ class BillIssuer:
     async def _issue_due(self) -> None:
         now_ms = self._clock.now_ms()
         try:
-            for due in [each for each in self.due.values() if each.due_ms <= now_ms]:
+            for due in [due_bill for due_bill in self.due.values() if due_bill.due_ms <= now_ms]:
                 try:
                     await self._end_parking(due.id)
                     async with self.lock:

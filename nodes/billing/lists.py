@@ -74,7 +74,7 @@ class Page:
     def add(self, more: list[Json], place_of: Callable[[Json], Any], after: Any, query: BillQuery) -> None:
         """Add those of further items that belong on the page. ``after``: the place of the cursor, if there is one."""
         is_later = gt if query.is_oldest_first else lt
-        self.items += (each for each in more if after is None or is_later(place_of(each), after))
+        self.items += (item for item in more if after is None or is_later(place_of(item), after))
         self.items.sort(key=place_of, reverse=not query.is_oldest_first)
         self.has_more = self.has_more or len(self.items) > query.limit
         del self.items[query.limit :]
@@ -164,7 +164,7 @@ class BillLists:
             read = self._store.read if is_lookup else self._store.read_long
             found = await read(queries.list_bills, replace(query, limit=query.limit + 1))
             totals = await self._store.read_long(queries.sum_bills, query) if has_totals else []
-        page = Page([bill_json(*each) for each in found[: query.limit]], totals, len(found) > query.limit)
+        page = Page([bill_json(*row) for row in found[: query.limit]], totals, len(found) > query.limit)
         if copies := await self._at_partners.bills(query):
             page.add(copies, lambda item: position_of(_cursor(query, item)), position, query)
             page.totals = [*totals, *map(_totals_of_bill, copies)]
@@ -230,15 +230,15 @@ def _merged(
             "next_cursor": cursor_of(items[-1]) if has_more and items else None,
             "totals": added([row for page in pages for row in page.totals]) if has_totals else None,
         },
-        (each for page in pages for each in page.missing),
+        (missing_node for page in pages for missing_node in page.missing),
     )
 
 
 def added(totals: Sequence[BillTotals | ChargeTotals]) -> list[Json]:
     """Return the sums by currency of totals of one kind."""
     by_currency: dict[str, list[tuple[int, ...]]] = {}
-    for each in totals:
-        by_currency.setdefault(each.currency, []).append(astuple(each)[1:])
+    for total in totals:
+        by_currency.setdefault(total.currency, []).append(astuple(total)[1:])
     return [
         record_json(type(totals[0])(currency, *map(sum, zip(*rows, strict=True))))
         for currency, rows in sorted(by_currency.items())
@@ -290,7 +290,7 @@ class ChargeLists:
             bills = replace(bills, after=(at_ms, number))
             after_session = (at_ms, _ANY_SESSION if number else session_id)
         site = None if bills.site_id is None else self._sites.get(bills.site_id)
-        site_points = () if site is None else tuple(each.point_id for each in site.points)
+        site_points = () if site is None else tuple(point.point_id for point in site.points)
         with self._node_actor.count_request():
             charges, totals = await self._store.read_long(
                 queries.list_charges, replace(query, bills=bills, site_points=site_points, after_session=after_session)

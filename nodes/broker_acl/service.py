@@ -98,7 +98,7 @@ def _nothing() -> None:
 
 
 async def _until_stopped(followers: Sequence[AclSync | SecretMirror], every_s: float) -> None:
-    following = [asyncio.ensure_future(each.follow(every_s)) for each in followers]
+    following = [asyncio.ensure_future(follower.follow(every_s)) for follower in followers]
     with stop_signals() as stop_requested:
         tasks = [*following, asyncio.ensure_future(stop_requested.wait())]
         await asyncio.wait(tasks, return_when=asyncio.FIRST_COMPLETED)

@@ -397,7 +397,7 @@ class Network:
 
 def _missing_in(page: Any) -> dict[str, ClientError]:
     missing = read_items(UnavailableNode, {"items": page.get("missing", []) if isinstance(page, dict) else []})
-    return {each.node: Unreachable(f"{each.node}: {each.detail}") for each in missing}
+    return {missing_node.node: Unreachable(f"{missing_node.node}: {missing_node.detail}") for missing_node in missing}
 
 
 def read_items(kind: type[T], page: Any) -> list[T]:
@@ -422,5 +422,5 @@ async def look_up(get: Callable[[str], Awaitable[Identified]], ids: Iterable[str
                 return error
 
     results = await asyncio.gather(*(get_one(identifier) for identifier in dict.fromkeys(ids)))
-    items = [each for each in results if isinstance(each, Identified)]
-    return ListResult(items, [each for each in results if isinstance(each, ClientError)])
+    items = [result for result in results if isinstance(result, Identified)]
+    return ListResult(items, [result for result in results if isinstance(result, ClientError)])

@@ -89,7 +89,7 @@ class BillPage(ApiObject):
     @property
     def bills(self) -> list[Bill]:
         """Its bills."""
-        return [Bill.read(each) for each in self.items]
+        return [Bill.read(item) for item in self.items]
 
 
 class Comparison(ApiObject, ClientModelOf[ComparisonAnswer, "period", "time_zone"]):
@@ -177,7 +177,7 @@ def receipt(bill: Bill, localizer: Localizer) -> str:
     places = [seller, (place.name, place.address)] if any(seller[1:]) else [(place.company, place.name, place.address)]
     text = [
         f"{local.named('bill_kind', bill.kind)} {plain(bill.id)}, {date_text(bill.issued_ms, local)}",
-        *(" · ".join(plain(each) for each in line if each) for line in places),
+        *(" · ".join(plain(part) for part in line if part) for line in places),
         f"{date_text(bill.started_ms, local)} – {date_text(bill.ended_ms, local)} ({zone})",
         f"{local('driver')} {plain(bill.driver_id)}{card}",
         "",
@@ -200,7 +200,7 @@ def receipt(bill: Bill, localizer: Localizer) -> str:
     text += (local(key, bill=plain(other)) for key, other in links.items() if other is not None)
     if bill.cause != "session":
         details = (local.named("bill_cause", bill.cause), bill.issued_by, bill.reason if bill.issued_by else None)
-        text.append(": ".join(plain(each) for each in details if each))
+        text.append(": ".join(plain(detail) for detail in details if detail))
     return "\n".join(text)
 
 

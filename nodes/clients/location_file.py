@@ -118,7 +118,9 @@ class LocationFile:
         findings = check(model, fields)
         if not isinstance(findings, list):
             return True
-        removable = [each for each in findings if each.on_key or (each.path and each.path[-1] in _DISPENSABLE)]
+        removable = [
+            finding for finding in findings if finding.on_key or (finding.path and finding.path[-1] in _DISPENSABLE)
+        ]
         if not removable:
             self.errors += self._document.problems(at, findings)
             return False

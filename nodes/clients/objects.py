@@ -132,7 +132,7 @@ class Entry(Identified, ClientModelOf[responses.EntryAnswer, None], TypedAs[entr
 
 def affected_reservations(point: Point) -> list[Reservation]:
     """Return the reservations that a change of a point makes unusable; a node sends them in its response."""
-    return [Reservation.read(each) for each in point.raw.get("affected_reservations") or ()]
+    return [Reservation.read(affected) for affected in point.raw.get("affected_reservations") or ()]
 
 
 class Session(Identified, ClientModelOf[responses.SessionAnswer, "power", "witness"], TypedAs[session.Session, None]):

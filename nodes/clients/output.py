@@ -217,7 +217,7 @@ class Localizer:
     def other_time(self, ms: int) -> str:
         """Return how to type the other 01:30 of a day whose clocks go back and show it twice; ``""`` on other days."""
         wall = local_time(ms, self.zone).replace(second=0, microsecond=0, tzinfo=None, fold=0)
-        other = next((each for each in moments_of(wall, self.zone) if abs(each - ms) > 60_000), None)
+        other = next((moment_ms for moment_ms in moments_of(wall, self.zone) if abs(moment_ms - ms) > 60_000), None)
         if other is None:
             return ""
         return self(

@@ -100,11 +100,11 @@ async def learn_tariffs(
 
     A version never changes, so each is read once. One that the caller may not read is entered as empty.
     """
-    missing = sorted({each.tariff_id for each in items if each.tariff_id is not None} - known.keys())
+    missing = sorted({item.tariff_id for item in items if item.tariff_id is not None} - known.keys())
     with suppress(ClientError):  # the price per kWh is shown instead
         found = await look_up(Tariffs(network).get, missing)
         known |= {tariff_id: {} for tariff_id in missing if not found.errors}
-        known |= {each.id: each.summary for each in found.items}
+        known |= {item.id: item.summary for item in found.items}
         return bool(found.items)
     return False
 

@@ -100,7 +100,7 @@ class EventStream:
 
     def on_booking(self, node_id: str, driver_id: object) -> None:
         """Tell a driver's readers that a booking at a node has changed, by an event here or a forwarded request."""
-        numbers = [each for each in self._readers if driver_id and self._interests[each].driver_id == driver_id]
+        numbers = [reader for reader in self._readers if driver_id and self._interests[reader].driver_id == driver_id]
         if numbers:
             data = json_bytes({"type": BOOKINGS_CHANGED, "node": node_id})
             self._queue(StreamItem(BOOKINGS_CHANGED, node_id, node_id, data), numbers)

@@ -98,7 +98,9 @@ class FanOut:
         """Return the nodes of the network that a caller's token is for, or that are in ``also``, sorted."""
         others = (known.node_id for known in self._view.nodes.values() if known.state is not NodeState.REMOVED)
         node_ids = sorted({self._node_id, *others})
-        return [each for each in node_ids if caller is None or caller.principal.is_for(each) or each in also]
+        return [
+            node_id for node_id in node_ids if caller is None or caller.principal.is_for(node_id) or node_id in also
+        ]
 
     async def gather(self, node_ids: Sequence[str], question: Question[T]) -> Gathered[T]:
         """Ask these nodes. Raises ``RequestError`` or ``StoreError`` if this node can't do that, or can't read its part."""
@@ -120,14 +122,14 @@ class FanOut:
             results = dict(zip(asked, await asyncio.gather(*map(part_of, asked)), strict=True))
         finally:
             self._in_flight -= 1
-        return Gathered.of(results, [each for each in node_ids if each not in results])
+        return Gathered.of(results, [node_id for node_id in node_ids if node_id not in results])
 
     async def narrowed(self, node_ids: Sequence[str], question: Question[T]) -> Sequence[str]:
         """Return those of the nodes whose part may not be empty."""
         if question.driver_id is None or len(node_ids) < 2:
             return node_ids
         found = await self.locate(question.driver_id, question.caller)
-        return node_ids if found is None else [each for each in node_ids if each in found]
+        return node_ids if found is None else [node_id for node_id in node_ids if node_id in found]
 
     async def ask(self, node_id: str, question: Question[T], left_ms: int | None = None) -> T | Answer:
         """Return one node's part, or its problem. ``left_ms``: what remains of ``list_ms``."""

@@ -205,7 +205,7 @@ class _ReleasedMember:
     def __get__(self, instance: object, owner: type) -> Any:
         _warn(self._name, self.successor)
         found: Any = owner if instance is None else instance
-        overriding = [each for each in owner.__mro__ if isinstance(vars(each).get(self.successor), _Override)]
+        overriding = [base for base in owner.__mro__ if isinstance(vars(base).get(self.successor), _Override)]
         if overriding:  # its method has called ``super()``
             found = super(overriding[-1], found)
         return getattr(found, self.successor)
@@ -314,8 +314,8 @@ def _with_released_ports(_name: str, function: Callable[..., Any], ports: dict[s
 def _accepted(value: Any, port: type, kind: str = "") -> Any:
     if kind == "()":
         return lambda *arguments: _accepted(value(*arguments), port)
-    for each in value.values() if kind == "[]" else [value]:
-        accept_released_methods(each.__class__, port)
+    for item in value.values() if kind == "[]" else [value]:
+        accept_released_methods(item.__class__, port)
     return value
 
 
@@ -323,7 +323,7 @@ def _add_positions(record: Any, order: list[str]) -> None:
     """Let the arguments of a dataclass be given by position, in their released order."""
     from dataclasses import field, fields, make_dataclass
 
-    present = {each.name: each for each in fields(record)}
+    present = {field.name: field for field in fields(record)}
     ordered = [
         (name, object, field(default=present[name].default, default_factory=present[name].default_factory))
         for name in dict.fromkeys([*order, *present])

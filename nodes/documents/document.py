@@ -71,7 +71,7 @@ class Document:
 
     def problems(self, at: Path, findings: Iterable[Any]) -> list[Problem]:
         """Return the problems of findings about the value at a path. Each has ``path``, ``message`` and ``on_key``."""
-        return [self.problem((*at, *each.path), each.message, on_key=each.on_key) for each in findings]
+        return [self.problem((*at, *finding.path), finding.message, on_key=finding.on_key) for finding in findings]
 
     def error(self, path: Path, message: str, *, on_key: bool = False) -> DocumentError:
         """Return an error with that single problem."""
@@ -85,7 +85,9 @@ class Document:
         """
         result = check(model, self.data)
         if isinstance(result, list):
-            raise DocumentError(self.problem(each.path, each.message, on_key=each.on_key) for each in result)
+            raise DocumentError(
+                self.problem(finding.path, finding.message, on_key=finding.on_key) for finding in result
+            )
         return result
 
 

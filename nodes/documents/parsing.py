@@ -315,7 +315,11 @@ def _size_of(data: Plain) -> int | None:
         containers = [part for part in level if isinstance(part, (dict, list))]
         if not containers:
             return size
-        level = [part for each in containers for part in (each.values() if isinstance(each, dict) else each)]
+        level = [
+            part
+            for container in containers
+            for part in (container.values() if isinstance(container, dict) else container)
+        ]
         size += len(level)
     return None
 

@@ -167,15 +167,17 @@ def mismatch(expectations: Iterable[str], value: Plain) -> str:
     if not isinstance(value, str):
         if wanted == ["text"] and isinstance(value, (bool, int, float)):
             advice = "; put it in quotes"
-    elif any("number" in each for each in wanted) and _NUMBER_IN_QUOTES.fullmatch(value):
+    elif any("number" in expectation for expectation in wanted) and _NUMBER_IN_QUOTES.fullmatch(value):
         advice = "; write it without quotes"
-    elif any("number" in each for each in wanted) and _NUMBER_WITH_COMMA.fullmatch(value):
+    elif any("number" in expectation for expectation in wanted) and _NUMBER_WITH_COMMA.fullmatch(value):
         is_thousand = "a number" not in wanted and len(value.rpartition(",")[2]) == len("000")
         advice = f"; write {value.replace(',', '') if is_thousand else without_comma(value)}"
-    elif any("number" in each for each in wanted) and _NUMBER_WITH_UNIT.fullmatch(value):
+    elif any("number" in expectation for expectation in wanted) and _NUMBER_WITH_UNIT.fullmatch(value):
         advice = "; write the number alone, in the unit that the key names"
     else:
-        advice = suggestion(value, [choice for each in wanted for choice in re.findall(r"'([^']*)'", each)])
+        advice = suggestion(
+            value, [choice for expectation in wanted for choice in re.findall(r"'([^']*)'", expectation)]
+        )
     return f"expected {' or '.join(wanted)}, found {found(value)}{advice}"
 
 
@@ -200,10 +202,13 @@ def _findings(errors: list[tuple[_Location, ErrorDetails]], data: Plain, level: 
         }
         fitting = [of_member for member, of_member in members.items() if not refusals[member]]
         if fitting:
-            nearest = min(fitting, key=lambda each: (each[0][1]["type"] == "union_tag_not_found", len(each)))
+            nearest = min(
+                fitting,
+                key=lambda branch_errors: (branch_errors[0][1]["type"] == "union_tag_not_found", len(branch_errors)),
+            )
             yield from _findings(nearest, data, level + 1)
         else:
-            wanted = [_expected(error) or error["msg"] for each in refusals.values() for error in each]
+            wanted = [_expected(error) or error["msg"] for refusal in refusals.values() for error in refusal]
             yield Finding(path, mismatch(wanted, value_at(data, path)))
 
 

@@ -94,13 +94,19 @@ def _tables(content: bytes, name: str, sheet: str | None, key: str) -> list[_She
         _check_size(content, name)
     try:
         book = calamine.CalamineWorkbook.from_filelike(io.BytesIO(content))
-        sheets = [each for each in book.sheets_metadata if each.typ == calamine.SheetTypeEnum.WorkSheet]
+        sheets = [metadata for metadata in book.sheets_metadata if metadata.typ == calamine.SheetTypeEnum.WorkSheet]
         if sheet is None:
-            wanted = [each.name for each in sheets if each.visible == calamine.SheetVisibleEnum.Visible]
-        elif not (wanted := [each.name for each in sheets if each.name.strip().casefold() == sheet.strip().casefold()]):
+            wanted = [metadata.name for metadata in sheets if metadata.visible == calamine.SheetVisibleEnum.Visible]
+        elif not (
+            wanted := [
+                metadata.name for metadata in sheets if metadata.name.strip().casefold() == sheet.strip().casefold()
+            ]
+        ):
             known = f"{suggestion(sheet, book.sheet_names)}; there are {', '.join(book.sheet_names)}"
             fail(name, f"{key}: there is no sheet {found(sheet)}{known}")
-        return [table for each in wanted if (table := _table(book.get_sheet_by_name(each), name)) is not None]
+        return [
+            table for sheet_name in wanted if (table := _table(book.get_sheet_by_name(sheet_name), name)) is not None
+        ]
     except calamine.PasswordError:
         fail(name, "the workbook has a password; save it without one, or as CSV")
     except calamine.CalamineError as error:
@@ -127,7 +133,7 @@ def _extent(xml: bytes) -> tuple[int, int]:
     for cell in _FILLED_CELL.finditer(xml):
         columns.add(cell[1])
         rows = max(rows, int(cell[2]))
-    numbers = (sum((letter - ord("@")) * 26**at for at, letter in enumerate(reversed(each))) for each in columns)
+    numbers = (sum((letter - ord("@")) * 26**at for at, letter in enumerate(reversed(column))) for column in columns)
     return rows, max(numbers, default=0)
 
 

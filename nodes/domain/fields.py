@@ -134,7 +134,7 @@ def members(record: type) -> tuple[Member, ...]:
         default = field.default if field.default_factory is MISSING else field.default_factory()
         member = _member(field.name, hints[field.name], default)
         after = member.layout.after
-        place = len(found) if after is None else 1 + [each.name for each in found].index(after)
+        place = len(found) if after is None else 1 + [member.name for member in found].index(after)
         found.insert(place, member)
     return tuple(found)
 
@@ -152,8 +152,8 @@ def _member(name: str, hint: Any, default: Any) -> Member:
             (hint,) = (kind for kind in get_args(hint) if kind is not NoneType)
         else:
             break
-    value = next((each for each in metadata if isinstance(each, Value)), Value())
-    layout = next((each for each in metadata if isinstance(each, Layout)), Layout())
+    value = next((annotation for annotation in metadata if isinstance(annotation, Value)), Value())
+    layout = next((annotation for annotation in metadata if isinstance(annotation, Layout)), Layout())
     return Member(name, hint, is_optional, default, value, layout)
 
 
@@ -185,4 +185,6 @@ def check_ranges(record: Any) -> None:
 
 @cache
 def _limited(record: type) -> tuple[Member, ...]:
-    return tuple(each for each in members(record) if each.value.maximum < inf or each.value.max_chars is not None)
+    return tuple(
+        member for member in members(record) if member.value.maximum < inf or member.value.max_chars is not None
+    )

@@ -44,7 +44,7 @@ def _getter(kind: Any) -> tuple[tuple[str, ...] | None, Callable[[Any], tuple[An
 
     The names are None if the arguments can be passed by position.
     """
-    names = tuple(each.name for each in fields(kind) if each.init)
+    names = tuple(declared.name for declared in fields(kind) if declared.init)
     if len(names) < 2:  # ``attrgetter`` makes no tuple of one value
         return names, lambda record: tuple(getattr(record, name) for name in names)
     return None if names == kind.__match_args__ else names, attrgetter(*names)

@@ -150,7 +150,7 @@ class Session:
 
     def last_of(self, track: tuple[ChargeState, ...]) -> tuple[int, str]:
         """Return the present state of a track, as a pair of the state's start time and the state."""
-        return next((each for each in reversed(self.states) if each[1] in track), (self.started_ms, track[0]))
+        return next((state for state in reversed(self.states) if state[1] in track), (self.started_ms, track[0]))
 
     @property
     def is_awaited(self) -> bool:

@@ -174,7 +174,12 @@ class Blocks:
     def next_ms(self, subject: str) -> int:
         """Return the time for a new notice: after the last related notice, even if another node's clock is ahead."""
         related = (self._past(f"{kind}:{subject.partition(':')[2]}") for kind in ("driver", "device", "erasure"))
-        return max([self._clock.now_ms(), *(each.at_ms + 1 for each in related if each is not None)])
+        return max(
+            [
+                self._clock.now_ms(),
+                *(related_notice.at_ms + 1 for related_notice in related if related_notice is not None),
+            ]
+        )
 
     def is_ahead(self, at_ms: int) -> bool:
         """Whether a date is further in the future than another node's clock can explain."""
@@ -215,9 +220,9 @@ class Blocks:
     async def deliver(self, notice: DriverNotice) -> list[str]:
         """Store a notice, and send it to the nodes that are up. Returns the nodes that don't have the notice yet."""
         await self.take([notice])
-        peers = [each for each in self._peers() if notice.is_for(each.node_id)]
-        await asyncio.gather(*(self._send(each, [notice.text]) for each in peers if _may_be_up(each)))
-        return sorted(each.node_id for each in peers if notice.text not in self._has(each))
+        peers = [peer for peer in self._peers() if notice.is_for(peer.node_id)]
+        await asyncio.gather(*(self._send(peer, [notice.text]) for peer in peers if _may_be_up(peer)))
+        return sorted(peer.node_id for peer in peers if notice.text not in self._has(peer))
 
     def start(self) -> None:
         """Begin to pass notices on."""
@@ -248,23 +253,23 @@ class Blocks:
         Returns whether every node that was asked replied.
         """
         own_id = self._node_actor.config.node_id
-        ring = [each for each in self._peers() if each.state is NodeState.ALIVE]
-        ring.sort(key=lambda each: (each.node_id < own_id, each.node_id))
+        ring = [peer for peer in self._peers() if peer.state is NodeState.ALIVE]
+        ring.sort(key=lambda peer: (peer.node_id < own_id, peer.node_id))
         left = list(self.notices.values())
         holders = Counter[str]()
         is_done = True
         for start in range(0, len(ring), _SUCCESSORS):
             peers = ring[start : start + _SUCCESSORS]
-            is_done &= all(await asyncio.gather(*(self._send_missing(each, left) for each in peers)))
+            is_done &= all(await asyncio.gather(*(self._send_missing(peer, left) for peer in peers)))
             for has in map(self._has, peers):
-                holders.update(each.text for each in left if each.text in has)
-            if not (left := [each for each in left if holders[each.text] < _SUCCESSORS]):
+                holders.update(notice.text for notice in left if notice.text in has)
+            if not (left := [notice for notice in left if holders[notice.text] < _SUCCESSORS]):
                 break
         return is_done
 
     async def _send_missing(self, peer: NodeView, notices: Iterable[DriverNotice]) -> bool:
         has = self._has(peer)
-        texts = [each.text for each in notices if each.text not in has and each.is_for(peer.node_id)]
+        texts = [notice.text for notice in notices if notice.text not in has and notice.is_for(peer.node_id)]
         for start in range(0, len(texts), NOTICES_AT_ONCE):
             if not await self._send(peer, texts[start : start + NOTICES_AT_ONCE]):
                 return False
@@ -290,7 +295,7 @@ class Blocks:
         return known[1]
 
     def _peers(self) -> list[NodeView]:
-        return [each for each in self._view.nodes.values() if each.state is not NodeState.REMOVED]
+        return [node for node in self._view.nodes.values() if node.state is not NodeState.REMOVED]
 
     def _blocks(self, subject: str) -> bool:
         latest = self._latest.get(subject)

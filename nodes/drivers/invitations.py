@@ -61,7 +61,7 @@ class Invitations:
         node_id = self._config.node_id
         chain = None
         if len(self._all) >= _INVITATIONS_MAX:
-            for over in [each.id for each in self._all.values() if each.is_over(now_ms)]:
+            for over in [invitation.id for invitation in self._all.values() if invitation.is_over(now_ms)]:
                 del self._all[over]
             if len(self._all) >= _INVITATIONS_MAX:
                 raise NodeBusy(f"this node has {_INVITATIONS_MAX} invitations and devices, which is its limit")

@@ -98,7 +98,7 @@ class Notices:
                         await self.receive(page.items, peer_id, is_fetched=True)
                         cursor = page.next_cursor
 
-        await asyncio.gather(*(fetch(each.node_id, each.url) for each in view.nodes.values() if each.url is not None))
+        await asyncio.gather(*(fetch(node.node_id, node.url) for node in view.nodes.values() if node.url is not None))
 
     def _read(self, text: str, sender: str | None, is_fetched: bool) -> DriverNotice:
         """Parse and verify another node's notice. Raises ``Unauthenticated`` or ``ValidationError``."""

@@ -90,7 +90,7 @@ class Eraser:
         self._pause_archiving = pause_archiving
         self._paused = ExitStack()
         self._started_ms = clock.now_ms()
-        self._erasures = {each.id: each for each in node_actor.recovered(queries.load)}
+        self._erasures = {erasure.id: erasure for erasure in node_actor.recovered(queries.load)}
         self._waits: dict[str, list[str]] = {}
         self._wiped: set[str] = set()
         """Ids of the erasures whose old rows are wiped from the files, and that may still wait for stations."""
@@ -142,11 +142,11 @@ class Eraser:
         return erasure.done_ms, waits, self._stations_behind(erasure) if "stations" in waits else []
 
     def _unfinished(self) -> list[Erasure]:
-        return [each for each in self._erasures.values() if each.done_ms is None]
+        return [erasure for erasure in self._erasures.values() if erasure.done_ms is None]
 
     def _hold(self) -> None:
         """Block the drivers whose rows aren't rewritten yet, and keep those rows out of archives."""
-        erasing = {each.name_digest for each in self._unfinished() if each.secret is not None}
+        erasing = {erasure.name_digest for erasure in self._unfinished() if erasure.secret is not None}
         if erasing and not self._blocks.erasing:
             self._paused.enter_context(self._pause_archiving())
         elif not erasing:
@@ -209,7 +209,11 @@ class Eraser:
 
     def _held(self, person: Person) -> list[Reservation]:
         held = self._node_actor.reservations_of(person.name or "")
-        return [each for each in held if each.id in person.bookings or each.created_ms < person.until_ms]
+        return [
+            reservation
+            for reservation in held
+            if reservation.id in person.bookings or reservation.created_ms < person.until_ms
+        ]
 
     async def _cancel(self, person: Person) -> None:
         """Cancel a person's reservations as the driver would. A reservation that its terms keep ends as a no-show."""
@@ -218,10 +222,10 @@ class Eraser:
                 await self._ask(Request(held.point_id, Cancel(held.id)))
 
     def _in_the_way(self, person: Person) -> list[str]:
-        waits = {_WAITS.get(each.status, "charge") for each in self._held(person)}
+        waits = {_WAITS.get(reservation.status, "charge") for reservation in self._held(person)}
         if any(
-            each.id in person.bookings or each.created_ms < person.until_ms
-            for each in self._trips.coordinator.under_way(person.name)
+            trip.id in person.bookings or trip.created_ms < person.until_ms
+            for trip in self._trips.coordinator.under_way(person.name)
         ):
             waits.add("trip")
         for point in self._node_actor.points():
@@ -240,12 +244,12 @@ class Eraser:
         erase_at_stations(self._stations, person)
         self.on_erasing(person)
         invitations = self._node_actor.recovered(load_drivers).invitations
-        for each in list(invitations.values()):
-            if each.role == "driver" and person.owns({"driver_id": each.holder}, each.created_ms):
-                del invitations[each.id]
+        for invitation in list(invitations.values()):
+            if invitation.role == "driver" and person.owns({"driver_id": invitation.holder}, invitation.created_ms):
+                del invitations[invitation.id]
         for name in sorted(person.groups):
             if (group := self._tariffs.catalog.group(name)) is not None:
-                self._tariffs.put_group(name, (each for each in group.drivers or () if each != person.name))
+                self._tariffs.put_group(name, (driver for driver in group.drivers or () if driver != person.name))
         self._blocks.forget_name(person.name, person.until_ms)
         for request in faults:
             await self._ask(request)

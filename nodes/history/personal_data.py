@@ -61,14 +61,16 @@ EXPORTED = (*_INDEXED, *_SHOWN, "contact", "sent_mail", "station", "journal")
 def find_person(connection: Connection, erasure: Erasure) -> Person:
     """Return the person whom an unfinished erasure is about, with their cards, bookings and groups."""
     assert erasure.secret is not None
-    name = erasure.name or next((each for each in _known_names(connection) if _is_of(erasure, each)), None)
+    name = erasure.name or next(
+        (known_name for known_name in _known_names(connection) if _is_of(erasure, known_name)), None
+    )
     person = Person(erasure.secret, erasure.until_ms, name, frozenset(_cards(connection, erasure, name)))
     if name is None:
         return person
     found: list[tuple[Json, int]] = []
-    for table in (_TABLES[each] for each in _INDEXED):
+    for table in (_TABLES[table_name] for table_name in _INDEXED):
         columns = [
-            each for each in table.c if each.name in ("id", "driver_id", "id_tag", "reservation_id", "session_id")
+            column for column in table.c if column.name in ("id", "driver_id", "id_tag", "reservation_id", "session_id")
         ]
         query = select(table.c[_BEGINS[table.name]], *columns).where(table.c.driver_id.in_((name, person.pseudonym)))
         found += ((row._asdict(), row[0]) for row in connection.execute(query))
@@ -81,7 +83,7 @@ def find_person(connection: Connection, erasure: Erasure) -> Person:
     listed = or_(_has(group.drivers, json_text(name)), _has(group.drivers, person.pseudonym))
     versions = connection.execute(select(group.name, group.drivers).where(listed, group.created_ms < erasure.until_ms))
     groups = {row.name for row in versions if {name, person.pseudonym} & set(orjson.loads(row.drivers))}
-    return replace(person, groups=frozenset(groups), is_named=any(person.owns(*each) for each in found))
+    return replace(person, groups=frozenset(groups), is_named=any(person.owns(*dated_record) for dated_record in found))
 
 
 def _is_of(erasure: Erasure, name: str) -> bool:
@@ -115,12 +117,16 @@ def _cards(connection: Connection, erasure: Erasure, name: str | None) -> set[st
     cards = set(erasure.cards)
     cards.update(connection.scalars(select(card.id).where(card.driver_id == name, card.created_ms < erasure.until_ms)))
     if unknown := set(erasure.card_digests) - set(map(card_digest, cards)):
-        seen = {each.removeprefix(UNKNOWN_DRIVER) for each in driver_names(connection, _TABLES["session"])}
+        seen = {
+            driver_name.removeprefix(UNKNOWN_DRIVER) for driver_name in driver_names(connection, _TABLES["session"])
+        }
         for column in (card.id, card.parent, _TABLES["station_event"].c.id_tag):
-            seen.update(each.upper() for each in connection.scalars(select(column).distinct()) if each)
+            seen.update(id_tag.upper() for id_tag in connection.scalars(select(column).distinct()) if id_tag)
         for texts in connection.execute(select(station.pending, station.unassigned)):
-            seen.update(orjson.loads(each).upper() for text in texts for each in _CARD_IN_JSON.findall(text or ""))
-        cards.update(each for each in seen if card_digest(each) in unknown)
+            seen.update(
+                orjson.loads(quoted_tag).upper() for text in texts for quoted_tag in _CARD_IN_JSON.findall(text or "")
+            )
+        cards.update(id_tag for id_tag in seen if card_digest(id_tag) in unknown)
     is_anothers = (card.driver_id != name) | (card.created_ms >= erasure.until_ms)
     in_use = select(card.id).where(card.id.in_(sorted(cards)), card.is_deleted.is_not(True), is_anothers)
     return cards.difference(connection.scalars(in_use))
@@ -150,16 +156,18 @@ def _may_have(table: Table, name: str | None, cards: frozenset[str]) -> ColumnEl
     c = table.c
     tags = sorted(cards)
     names = [] if name is None else [name]
-    quoted = [*map(json_text, names), *(json_text(each)[1:] for each in tags)]  # a card may follow ``card:``
+    quoted = [*map(json_text, names), *(json_text(tag)[1:] for tag in tags)]  # a card may follow ``card:``
 
     def in_json(column: ColumnElement[str], *more: str) -> ColumnElement[bool]:
-        return or_(false(), *(_has(column, each) for each in (*quoted, *more)))
+        return or_(false(), *(_has(column, text) for text in (*quoted, *more)))
 
     match table.name:
         case "journal":
             return (c.type != "session.metered") & in_json(c.data, _HAS_FAULT)
         case "idempotency_key":
-            is_of_caller = or_(false(), *(c.key.endswith(f"\ndriver {each}", autoescape=True) for each in names))
+            is_of_caller = or_(
+                false(), *(c.key.endswith(f"\ndriver {driver_name}", autoescape=True) for driver_name in names)
+            )
             return is_of_caller | in_json(c.fingerprint, "PlanTrip ") | in_json(c.body, _HAS_FAULT)
         case "driver_group":
             return in_json(c.drivers)
@@ -169,7 +177,7 @@ def _may_have(table: Table, name: str | None, cards: frozenset[str]) -> ColumnEl
             return c.id.in_(tags) | c.parent.is_not(None) | in_json(c.deletions)
         case "station_event":
             return c.id_tag.in_(tags) | c.detail.is_not(None)
-    named = c.driver_id.in_([*names, *(UNKNOWN_DRIVER + each for each in tags)])
+    named = c.driver_id.in_([*names, *(UNKNOWN_DRIVER + tag for tag in tags)])
     with_card = c.id_tag.in_(tags) if "id_tag" in c else false()
     return named | with_card | (c.reason.is_not(None) if table.name == "bill" else false())
 
@@ -230,7 +238,7 @@ def _response(person: Person, row: Json, _table: str) -> Json:
     if is_theirs or person.is_about(data):
         return row | {"key": person.key(row["key"]), "fingerprint": ERASED, "body": body}
     asked = row["fingerprint"].casefold()  # it may have reported a fault that names them
-    quotes_them = body != row["body"] and any(json_text(each)[1:-1].casefold() in asked for each in person.words)
+    quotes_them = body != row["body"] and any(json_text(word)[1:-1].casefold() in asked for word in person.words)
     return row | {"fingerprint": ERASED if quotes_them else row["fingerprint"], "body": body}
 
 
@@ -247,7 +255,7 @@ def _group(person: Person, row: Json, _table: str) -> Json:
     drivers = orjson.loads(row["drivers"])
     if row["name"] not in person.groups or person.name not in drivers:
         return row
-    renamed = sorted(person.pseudonym if each == person.name else each for each in drivers)
+    renamed = sorted(person.pseudonym if driver == person.name else driver for driver in drivers)
     return row | {"drivers": json_text(renamed), "file_digest": None}
 
 
@@ -259,7 +267,7 @@ def _card(person: Person, row: Json, _table: str) -> Json | None:
     if row["id"] in person.cards:
         return None
     deletions = row["deletions"] and json_text(
-        [person.without(each, each["at_ms"]) for each in orjson.loads(row["deletions"])]
+        [person.without(deletion, deletion["at_ms"]) for deletion in orjson.loads(row["deletions"])]
     )
     return row | {"parent": person.parent(row["parent"]), "deletions": deletions}
 
@@ -307,7 +315,7 @@ def export_driver(
     limit = _LARGE_ROWS if table in ("session", "driver_group") else limit
     rows, following = _page(connection, source, wanted, after, limit, scans=table not in _INDEXED)
     shown: list[Json] = []
-    for row in (_decoded(source, each) for each in rows):
+    for row in (_decoded(source, row) for row in rows):
         if table == "station":
             shown += _at_station(row, driver_id, cards)
         elif _is_exported(table, row, driver_id, cards):
@@ -315,7 +323,7 @@ def export_driver(
     for session in shown if table == "session" else ():
         for part in (_TABLES["reading"], _TABLES["signed_value"]):
             query = part.select().where(part.c.session_id == session["id"]).order_by(part.c.at_ms)
-            names = [str(each.name) for each in part.c]
+            names = [str(column.name) for column in part.c]
             session[f"{part.name}s"] = [dict(zip(names[1:], row[1:], strict=True)) for row in connection.execute(query)]
     return shown, following
 

@@ -34,7 +34,7 @@ _Driver = Annotated[DriverId | None, Query(description=WHO_DRIVES)]
 _OnlyNode = Annotated[NodeId | None, Query(alias="node", description="only this node's; default: all")]
 _NUMBERED = ("bill", "station_event", "idempotency_key", "journal")
 """Tables whose keys are numbers."""
-_CURSOR = rf"^(({'|'.join(_NUMBERED)})(:[0-9]{{1,18}})?|({'|'.join(each for each in personal_data.EXPORTED if each not in _NUMBERED)})(:[ -~]+)?)$"
+_CURSOR = rf"^(({'|'.join(_NUMBERED)})(:[0-9]{{1,18}})?|({'|'.join(kind for kind in personal_data.EXPORTED if kind not in _NUMBERED)})(:[ -~]+)?)$"
 _KEEP_ALIVE_S = 2.0
 
 
@@ -83,7 +83,7 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         return tables
 
     async def document(driver_id: str, node_ids: list[str], caller: Caller | None) -> AsyncIterator[bytes]:
-        all_data = asyncio.gather(*(data_of(each, driver_id, caller) for each in node_ids))
+        all_data = asyncio.gather(*(data_of(node_id, driver_id, caller) for node_id in node_ids))
         try:
             while (await asyncio.wait([all_data], timeout=_KEEP_ALIVE_S))[1]:
                 yield b" "  # years of journal take longer than proxies wait in silence
@@ -149,7 +149,7 @@ def _add_erasure(
             or NodeErasure(node=node_id, state="too-old" if _is_too_old(gathered.problems[node_id]) else "unreachable")
             for node_id in node_ids
         ]
-        asked = [(each.asked_ms, each.asked_of) for each in states if each.asked_ms is not None]
+        asked = [(state.asked_ms, state.asked_of) for state in states if state.asked_ms is not None]
         for state in states:
             last_ms = max((at_ms for at_ms, nodes in asked if nodes is None or state.node in nodes), default=None)
             if (

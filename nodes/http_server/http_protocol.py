@@ -265,7 +265,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             stalled_timeout_s=self.limits.stalled_timeout_s,
         )
         # Some stations send it, and websockets 15 takes it for a body.
-        self.headers[:] = [each for each in self.headers if each != (b"content-length", b"0")]
+        self.headers[:] = [header for header in self.headers if header != (b"content-length", b"0")]
         self.transport = self.transport.unwrapped()  # type: ignore[attr-defined] # ``connection_made`` has wrapped it
         super().handle_websocket_upgrade()
 

@@ -121,7 +121,7 @@ class HttpServer(uvicorn.Server):
         self._stop_requested = asyncio.Event()
         self._authorities = authorities
         self._listeners: dict[socket.socket, TlsListener] = {}
-        self._files: list[Any] = [each for each in (config.ssl_certfile, config.ssl_keyfile, authorities) if each]
+        self._files: list[Any] = [path for path in (config.ssl_certfile, config.ssl_keyfile, authorities) if path]
         self._loaded = Hangups.count, versions_of(self._files)
 
     def stop(self) -> None:
@@ -143,12 +143,12 @@ class HttpServer(uvicorn.Server):
         http = cast("type[LimitedHttpProtocol]", config.http_protocol_class)
         make = partial(http, config=config, server_state=self.server_state, app_state={})
         servers: list[Any] = []
-        for each in sockets or ():
-            if (context := self._contexts.get(each, config.ssl)) is None:
-                servers.append(await loop.create_server(make, sock=each, backlog=config.backlog))
+        for sock in sockets or ():
+            if (context := self._contexts.get(sock, config.ssl)) is None:
+                servers.append(await loop.create_server(make, sock=sock, backlog=config.backlog))
             else:
-                self._listeners[each] = TlsListener(each, context, make, config.backlog)
-                servers.append(self._listeners[each])
+                self._listeners[sock] = TlsListener(sock, context, make, config.backlog)
+                servers.append(self._listeners[sock])
         self.servers = servers
         self.started = True
         self.listening.set()
@@ -171,8 +171,8 @@ class HttpServer(uvicorn.Server):
         if self._listeners and counter % 5 == 0 and (now := (Hangups.count, versions_of(self._files))) != self._loaded:
             self._loaded = now
             try:
-                for each, listener in self._listeners.items():
-                    listener.context = self._renewed(each)
+                for sock, listener in self._listeners.items():
+                    listener.context = self._renewed(sock)
                 _log.info("the TLS certificate %s is loaded again", self._files[0])
             except OSError as error:  # which ssl.SSLError is
                 _log.warning(

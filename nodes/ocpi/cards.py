@@ -263,7 +263,9 @@ class PartyCards:
     def _place_of(self, showing: Showing) -> Json | None:
         """Return OCPI's LocationReferences; None: the card isn't at a published point."""
         point_ids = self._points_of(showing.station_id) if showing.point_id is None else [showing.point_id]
-        places = [self._publication.places[each] for each in point_ids if self._publication.is_published(each)]
+        places = [
+            self._publication.places[point_id] for point_id in point_ids if self._publication.is_published(point_id)
+        ]
         if not places:
             return None
         key, _ = places[0]

@@ -107,8 +107,8 @@ class Handshake:
     async def _with_endpoints(self, party: Party, versions_url: str, wanted: tuple[str, ...]) -> Party:
         """Return a party with the first wanted version that it offers, and with the endpoints that the node calls."""
         offered = read(Versions, {"versions": await self._data(party, "GET", versions_url)}).versions
-        urls = {each.version: each.url for each in offered}
-        version = next((each for each in wanted if each in urls), None)
+        urls = {offer.version: offer.url for offer in offered}
+        version = next((version for version in wanted if version in urls), None)
         if version is None:
             raise Refused(f"the party doesn't offer OCPI {' or '.join(wanted)}", Status.UNSUPPORTED_VERSION)
         endpoints = {}

@@ -48,6 +48,6 @@ def head_of(data: bytes) -> tuple[int, str] | None:
 def _is_too_deep(frame: object) -> bool:
     level = [frame] if isinstance(frame, (dict, list)) else []
     for _ in range(_DEPTH_MAX):
-        members = (each.values() if isinstance(each, dict) else each for each in level)
+        members = (container.values() if isinstance(container, dict) else container for container in level)
         level = [value for values in members for value in values if type(value) in (dict, list)]
     return bool(level)

@@ -21,10 +21,10 @@ _POWER_MAX = 15
 def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int], ...]:
     """Return time and register in Wh of each meter value that has one."""
     found = []
-    for each in meter_values:
-        register_wh = register_of(each["sampledValue"])
+    for meter_value in meter_values:
+        register_wh = register_of(meter_value["sampledValue"])
         if register_wh is not None:
-            found.append((read_time(each["timestamp"], now_ms), register_wh))
+            found.append((read_time(meter_value["timestamp"], now_ms), register_wh))
     return tuple(found)
 
 
@@ -37,12 +37,12 @@ def flow_of(meter_values: list[Json]) -> tuple[float | None, float | None]:
     powers_w: dict[str | None, float] = {}
     currents_a = {}
     last = [
-        each
+        sampled
         for value in meter_values
         if value["timestamp"] == meter_values[-1]["timestamp"]
-        for each in value["sampledValue"]
+        for sampled in value["sampledValue"]
     ]
-    for sample in sorted(last, key=lambda each: each.get("location", _OUTLET) == _OUTLET):
+    for sample in sorted(last, key=lambda sampled: sampled.get("location", _OUTLET) == _OUTLET):
         measurand = sample.get("measurand")
         phase = sample.get("phase")
         if measurand not in ("Power.Active.Import", "Current.Import"):

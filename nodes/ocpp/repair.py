@@ -199,10 +199,10 @@ def _identifier(text: str) -> str:
 def _word(words: list[str], value: object) -> str:
     if value in words:
         return str(value)
-    known = {each.lower(): each for each in words}
-    for each in (value.strip() if isinstance(value, str) else "", *_OTHER):
-        if each.lower() in known:
-            return known[each.lower()]
+    known = {word.lower(): word for word in words}
+    for candidate in (value.strip() if isinstance(value, str) else "", *_OTHER):
+        if candidate.lower() in known:
+            return known[candidate.lower()]
     raise _Unreadable
 
 

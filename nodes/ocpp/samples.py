@@ -70,7 +70,7 @@ def readings_for(
         if register_wh is not None or _is_during(session, at_ms):
             readings.append(Reading(at_ms, register_wh, power_w, current_ma, soc))
     readings += (Reading(at_ms, register_wh) for at_ms, register_wh in by_time.items())
-    return readings if len(readings) < 2 else sorted(readings, key=lambda each: each.at_ms)
+    return readings if len(readings) < 2 else sorted(readings, key=lambda reading: reading.at_ms)
 
 
 def signed_for(session: Session, signed: Iterable[SignedValue], meter_keys: Sequence[str]) -> list[SignedValue]:
@@ -79,7 +79,11 @@ def signed_for(session: Session, signed: Iterable[SignedValue], meter_keys: Sequ
     Signed values name a card, so a closed session gets none from a later time.
     """
     keys = " ".join(meter_keys) or None
-    return [replace(each, operator_keys=keys) for each in signed if session.is_open or _is_during(session, each.at_ms)]
+    return [
+        replace(signed_value, operator_keys=keys)
+        for signed_value in signed
+        if session.is_open or _is_during(session, signed_value.at_ms)
+    ]
 
 
 def _is_during(session: Session, at_ms: int) -> bool:

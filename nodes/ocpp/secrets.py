@@ -66,7 +66,7 @@ def shown_text(text: str, *, hides_tags: bool = True) -> str:
 def shown_json(value: Any, *, is_secret: bool = False, hides_tags: bool = True) -> Any:
     """Return a payload without its secrets. ``is_secret``: any member may hold a secret."""
     if isinstance(value, list):
-        return [shown_json(each, is_secret=is_secret, hides_tags=hides_tags) for each in value]
+        return [shown_json(item, is_secret=is_secret, hides_tags=hides_tags) for item in value]
     if not isinstance(value, dict):
         return shown_text(value, hides_tags=hides_tags) if isinstance(value, str) else value
     is_secret = is_secret or _names_a_secret(value)

@@ -156,8 +156,12 @@ class Dialect201(Dialect):
         """See ``Dialect.password_in``."""
         if action != "SetVariables":
             return None
-        of_password = (each for each in payload["setVariableData"] if each["variable"]["name"] == "BasicAuthPassword")
-        return next((each["attributeValue"] for each in of_password), None)
+        of_password = (
+            variable_data
+            for variable_data in payload["setVariableData"]
+            if variable_data["variable"]["name"] == "BasicAuthPassword"
+        )
+        return next((variable_data["attributeValue"] for variable_data in of_password), None)
 
 
 def _transaction(payload: Json, now_ms: int) -> TransactionReport:
@@ -176,7 +180,10 @@ def _transaction(payload: Json, now_ms: int) -> TransactionReport:
     readings = registers(values, now_ms)
     first = registers(_in_context(values, "Transaction.Begin"), now_ms)
     if first:  # a sample of the same moment may be on another scale
-        readings = (first[0], *(each for each in readings if each[0] > first[0][0] or each[1] > first[0][1]))
+        readings = (
+            first[0],
+            *(reading for reading in readings if reading[0] > first[0][0] or reading[1] > first[0][1]),
+        )
     last: tuple[tuple[int, int], ...] = ()
     if phase is Phase.ENDED:
         last = registers(_in_context(values, "Transaction.End"), now_ms) or registers(_in_context(values, None), now_ms)

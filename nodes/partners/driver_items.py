@@ -47,7 +47,7 @@ class PartnerItems:
         copies = await self._partners.statements.of_driver(query.driver_id)
         time = "ended_ms" if query.is_by_end else "issued_ms"
         owed = _owed(copies, is_current=query.is_current)
-        return [each | self._via for each in owed if _fits(each, each[time], query)]
+        return [bill | self._via for bill in owed if _fits(bill, bill[time], query)]
 
     async def receipt(self, bill_id: str, driver_id: str | None) -> tuple[Json, Tariff | None] | None:
         """Return a bill with its tariff, if the bill is that driver's.
@@ -64,15 +64,17 @@ class PartnerItems:
         """Return the charges that match a query's filters, and the ``missing`` entries of unresponsive partners."""
         if not (contracts := self._partners.contracts.of(query.bills.driver_id)):
             return [], []
-        asked = [each for each in self._fan_out.nodes_of(None) if each in contracts]
-        recent = await asyncio.gather(*(self._recent(contracts[each]) for each in asked))
+        asked = [node_id for node_id in self._fan_out.nodes_of(None) if node_id in contracts]
+        recent = await asyncio.gather(*(self._recent(contracts[node_id]) for node_id in asked))
         gathered: Gathered[list[Charge]] = Gathered.of(dict(zip(asked, recent, strict=True)))
         copies = await self._partners.statements.of_driver(query.bills.driver_id)
         billed = {bill["session_id"] for bill, _ in copies}
-        found = [record_json(each) for part in gathered.parts.values() for each in part if each.id not in billed]
-        found += (record_json(charge_of(bill_from(each))) for each in _owed(copies, is_current=True))
-        fitting = (each for each in found if _fits(each, each["ended_ms"] or query.now_ms, query.bills))
-        return [each | self._via for each in fitting if not (query.is_running and each["ended_ms"])], gathered.missing
+        found = [record_json(charge) for part in gathered.parts.values() for charge in part if charge.id not in billed]
+        found += (record_json(charge_of(bill_from(bill_json))) for bill_json in _owed(copies, is_current=True))
+        fitting = (charge for charge in found if _fits(charge, charge["ended_ms"] or query.now_ms, query.bills))
+        return [
+            charge | self._via for charge in fitting if not (query.is_running and charge["ended_ms"])
+        ], gathered.missing
 
     async def _recent(self, contract: Contract) -> list[Charge] | Answer:
         call = api_get("/v1/charges", totals=False)
@@ -87,11 +89,16 @@ async def _nothing() -> list[Charge]:
 
 def _unbilled(driver_id: str, node_id: str, body: Json) -> list[Charge]:
     """Return a partner's sessions as unbilled charges, which is how they count until their bills have arrived."""
-    sessions = [each for each in _adapter(list[Charge]).validate_python(body["items"]) if is_session_id(each.id)]
+    sessions = [charge for charge in _adapter(list[Charge]).validate_python(body["items"]) if is_session_id(charge.id)]
     return [
-        replace(each, driver_id=driver_id, bill_id=None, status=ChargeStatus.WAITING if each.bill_id else each.status)
-        for each in sessions
-        if owner_of(each.id) == node_id
+        replace(
+            session,
+            driver_id=driver_id,
+            bill_id=None,
+            status=ChargeStatus.WAITING if session.bill_id else session.status,
+        )
+        for session in sessions
+        if owner_of(session.id) == node_id
     ]
 
 

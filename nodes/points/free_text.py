@@ -52,7 +52,7 @@ def connectors_in(text: str, combo: Combo | None = None) -> tuple[Connector, ...
     """Return the connectors that a text names, fastest first. ``combo`` is what ``CCS`` alone means, if known."""
     whole = connector_from(text)
     named = {whole} if whole is not None else {_connector(part, combo) for part in _SEPARATORS.split(text)}
-    return tuple(sorted((each for each in named if each is not None), key=FASTEST_FIRST.index))
+    return tuple(sorted((connector for connector in named if connector is not None), key=FASTEST_FIRST.index))
 
 
 def _connector(part: str, combo: Combo | None) -> Connector | None:

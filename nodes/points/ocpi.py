@@ -190,9 +190,11 @@ def _other_standard(evse: Evse) -> str | None:
     """Return the first connector's standard if all of the EVSE's standards are OCPI's but unsupported for points."""
     given = evse.fields.get("connectors")
     standards = (
-        [each.get("standard") if isinstance(each, dict) else None for each in given] if isinstance(given, list) else []
+        [connector.get("standard") if isinstance(connector, dict) else None for connector in given]
+        if isinstance(given, list)
+        else []
     )
-    are_other = all(isinstance(each, str) and _OTHER_STANDARDS.fullmatch(each) for each in standards)
+    are_other = all(isinstance(standard, str) and _OTHER_STANDARDS.fullmatch(standard) for standard in standards)
     return str(standards[0]) if standards and are_other else None
 
 
@@ -202,9 +204,9 @@ def _connector(draft: Draft, evse: Evse, notes: Notes) -> tuple[Path, dict[str, 
     given = evse.fields.get("connectors")
     connectors = given if isinstance(given, list) else []
     known = [
-        (index, each)
-        for index, each in enumerate(connectors)
-        if isinstance(each, dict) and connector_from(str(each.get("standard")))
+        (index, connector)
+        for index, connector in enumerate(connectors)
+        if isinstance(connector, dict) and connector_from(str(connector.get("standard")))
     ]
     if known:
         index, connector = max(known, key=lambda candidate: _strength(candidate[1]))

@@ -49,7 +49,9 @@ class Tariffs:
         """
         if not (candidates := self._candidates(connector)):
             return
-        at, data = next((each for each in candidates if is_valid(each[1], self._context.at)), candidates[0])
+        at, data = next(
+            (candidate for candidate in candidates if is_valid(candidate[1], self._context.at)), candidates[0]
+        )
         if at not in self._readings:
             self._readings[at] = read_tariff(data, is_foreign=True)
         tariff = self._readings[at].tariff
@@ -61,13 +63,15 @@ class Tariffs:
             if has_default and isinstance(error, TariffError):
                 return
         else:
-            if not any(each.price and (each.tax_percent or each.step > 1) for each in tariff.components):
+            if not any(
+                component.price and (component.tax_percent or component.step > 1) for component in tariff.components
+            ):
                 return
         draft.tariff = str(data["id"]), data, at
 
     def _candidates(self, connector: dict[str, Plain]) -> list[tuple[Path, dict[str, Plain]]]:
         tariffs = [self._by_id[name] for name in _tariff_ids(connector) if name in self._by_id]
-        return [each for each in tariffs if each[1].get("type") in _FOR_EVERYBODY] or tariffs
+        return [tariff for tariff in tariffs if tariff[1].get("type") in _FOR_EVERYBODY] or tariffs
 
     def give_price(self, draft: Draft, at: Path, connector: dict[str, Plain], *, has_default: bool) -> None:
         """Set a draft's price from its connector's tariff; add a problem if there is none, and no default either."""
@@ -82,7 +86,7 @@ class Tariffs:
                 )
                 draft.lack("price_per_kwh_minor", (*at, "price_per_kwh_minor"), message)
             return
-        valid = [each for each in candidates if is_valid(each[1], self._context.at)]
+        valid = [candidate for candidate in candidates if is_valid(candidate[1], self._context.at)]
         tariff_at, tariff = (valid or candidates)[0]
         notes = self._context.notes
         if not valid:
@@ -184,7 +188,9 @@ def energy_price(tariff: Plain) -> EnergyPrice:
         if tariff.get(limit) is not None:
             raise TariffError(f"the tariff has a {limit}, which a point cannot express{EXPLICIT}")
     elements = tariff.get("elements")
-    components = [each for element in elements for each in _components(element)] if isinstance(elements, list) else []
+    components = (
+        [component for element in elements for component in _components(element)] if isinstance(elements, list) else []
+    )
     prices = {(price, vat) for kind, price, vat in components if kind == "ENERGY"}
     if components and not prices:  # OCPI's tariff that is free of charge has only a FLAT component
         return EnergyPrice(Decimal(0), currency)

@@ -39,7 +39,7 @@ def is_openstreetmap(root: dict[str, Plain]) -> bool:
     if isinstance(root.get(ELEMENTS_KEY), list):
         return True
     features = root.get(FEATURES_KEY)
-    return any(_is_station(_tags(each)) for each in (features if isinstance(features, list) else []))
+    return any(_is_station(_tags(feature)) for feature in (features if isinstance(features, list) else []))
 
 
 def _tags(element: Plain) -> dict[str, Plain]:
@@ -121,12 +121,14 @@ def _place(element: dict[str, Plain]) -> tuple[Plain, Plain] | None:
 def _corners(coordinates: Plain) -> Iterator[tuple[float, float]]:
     if not isinstance(coordinates, list):
         return
-    lon, lat = (*(amount_in(each) for each in coordinates[:2]), None, None)[:2]
+    lon, lat = (*(amount_in(coordinate) for coordinate in coordinates[:2]), None, None)[:2]
     if lon is not None and lat is not None:
         yield lon, lat
         return
-    for each in coordinates:  # rings of a polygon, or places as the Overpass API writes them
-        yield from _corners([each.get("lon"), each.get("lat")] if isinstance(each, dict) else each)
+    for coordinate in coordinates:  # rings of a polygon, or places as the Overpass API writes them
+        yield from _corners(
+            [coordinate.get("lon"), coordinate.get("lat")] if isinstance(coordinate, dict) else coordinate
+        )
 
 
 def _plugs(tags: dict[str, Plain]) -> list[Plug]:

@@ -128,7 +128,7 @@ class _Reader:
         if self._text(row, "connector"):
             return False
         name = self._text(row, "id") or self._text(row, "name")
-        place = "".join(self._text(row, each) for each in ("latitude", "longitude", "coordinates"))
+        place = "".join(self._text(row, meaning) for meaning in ("latitude", "longitude", "coordinates"))
         if re.search(r"\d", place):  # a spreadsheet sums up degrees, too
             return self._needs_connector and is_total(name)
         return not simplified(name) or any(map(is_total, row.cells))

@@ -162,7 +162,7 @@ def _american(cells: Cells) -> Station | None:
     plugs = []
     for column, usual_w in _LEVEL_W.items():
         count = cells.number(column)
-        known = next((each for each in (_AMERICAN_AC if usual_w else _AMERICAN_DC) if each[0] in types), None)
+        known = next((kind for kind in (_AMERICAN_AC if usual_w else _AMERICAN_DC) if kind[0] in types), None)
         if count is not None and count >= 1 and known is not None:
             plugs.append(Plug(known[1], power_in(cells.text(known[2])) or usual_w, int(count)))
     currency = "CAD" if cells.text("Country") == "CA" else "USD"

@@ -37,7 +37,7 @@ class SiteEntry:
 
     def at_node(self, node_id: str) -> Site:
         """Return the site with the node's id in its own id and in its points' ids."""
-        points = (replace(each, point_id=point_id(node_id, _slug(each.point_id))) for each in self.site.points)
+        points = (replace(point, point_id=point_id(node_id, _slug(point.point_id))) for point in self.site.points)
         return replace(self.site, id=point_id(node_id, self.slug), points=tuple(points))
 
 
@@ -102,8 +102,8 @@ def import_sites(
 def _with_grid_limits(site: Site, former: Iterable[Site]) -> Site:
     """Return a site with the grid limits of the former sites whose points it has, so that renaming lifts no limit."""
     points = {point.point_id for point in site.points}
-    absorbed = (each for each in former if any(point.point_id in points for point in each.points))
-    return replace(site, grid_limits=tuple(limit for each in absorbed for limit in each.grid_limits))
+    absorbed = (former_site for former_site in former if any(point.point_id in points for point in former_site.points))
+    return replace(site, grid_limits=tuple(limit for former_site in absorbed for limit in former_site.grid_limits))
 
 
 def _point_findings(points: Plain, site: str, slugs: Collection[str], site_of: dict[str, str]) -> Iterator[Finding]:

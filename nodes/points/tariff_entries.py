@@ -70,7 +70,7 @@ class CatalogEntries:
         by_tariff = tariffs.points_by_tariff()
         problems: list[Problem] = []
         for name, entry in changed.items():
-            used = {each: _tariff(self.tariffs[each]) for each in (name, *entry.groups.values())}
+            used = {tariff_name: _tariff(self.tariffs[tariff_name]) for tariff_name in (name, *entry.groups.values())}
             problems += _problems(self.places[name], tariffs.misfits(name, used, by_tariff, checked))
         if problems:
             raise DocumentError(problems)
@@ -78,7 +78,7 @@ class CatalogEntries:
             digest = _digest(drivers)
             group = tariffs.catalog.group(name)
             # A new driver with the name of an erased one is added through the API, and then stays.
-            erased = {each for each in drivers if was_erased(each) and (group is None or each not in group)}
+            erased = {driver for driver in drivers if was_erased(driver) and (group is None or driver not in group)}
             if erased:
                 advice = "delete that from the file; add a new driver of such a name with 'recarga group add'"
                 _log.warning(
@@ -117,7 +117,11 @@ class TariffsReader:
             self._read_groups(own, own.data.get(GROUPS_KEY))
             self._read_tariffs(own, own.data.get(TARIFFS_KEY))
             sites = own.data.get("sites")
-            self.sites = [self._site(own, *each) for each in enumerate(sites)] if isinstance(sites, list) else sites
+            self.sites = (
+                [self._site(own, *numbered_site) for numbered_site in enumerate(sites)]
+                if isinstance(sites, list)
+                else sites
+            )
         place = own or document, (DEFAULTS_KEY, "tariff")
         self._default = self._named(defaults.pop("tariff", None), place, "default", self._currency)
 
@@ -178,10 +182,10 @@ class TariffsReader:
             return spec
         _, of_site = self._of_sites.get(slug, (None, None))
         zone = spec.time_zone or (of_site if isinstance(of_site, str) and is_time_zone(of_site) else None)
-        for each in filter(None, map(self.entries.tariffs.get, (entry.name, *entry.groups.values()))):
-            if reason := misfit(each.name, _tariff(each), slug, spec.currency, zone):
+        for needed_entry in filter(None, map(self.entries.tariffs.get, (entry.name, *entry.groups.values()))):
+            if reason := misfit(needed_entry.name, _tariff(needed_entry), slug, spec.currency, zone):
                 raise ValueError(f"tariff: {reason}")
-            if warning := gap(_tariff(each), self._now_ms, spec.max_power_w):
+            if warning := gap(_tariff(needed_entry), self._now_ms, spec.max_power_w):
                 self._context.notes.add(f"under its tariff, {warning}", slug)
         if draft.has_own_price:
             return spec
@@ -195,8 +199,8 @@ class TariffsReader:
         for name, entry in entries.tariffs.items():
             groups = {group: other for group, other in entry.groups.items() if not self._faulty & {group, other}}
             findings = list(group_findings(name, tariffs[name], groups, tariffs, entries.groups))
-            nested = (each for each in groups.items() if each[1] in tariffs and entries.tariffs[each[1]].groups)
-            findings = findings or [has_groups_itself(*each) for each in nested]
+            nested = (group for group in groups.items() if group[1] in tariffs and entries.tariffs[group[1]].groups)
+            findings = findings or [has_groups_itself(*nesting) for nesting in nested]
             self._problems += _problems(entries.places[name], findings)
             for warning in untaxed_groups(tariffs[name], groups, tariffs):
                 self._context.notes.add(warning, f"tariff {name}")
@@ -215,7 +219,7 @@ class TariffsReader:
                 message = f"expected a list of at most {MAX_GROUP_DRIVERS:,} drivers, found {found(listed)}"
                 self._refuse(name, (document, at), message)
             elif (
-                index := next((index for index, each in enumerate(listed) if not _is_driver(each)), None)
+                index := next((index for index, driver in enumerate(listed) if not _is_driver(driver)), None)
             ) is not None:
                 message = f"expected a driver's id as text, a number in quotes, found {found(listed[index])}"
                 self._refuse(name, (document, (*at, index)), message)
@@ -295,8 +299,10 @@ class TariffsReader:
         if entry is None:
             self._problems += _problems(place, findings)
             return None
-        for each in () if is_foreign else findings:
-            self._context.notes.add(f"{'.'.join(map(str, each.path)) or 'tariff'}: {each.message}", f"tariff {name}")
+        for finding in () if is_foreign else findings:
+            self._context.notes.add(
+                f"{'.'.join(map(str, finding.path)) or 'tariff'}: {finding.message}", f"tariff {name}"
+            )
         return replace(entry, file_digest=_digest([definition_of(_tariff(entry)), list(entry.groups.items())]))
 
     def _refuse(self, name: str, place: _Place, message: str) -> None:

@@ -467,7 +467,7 @@ def _as_dict(action: Any) -> dict[str, Any]:
 
 @cache
 def _field_names(kind: type) -> list[str]:
-    return [each.name for each in fields(kind)]
+    return [declared.name for declared in fields(kind)]
 
 
 def _as_released(command: Cancel | CreatePoint | ChangePoint | PlugIn) -> object:

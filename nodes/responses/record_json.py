@@ -108,8 +108,8 @@ def affected_json(point: Point, limit: int) -> list[Json]:
     if point.out_of_service is None:
         return []
     held = (point.reservations[entry.reservation_id] for entry in point.calendar)
-    waiting = (each for each in held if each.status is not ReservationStatus.ACTIVE)
-    return [reservation_json(each, point) for each in islice(waiting, limit)]
+    waiting = (reservation for reservation in held if reservation.status is not ReservationStatus.ACTIVE)
+    return [reservation_json(reservation, point) for reservation in islice(waiting, limit)]
 
 
 def _taken_json(point: Point, now_ms: int) -> Json | None:

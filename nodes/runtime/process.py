@@ -121,8 +121,8 @@ async def running(  # noqa: PLR0915 - the steps of a start, in their order
         listener = stack.enter_context(listen(settings.host, settings.port))
         port = listener.getsockname()[1]
         for_stations = _listen_for_stations(settings)
-        for each in for_stations:
-            stack.enter_context(each)
+        for station_socket in for_stations:
+            stack.enter_context(station_socket)
         if (traces := traces_of(settings)) is not None:
             stack.push_async_callback(asyncio.to_thread, traces.close)
         listening = partial(_listening, settings, listener, for_stations)

@@ -145,7 +145,7 @@ class Standby:
 
     def leased(self, receivers: Sequence[Receiver]) -> list[Receiver]:
         """Return receivers of webhooks that get nothing without the lease."""
-        return [_LeasedReceiver(each, self.lease) for each in receivers]
+        return [_LeasedReceiver(receiver, self.lease) for receiver in receivers]
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """See ASGI."""

@@ -37,7 +37,7 @@ class HttpReceiver:
             "Content-Type": "application/json",
             "webhook-id": message_id,
             "webhook-timestamp": str(int(now.timestamp())),
-            "webhook-signature": " ".join(each.sign(message_id, now, body) for each in self._signers),
+            "webhook-signature": " ".join(signer.sign(message_id, now, body) for signer in self._signers),
         }
         web = HttpWeb()
         try:

@@ -190,7 +190,7 @@ def _plan(situation: ModelSituation, cars: list[Car], headroom: Headroom) -> _Pl
     ]
     limits_w = [[a - b for a, b in zip(value_at(limits, time_s), taken_w, strict=True)] for time_s in times_s[:-1]]
     tiers = [tiers_at(time_s, taken_w[0]) for time_s in times_s[:-1]]
-    spread = max(each.cost + each.premium for each in tiers) - min(each.cost for each in tiers)
+    spread = max(tier.cost + tier.premium for tier in tiers) - min(tier.cost for tier in tiers)
     per_s = spread * _IMPATIENCE / _HOUR_S
     costs = [tier.cost + per_s * (time_s - now_s) for tier, time_s in zip(tiers, times_s, strict=False)]
 

@@ -54,7 +54,7 @@ class ClientLink(Link):
             self.due_ms = None
             self._site.wake()
         grant = slot.grant
-        if grant is None or applied is None or all(each.number != applied for each in slot.allotment.grants):
+        if grant is None or applied is None or all(grant.number != applied for grant in slot.allotment.grants):
             return
         was_fixed = not slot.is_adjustable
         has_changed = slot.keep(safety.with_default(safety.followed(slot.allotment, applied), slot.next_default_w))

@@ -106,7 +106,7 @@ class SiteController:
 
     def fits(self, slot: Slot, allotment: Allotment, counts: dict[str, Count], now_ms: int) -> bool:
         """Whether a point may get this allotment, given the counts of the other points."""
-        others = [each for name, each in counts.items() if name != slot.id]
+        others = [count for name, count in counts.items() if name != slot.id]
         after = safety.count(allotment, slot.max_w, slot.loads)
         return safety.fits(self._counted(slot), after, others, partial(self.limits.lowest, meter=self.meter), now_ms)
 
@@ -271,7 +271,7 @@ class SiteController:
             times_ms.append(now_ms - now_ms % period_ms + period_ms)
             for lead_ms in (0, safety.margin_ms() + LEAD_MS):
                 times_ms.append(self.limits.next_change_s((now_ms + lead_ms) / 1000, self.meter) * 1000 - lead_ms)
-        next_ms = min((each for each in times_ms if each > now_ms), default=inf)
+        next_ms = min((time_ms for time_ms in times_ms if time_ms > now_ms), default=inf)
         self._timer = None if next_ms == inf else self.clock.call_at_ms(ceil(next_ms), self.wake)
 
     def spawn(self, do: Callable[[], Coroutine[Any, Any, None]], slot: Slot | None) -> asyncio.Task[None]:

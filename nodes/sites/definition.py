@@ -355,7 +355,7 @@ def _share_findings(site: Site) -> Iterator[Finding]:
         for index, share in limits.loads(point.point_id):
             reserved_w[index] += point.reserved_w * share
             least_w[index] = max(least_w[index], site.min_power_of(point) * share)
-    places: dict[str | None, Path] = {each.name: ("circuits", index) for index, each in enumerate(site.circuits)}
+    places: dict[str | None, Path] = {circuit.name: ("circuits", index) for index, circuit in enumerate(site.circuits)}
     findings: dict[str | None, Finding] = {}
     for row, firm_w, held_w, one_w in zip(limits.rows, limits.firm_from(0), reserved_w, least_w, strict=True):
         what = "the grid connection" if row.circuit is None else f"circuit {row.circuit!r}"

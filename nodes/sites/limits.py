@@ -114,7 +114,7 @@ class SiteLimits:
         """Return the first later time at which ``at`` may differ; ``inf`` if it never does."""
         times_s = [self._next_stretch_s(time_s), self._stale_s(meter)]
         times_s += (ms / 1000 for limit in self.site.grid_limits for ms in (limit.start_ms, limit.end_ms))
-        return min((each for each in times_s if each > time_s), default=inf)
+        return min((candidate_s for candidate_s in times_s if candidate_s > time_s), default=inf)
 
     def ahead(self, time_s: float, until_s: float, meter: MeterValue | None = None) -> list[tuple[float, Watts]]:
         """Return the changes of the limits after ``time_s`` and before the finite ``until_s``.
@@ -206,7 +206,11 @@ class SiteLimits:
         return firm_w
 
     def _grid_at(self, time_s: float) -> list[Watts]:
-        in_force = (each for each in self.site.grid_limits if each.start_ms / 1000 <= time_s < each.end_ms / 1000)
+        in_force = (
+            grid_limit
+            for grid_limit in self.site.grid_limits
+            if grid_limit.start_ms / 1000 <= time_s < grid_limit.end_ms / 1000
+        )
         return [self._on_connection(limit.limit_w, limit.limit_a) for limit in in_force]
 
     def _stale_s(self, meter: MeterValue | None) -> float:

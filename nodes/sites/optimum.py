@@ -166,7 +166,7 @@ def solve(
     """
     hours = [(times_s[slot + 1] - times_s[slot]) / 3600 for slot in range(len(costs))]
     least = min(costs)
-    spread = max(costs) + max((each.premium for each in tiers), default=0.0) - least
+    spread = max(costs) + max((tier.premium for tier in tiers), default=0.0) - least
     spread = max(spread, 0.0 if peak is None else peak.per_kw / _PEAK_WEIGHT_MAX) or 1.0
     savings = [1 - (cost - least) / spread for cost in costs]
 
@@ -256,7 +256,7 @@ def optimum(
             for time_s in times_s[:-1]
         ]
         limits_w = [value_at(limits, time_s) for time_s in times_s[:-1]]
-        plan, _ = solve(group, times_s, limits_w, [each.cost for each in tiers], _TIME_LIMIT_S, tiers=tiers)
+        plan, _ = solve(group, times_s, limits_w, [tier.cost for tier in tiers], _TIME_LIMIT_S, tiers=tiers)
         slots_wh = [0.0] * len(tiers)
         for stay, energies in zip(group, plan, strict=True):
             for slot, wh in enumerate(energies, bisect_left(times_s, stay.arrival_s)):

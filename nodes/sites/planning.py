@@ -51,9 +51,9 @@ class Plan:
             return Situation(now_s, site.period_s, cars, self._room_w, past=past)
         changes = self._limits.ahead(self._soon_s, now_s + _AHEAD_S, self._meter)
         ahead = [(from_s, self._room(limits_w, from_s * 1000)) for from_s, limits_w in changes]
-        first = max(0, bisect_right(site.prices, self._now_ms - 8_000 * _AHEAD_S, key=lambda each: each.start_ms) - 1)
-        last = bisect_right(site.prices, self._now_ms + 7_000 * _AHEAD_S, key=lambda each: each.start_ms)
-        prices = [(each.start_ms / 1000, each.price) for each in site.prices[first:last]]
+        first = max(0, bisect_right(site.prices, self._now_ms - 8_000 * _AHEAD_S, key=lambda price: price.start_ms) - 1)
+        last = bisect_right(site.prices, self._now_ms + 7_000 * _AHEAD_S, key=lambda price: price.start_ms)
+        prices = [(price.start_ms / 1000, price.price) for price in site.prices[first:last]]
         return Situation(now_s, site.period_s, cars, self._room_w, ahead, prices, past, free_points)
 
     def shares(self, decided_w: Mapping[str, float]) -> dict[str, Share]:
@@ -109,7 +109,7 @@ class Plan:
             _take(left_w, slot, self._extra_w(slot, power_w[slot.id]))
         scheduler = self._limits.site.scheduler
         cuts_on_purpose = scheduler == "cheapest" or scheduler not in SCHEDULERS
-        for slot in sorted(self._slots, key=lambda each: self._held[each.id].power_w - power_w[each.id]):
+        for slot in sorted(self._slots, key=lambda slot: self._held[slot.id].power_w - power_w[slot.id]):
             held_w = self._held[slot.id].power_w
             new_w = power_w[slot.id]
             if new_w >= held_w or not slot.min_w <= held_w <= slot.max_w:

@@ -223,8 +223,8 @@ def _define(node: Core, sites: SiteRegistry, site: Site, seen_version: int | Non
     if findings := [*scheduler_findings(site, node.config.schedulers), *sites.conflicts(site)]:
         raise invalid_body(findings)
     sites.define([site])
-    points = filter(None, (node.actor.point(each.point_id) for each in site.points))
-    most_w = max((each.spec.max_power_w for each in points if each.spec.tariff is None), default=1)
+    points = filter(None, (node.actor.point(point.point_id) for point in site.points))
+    most_w = max((point.spec.max_power_w for point in points if point.spec.tariff is None), default=1)
     warnings = gap_warnings(node.actor.tariffs, site.tariff, most_w, node.clock.now_ms())
     if known is not None and known.has_limit and not site.has_limit:
         warnings.append("the site has no limit any more: its points take all that they can, and grid limits are lifted")
@@ -245,7 +245,7 @@ def _push(node: Core, sites: SiteRegistry, site: Site, body: SiteMeterBody) -> A
 
 def _check_surplus(node: Core, sites: SiteRegistry, site: Site, value: MeterValue) -> None:
     """Refuse a surplus in the wrong unit, which would give every point its maximum."""
-    points = filter(None, (node.actor.point(each.point_id) for each in site.points))
+    points = filter(None, (node.actor.point(point.point_id) for point in site.points))
     size_w = max(sites.limits(site.id).rows[0].rated_w, sum(point.spec.max_power_w for point in points))
     surplus_w = -min(value.power_w, 3 * site.voltage_v * min(value.currents_a or (0,)))
     if surplus_w > _SURPLUS_FACTOR * size_w:
@@ -258,17 +258,19 @@ def _limit(node: Core, sites: SiteRegistry, site: Site, limit: GridLimit) -> Ans
         raise invalid("body", "end", "expected a time after the start, and in the future", limit.end_ms)
     if limit.limit_a is not None and site.limit_a is None:
         raise invalid("body", "limit_a", NEEDS_AMPERES, limit.limit_a)
-    others = [each for each in _not_over(node, site) if each.name != limit.name]
+    others = [grid_limit for grid_limit in _not_over(node, site) if grid_limit.name != limit.name]
     if len(others) >= _GRID_LIMITS_MAX:
         raise invalid("path", "name", f"a site has at most {_GRID_LIMITS_MAX} grid limits; lift one first", limit.name)
     return _with_limits(node, sites, site, [*others, limit])
 
 
 def _lift(node: Core, sites: SiteRegistry, site: Site, name: str) -> Answer:
-    names = [each.name for each in site.grid_limits]
+    names = [grid_limit.name for grid_limit in site.grid_limits]
     if name not in names:
         return problem(NOT_FOUND, f"{site.id} has no grid limit {name}{suggestion(name, names)}")
-    return _with_limits(node, sites, site, [each for each in _not_over(node, site) if each.name != name])
+    return _with_limits(
+        node, sites, site, [grid_limit for grid_limit in _not_over(node, site) if grid_limit.name != name]
+    )
 
 
 def _with_limits(node: Core, sites: SiteRegistry, site: Site, limits: list[GridLimit]) -> Answer:

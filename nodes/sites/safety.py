@@ -99,8 +99,10 @@ def with_grant(allotment: Allotment, grant: Grant) -> Allotment:
 def after_call(allotment: Allotment, grant: Grant, outcome: Outcome) -> Allotment:
     """Return what may be in force when a call has ended. One that was accepted frees nothing yet: see ``followed``."""
     if outcome in (Outcome.REFUSED, Outcome.NOT_SENT):
-        return _keeping(allotment, lambda each: each != grant)
-    return _keeping(allotment, lambda each: each == grant or replace(each, number=grant.number) != grant)  # repetitions
+        return _keeping(allotment, lambda other_grant: other_grant != grant)
+    return _keeping(
+        allotment, lambda other_grant: other_grant == grant or replace(other_grant, number=grant.number) != grant
+    )  # repetitions
 
 
 def followed(allotment: Allotment, number: int) -> Allotment:
@@ -115,7 +117,7 @@ def after_end(allotment: Allotment, has_ended: Callable[[str], bool]) -> Allotme
 
 def fits(before: Count, after: Count, others: Sequence[Count], lowest: Lowest, now_ms: int) -> bool:
     """Whether a point's count may change: wherever it rises, all limits of the point hold. A cut always fits."""
-    ends_ms = sorted({end_ms for each in (before, after, *others) for end_ms, _ in each.lent if end_ms > now_ms})
+    ends_ms = sorted({end_ms for counted in (before, after, *others) for end_ms, _ in counted.lent if end_ms > now_ms})
     for from_ms, until_ms in zip([now_ms, *ends_ms], [*ends_ms, inf], strict=True):
         if after.at(from_ms) > before.at(from_ms):
             left_w = left(lowest(from_ms / 1000, until_ms / 1000), (after, *others), from_ms)
@@ -127,9 +129,9 @@ def fits(before: Count, after: Count, others: Sequence[Count], lowest: Lowest, n
 def left(limits_w: Sequence[float], counts: Iterable[Count], time_ms: float) -> list[float]:
     """Return what is left of each limit at that time; negative: it may be exceeded."""
     left_w = list(limits_w)
-    for each in counts:
-        if watts := each.at(time_ms):
-            for row, share in each.loads:
+    for counted in counts:
+        if watts := counted.at(time_ms):
+            for row, share in counted.loads:
                 left_w[row] -= watts * share
     return left_w
 

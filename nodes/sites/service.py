@@ -101,7 +101,7 @@ class PowerControl:
     def findings(self, site_id: str) -> Json:
         """Return what is known of the stations of a site that exists, and whether they are being checked."""
         controller = self.controllers[site_id]
-        is_running = any(isinstance(each, StationLink) and each.is_checking for each in controller.links.values())
+        is_running = any(isinstance(link, StationLink) and link.is_checking for link in controller.links.values())
         points = findings_of(controller.slots.values(), controller.limits.rows)
         return {"site": site_id, "is_running": is_running, "points": points}
 
@@ -216,7 +216,7 @@ class PowerControl:
         site = _if_limited(self._sites.get(site_id))
         controller = self.controllers.get(site_id)
         wired = {} if site is None else self._sites.limits(site_id).points
-        for point_id in [each for each in controller.slots if each not in wired] if controller else ():
+        for point_id in [slot for slot in controller.slots if slot not in wired] if controller else ():
             self._remove(point_id)
             if _if_limited(self._sites.site_of(point_id)) is None:  # otherwise its new site is next
                 self._leave(point_id)
@@ -237,8 +237,8 @@ class PowerControl:
             controller.problem = None
         controller.limits = limits
         controller.meter = self._sites.meter(site_id)
-        for each in site.points:
-            self._place(controller, each)
+        for point in site.points:
+            self._place(controller, point)
         controller.wake()
 
     def _place(self, controller: SiteController, wired: SitePoint) -> None:

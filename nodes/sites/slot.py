@@ -63,7 +63,7 @@ class Share(NamedTuple):
 
     def lower(self, other: "Share") -> "Share":
         """Return a share that is at no time higher than either."""
-        until_ms = min((each.until_ms for each in (self, other) if each.until_ms is not None), default=None)
+        until_ms = min((share.until_ms for share in (self, other) if share.until_ms is not None), default=None)
         return Share.of(min(self.power_w, other.power_w), until_ms, min(self.tail_w, other.tail_w))
 
 

@@ -232,9 +232,9 @@ class StationActor:
         if self.record.registration is Registration.ACCEPTED or "NotifyReport" in self._requested:
             return True
         sessions = (
-            each for point in self.connectors.points() for each in (point.session, *point.open_sessions.values())
+            session for point in self.connectors.points() for session in (point.session, *point.open_sessions.values())
         )
-        return any(each is not None and each.station_id == self.id for each in sessions)
+        return any(session is not None and session.station_id == self.id for session in sessions)
 
     def connect(self, dialect: Dialect, link: Link, new_id: Callable[[], str]) -> Connection:
         """Begin a connection and close the previous one.
@@ -383,9 +383,9 @@ class StationActor:
     @property
     def may_be_charging(self) -> bool:
         """Whether the station's reports indicate a running transaction, including one that has no session yet."""
-        running = (each.connector for each in self.record.pending if each.ended_ms is None)
-        is_pending = any(each is not None and self.status.get(each) != "Available" for each in running)
-        return is_pending or any(each in IN_USE for each in self.status.values())
+        running = (transaction.connector for transaction in self.record.pending if transaction.ended_ms is None)
+        is_pending = any(connector is not None and self.status.get(connector) != "Available" for connector in running)
+        return is_pending or any(status in IN_USE for status in self.status.values())
 
     async def _answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
         now_ms = self.heard_ms = self._clock.now_ms()
@@ -461,9 +461,9 @@ class StationActor:
                 await self._report_status(message)
                 await self.states.on_status(message, is_16=dialect.version is Version.V1_6)
                 await self.bays.on_status(message)
-                for each in self.record.connectors if message.status == "SuspendedEV" else ():
-                    if each.connector == message.connector:
-                        self._host.on_car_stopped(each.point_id)
+                for connector in self.record.connectors if message.status == "SuspendedEV" else ():
+                    if connector.connector == message.connector:
+                        self._host.on_car_stopped(connector.point_id)
                 return {}
             case Authorize():
                 await self._until_set_up()
@@ -536,7 +536,9 @@ class StationActor:
         if needs.planned_w is not None and needs.planned_w <= point.spec.max_power_w:
             return True
         is_own = point.session is not None and point.session.station_id == self.id
-        waiting = (each.id for each in reversed(self.record.pending) if each.connector == needs.connector)
+        waiting = (
+            transaction.id for transaction in reversed(self.record.pending) if transaction.connector == needs.connector
+        )
         name = point.session.transaction_id if point.session is not None and is_own else next(waiting, None)
         if name is not None:
             self._host.send_later(self.id, needs.offer(name, point.spec.max_power_w))

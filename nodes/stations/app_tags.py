@@ -47,9 +47,9 @@ class AppTags:
         for which the connector is reserved.
         """
         card = await self._registry.card_of(driver_id, _CHARS_16 if actor.dialect.version is Version.V1_6 else _CHARS)
-        tag = next((each for each in self._of(actor.id) if each.reservation_id == reservation_id), None)
+        tag = next((app_tag for app_tag in self._of(actor.id) if app_tag.reservation_id == reservation_id), None)
         if tag is not None and tag.started_ms is None and not starts and not card.is_app:  # the driver has got a card
-            self._store(actor.id, [each for each in self._of(actor.id) if each is not tag])
+            self._store(actor.id, [app_tag for app_tag in self._of(actor.id) if app_tag is not tag])
             tag = None
         if tag is None and not card.is_app:
             return card
@@ -62,7 +62,7 @@ class AppTags:
 
     def on_refused(self, station_id: str, id_tag: str) -> None:
         """Delete the tag of a start that the station has refused, because no charge can follow from that start."""
-        self._store(station_id, [each for each in self._of(station_id) if each.id_tag != id_tag])
+        self._store(station_id, [app_tag for app_tag in self._of(station_id) if app_tag.id_tag != id_tag])
 
     def on_used(self, station_id: str, point_id: str, id_tag: str | None, transaction_id: str | None) -> None:
         """Bind an app tag to the transaction that has begun with it, so that the tag can't begin another."""
@@ -92,9 +92,9 @@ class AppTags:
 
     def _keep(self, station_id: str, tag: AppTag) -> None:
         """Store a tag, and delete the tags of the same point for which no more reports can come."""
-        others = [each for each in self._of(station_id) if each.reservation_id != tag.reservation_id]
-        elsewhere = [each for each in others if each.point_id != tag.point_id]
-        here = [each for each in others if each.point_id == tag.point_id and self._is_needed(station_id, each)]
+        others = [app_tag for app_tag in self._of(station_id) if app_tag.reservation_id != tag.reservation_id]
+        elsewhere = [other for other in others if other.point_id != tag.point_id]
+        here = [other for other in others if other.point_id == tag.point_id and self._is_needed(station_id, other)]
         self._store(station_id, [*elsewhere, *[*here, tag][-_TAGS_MAX:]])
 
     def _is_needed(self, station_id: str, tag: AppTag) -> bool:
@@ -108,8 +108,8 @@ class AppTags:
 
     def _store(self, station_id: str, tags: list[AppTag]) -> None:
         if (station := self._registry.stations.get(station_id)) is not None:
-            own = {each.point_id for each in station.connectors}
-            self._registry.note(replace(station, app_tags=tuple(each for each in tags if each.point_id in own)))
+            own = {connector.point_id for connector in station.connectors}
+            self._registry.note(replace(station, app_tags=tuple(tag for tag in tags if tag.point_id in own)))
 
 
 def _under_way(point: Point, id_tags: Mapping[str, str], reserved_until_ms: int) -> Iterator[AppTag]:

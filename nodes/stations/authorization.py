@@ -104,7 +104,9 @@ class Authorization:
         A card that is charging at another point may not, unless its driver has started here by app or the operator
         allows concurrent use.
         """
-        if (tag := next((each for each in self._app_tags(id_tag) if self._is_valid(each, point)), None)) is not None:
+        if (
+            tag := next((app_tag for app_tag in self._app_tags(id_tag) if self._is_valid(app_tag, point)), None)
+        ) is not None:
             status = CardStatus.BLOCKED if self._registry.is_blocked(tag.driver_id) else CardStatus.ACCEPTED
             return CardAnswer(status, None, parent_of(tag.driver_id))
         card = self._registry.shown_card(id_tag, self._station_id)
@@ -215,7 +217,7 @@ class Authorization:
         """
         if id_tag is None or self._connectors is None:
             return []
-        return [each for each in self._connectors.record.app_tags if each.id_tag == canonical_tag(id_tag)]
+        return [app_tag for app_tag in self._connectors.record.app_tags if app_tag.id_tag == canonical_tag(id_tag)]
 
     def _is_valid(self, tag: AppTag, at: Point | None) -> bool:
         """Whether an app tag is accepted, which is the case while its reservation or its transaction lasts.
@@ -224,7 +226,7 @@ class Authorization:
         a start.
         """
         assert self._connectors is not None
-        point = next((each for each in self._connectors.points() if each.id == tag.point_id), None)
+        point = next((point for point in self._connectors.points() if point.id == tag.point_id), None)
         if point is None or (at is not None and at is not point):
             return False
         if tag.transaction_id is not None:

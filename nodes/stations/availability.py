@@ -111,8 +111,8 @@ class StationStates:
     def update_station(self, station_id: str) -> None:
         """Bring the states of a station's points up to date."""
         station = self._registry.find(station_id)
-        for each in () if station is None else station.connectors:
-            self.update(each.point_id)
+        for connector in () if station is None else station.connectors:
+            self.update(connector.point_id)
 
     def update(self, point_id: str) -> None:
         """Bring a point's state up to date."""

@@ -129,7 +129,7 @@ class Bays:
 
 def _last_at(point: Point) -> Session | None:
     """Return a point's last session that has a transaction."""
-    return next((each for each in (point.session, point.ended_session) if each and each.station_id), None)
+    return next((session for session in (point.session, point.ended_session) if session and session.station_id), None)
 
 
 def _stop_ms(session: Session) -> int:

@@ -135,5 +135,5 @@ def _moved(report: TransactionReport, by_ms: int) -> TransactionReport:
     Only the last reading is kept, because the others may be from before the clock's step.
     """
     readings = tuple((at_ms + by_ms, register_wh) for at_ms, register_wh in report.readings[-1:])
-    samples = tuple(each._replace(at_ms=each.at_ms + by_ms) for each in report.samples[-1:])
+    samples = tuple(sample._replace(at_ms=sample.at_ms + by_ms) for sample in report.samples[-1:])
     return replace(report, at_ms=_time_of(report) + by_ms, readings=readings, samples=samples)

@@ -57,11 +57,13 @@ class Configuration:
             return response
         listed = response.get("configurationKey")  # a lenient station's response isn't checked
         found = (
-            [each for each in listed if isinstance(each, dict) and "key" in each] if isinstance(listed, list) else []
+            [entry for entry in listed if isinstance(entry, dict) and "key" in entry]
+            if isinstance(listed, list)
+            else []
         )
         items = [
-            _item(str(each["key"]), str(each["key"]), each.get("value"), each.get("readonly") in (True, "true"))
-            for each in found[:_KEYS_MAX]
+            _item(str(entry["key"]), str(entry["key"]), entry.get("value"), entry.get("readonly") in (True, "true"))
+            for entry in found[:_KEYS_MAX]
         ]
         return _listed(items, is_complete=len(found) <= _KEYS_MAX)
 
@@ -91,9 +93,9 @@ class Configuration:
         ended = asyncio.Event()
 
         def on_part(part: Json) -> None:
-            for each in part.get("reportData", ()):
+            for report_data in part.get("reportData", ()):
                 if len(items) <= _KEYS_MAX:
-                    items.extend(_items_of(each))
+                    items.extend(_items_of(report_data))
             if not part.get("tbc"):
                 ended.set()
 
@@ -131,7 +133,7 @@ class Configuration:
 
 
 def _listed(items: list[Json], *, is_complete: bool) -> Answer:
-    by_key = {each["key"]: each for each in items}  # a station may repeat a part
+    by_key = {item["key"]: item for item in items}  # a station may repeat a part
     ordered = [by_key[key] for key in sorted(by_key, key=str.lower)]
     return Answer(200, orjson.dumps({"items": ordered, "is_complete": is_complete}))
 
@@ -151,19 +153,20 @@ def _items_of(data: Json) -> list[Json]:
     key = f"{_named(component)}{'@' if place else ''}{place}/{_named(variable)}"
     return [
         _item(
-            key if each.get("type", "Actual") == "Actual" else f"{key}#{each['type']}",
+            key if attribute.get("type", "Actual") == "Actual" else f"{key}#{attribute['type']}",
             variable["name"],
-            each.get("value"),
-            each.get("mutability") == "ReadOnly" or each.get("constant") is True,
-            is_secret=each.get("mutability") == "WriteOnly" or is_secret_name(variable.get("instance", "")),
+            attribute.get("value"),
+            attribute.get("mutability") == "ReadOnly" or attribute.get("constant") is True,
+            is_secret=attribute.get("mutability") == "WriteOnly" or is_secret_name(variable.get("instance", "")),
         )
-        for each in data["variableAttribute"]
+        for attribute in data["variableAttribute"]
     ]
 
 
 def _named(part: Json) -> str:
     name, instance = (
-        re.sub(r"[][/@#%]", lambda sign: f"%{ord(sign[0]):02X}", part.get(each, "")) for each in ("name", "instance")
+        re.sub(r"[][/@#%]", lambda sign: f"%{ord(sign[0]):02X}", part.get(member, ""))
+        for member in ("name", "instance")
     )
     return f"{name}[{instance}]" if instance else name
 

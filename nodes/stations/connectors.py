@@ -71,7 +71,7 @@ class Connectors:
 
     def points(self) -> list[Point]:
         """Return the points of all connectors."""
-        points = (self._node_actor.point(each.point_id) for each in self.record.connectors)
+        points = (self._node_actor.point(connector.point_id) for connector in self.record.connectors)
         return [point for point in points if point is not None]
 
     def point(self, connector: int | None) -> Point | None:
@@ -80,7 +80,7 @@ class Connectors:
         ``connector=None`` means the station's only connector, if it has just one.
         """
         if connector is None:
-            known = {each.connector for each in self.record.connectors} | (self.status.keys() - {0})
+            known = {mapping.connector for mapping in self.record.connectors} | (self.status.keys() - {0})
             if len(known) != 1:
                 return None
             (connector,) = known
@@ -89,7 +89,9 @@ class Connectors:
 
     def number_of(self, point_id: str) -> int | None:
         """Return the number of a point's connector."""
-        return next((each.connector for each in self.record.connectors if each.point_id == point_id), None)
+        return next(
+            (connector.connector for connector in self.record.connectors if connector.point_id == point_id), None
+        )
 
     def status_of(self, point_id: str) -> str | None:
         """Return the state of a point's connector, if it has reported one."""
@@ -101,7 +103,7 @@ class Connectors:
         if 0 < report.plug <= _PLUGS_MAX:
             plugs = self._plugs.setdefault(report.connector, {})
             plugs[report.plug] = report
-            report = min(plugs.values(), key=lambda each: _OF_EVSE.index(each.status))
+            report = min(plugs.values(), key=lambda plug: _OF_EVSE.index(plug.status))
         has_given_up = self.status.get(report.connector) == "Preparing" and report.status == "Available"
         self.status[report.connector] = report.status
         if report.fault is None:
@@ -109,10 +111,10 @@ class Connectors:
         else:
             self._faults[report.connector] = report.fault
         concerned = []
-        for each in self.record.connectors:
-            point = self._node_actor.point(each.point_id)
-            if point is not None and report.connector in (0, each.connector):
-                await self._apply_fault(point, each.connector)
+        for connector in self.record.connectors:
+            point = self._node_actor.point(connector.point_id)
+            if point is not None and report.connector in (0, connector.connector):
+                await self._apply_fault(point, connector.connector)
                 if has_given_up:
                     await self._drop_unused(point)
                 concerned.append(point)

@@ -81,9 +81,9 @@ class StationEndpoint:
         if name := _station_id(scope["raw_path"]):
             status, reason = await self._admit(name, scope)
         offered = [
-            each.strip() for header in scope["subprotocols"] for each in header.split(",")
+            protocol.strip() for header in scope["subprotocols"] for protocol in header.split(",")
         ]  # uvicorn 0.35 doesn't split
-        version = next((Version(each) for each in offered if each in set(Version)), None)
+        version = next((Version(protocol) for protocol in offered if protocol in set(Version)), None)
         subprotocol = version
         station = self._gateway.registry.find(name)
         if not offered and station is not None and station.lenient:

@@ -14,24 +14,24 @@ def erase_at_stations(gateway: StationGateway, person: Person) -> None:
     Changed stations are stored again.
     """
 
-    def pending(each: PendingTransaction) -> PendingTransaction:
-        driver_id = person.driver(each.refused_driver, is_early=each.began_ms < person.until_ms)
-        if canonical_tag(each.id_tag or "") not in person.cards and driver_id == each.refused_driver:
-            return each
-        return replace(each, id_tag=ERASED_CARD, refused_driver=driver_id, signed=())
+    def pending(transaction: PendingTransaction) -> PendingTransaction:
+        driver_id = person.driver(transaction.refused_driver, is_early=transaction.began_ms < person.until_ms)
+        if canonical_tag(transaction.id_tag or "") not in person.cards and driver_id == transaction.refused_driver:
+            return transaction
+        return replace(transaction, id_tag=ERASED_CARD, refused_driver=driver_id, signed=())
 
-    def unassigned(each: UnassignedReport) -> UnassignedReport:
-        is_theirs = each.id_tag in person.cards or each.bill_id in person.bookings
-        return replace(each, id_tag=person.card(each.id_tag)) if is_theirs and each.id_tag else each
+    def unassigned(report: UnassignedReport) -> UnassignedReport:
+        is_theirs = report.id_tag in person.cards or report.bill_id in person.bookings
+        return replace(report, id_tag=person.card(report.id_tag)) if is_theirs and report.id_tag else report
 
-    def event(each: StationEvent) -> StationEvent:
-        id_tag = None if each.id_tag in person.cards else each.id_tag
-        return replace(each, id_tag=id_tag, detail=each.detail and person.text(each.detail))
+    def event(station_event: StationEvent) -> StationEvent:
+        id_tag = None if station_event.id_tag in person.cards else station_event.id_tag
+        return replace(station_event, id_tag=id_tag, detail=station_event.detail and person.text(station_event.detail))
 
     registry = gateway.registry
     registry.erase(person)
     for station in list(registry.stations.values()):
-        tags = (each for each in station.app_tags if each.reservation_id not in person.bookings)
+        tags = (app_tag for app_tag in station.app_tags if app_tag.reservation_id not in person.bookings)
         kept = tuple(map(pending, station.pending)), tuple(map(unassigned, station.unassigned)), tuple(tags)
         registry.note(replace(station, pending=kept[0], unassigned=kept[1], app_tags=kept[2]))
     gateway.history.rewrite(event)

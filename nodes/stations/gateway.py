@@ -104,7 +104,9 @@ class StationGateway(StationCalls):
         self.registry.on_point.add(self._on_wired)
         self.withdrawals = CardWithdrawals(self, self.registry, node_actor, clock)
         self.registry.on_card.add(self.withdrawals.on_card)
-        self._seen_before = {each.id for each in self.registry.stations.values() if each.last_seen_ms is not None}
+        self._seen_before = {
+            station.id for station in self.registry.stations.values() if station.last_seen_ms is not None
+        }
         """Stations that have reported the states of their connectors to an earlier process of this node."""
         node_actor.why_station_not_ready.register(self._why_not_ready)
         node_actor.start_repeated.add(self.instructions.on_start_repeated)
@@ -121,8 +123,8 @@ class StationGateway(StationCalls):
 
     def _on_link(self, station: Station) -> None:
         if self._power is not None:
-            for each in station.connectors:
-                self._power.on_link(each.point_id)
+            for connector in station.connectors:
+                self._power.on_link(connector.point_id)
 
     def site_of(self, point_id: str | None) -> str | None:
         """Return the id of the site that a point is in."""
@@ -138,10 +140,10 @@ class StationGateway(StationCalls):
         """See ``StationHost.on_report``."""
         if self._power is None or not self._power.by_point:
             return
-        for each in actor.record.connectors:
-            slot = self._power.slot(each.point_id)
-            watch = self._power.watch(each.point_id)
-            if slot is None or watch is None or report.connector not in (None, each.connector):
+        for connector in actor.record.connectors:
+            slot = self._power.slot(connector.point_id)
+            watch = self._power.watch(connector.point_id)
+            if slot is None or watch is None or report.connector not in (None, connector.connector):
                 continue
             sessions = filter(None, (slot.point.session, *slot.point.open_sessions.values()))
             if report.connector is None and all(one.transaction_id != report.transaction_id for one in sessions):
@@ -154,9 +156,9 @@ class StationGateway(StationCalls):
             if report.phase is Phase.STARTED:
                 continue
             if (reading := _reading_of(report, payload, is_ac=slot.is_ac)) is not None:
-                self._power.on_reading(each.point_id, reading)
+                self._power.on_reading(connector.point_id, reading)
             elif report.is_suspended_by_car:
-                self._power.on_car_stopped(each.point_id)
+                self._power.on_car_stopped(connector.point_id)
 
     def on_car_stopped(self, point_id: str) -> None:
         """See ``StationHost.on_car_stopped``."""
@@ -183,7 +185,7 @@ class StationGateway(StationCalls):
                 self.instructions.on_recovered(point_id, point.session.id)
                 self.instructions.await_plug_in(point, point.session)
             sessions = () if point is None else (point.session, point.ended_session, *point.open_sessions.values())
-            if any(each is not None and each.tariff_id is not None for each in sessions):
+            if any(session is not None and session.tariff_id is not None for session in sessions):
                 self.later(0, partial(self._report_silence, self.actor(self.registry.connectors[point_id][0])))
 
     def close(self) -> None:
@@ -247,7 +249,7 @@ class StationGateway(StationCalls):
         """
         while 0 < (wait_ms := actor.status_ms + QUIET_MS - self._clock.now_ms()) <= QUIET_MS:
             await self._clock.sleep_s(wait_ms / 1000)  # it is reporting them, one by one
-        connectors = [each.connector for each in station.connectors]
+        connectors = [connector.connector for connector in station.connectors]
         was_unavailable = any(point.station_state is StationState.UNAVAILABLE for point in actor.connectors.points())
         if was_unavailable and connection.version is Version.V1_6:
             connectors.insert(0, 0)  # the whole station may be
@@ -291,9 +293,9 @@ class StationGateway(StationCalls):
         except TryLater as error:
             raise NodeBusy(f"the points of {actor.id} are busy") from error
         _hang_up(actor)  # it may have connected again
-        for each in actor.record.connectors:
-            if self.registry.connectors.get(each.point_id, (actor.id, 0))[0] == actor.id:
-                self.instructions.forget(each.point_id)
+        for connector in actor.record.connectors:
+            if self.registry.connectors.get(connector.point_id, (actor.id, 0))[0] == actor.id:
+                self.instructions.forget(connector.point_id)
         self._forget(actor.id)
         self._seen_before.discard(actor.id)
         await self.registry.delete(actor.id)
@@ -344,9 +346,11 @@ class StationGateway(StationCalls):
         """Bring a station up to date after it has connected and been accepted, or after its operator has changed it."""
         if (actor := self.actors.get(station.id)) is not None:
             self._sampling.on_ready(actor)
-        for each in station.connectors:
-            self.instructions.on_ready(each.point_id, may_be_inoperative=each.connector in station.inoperative)
-            if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
+        for connector in station.connectors:
+            self.instructions.on_ready(
+                connector.point_id, may_be_inoperative=connector.connector in station.inoperative
+            )
+            if (place := self._connector_of(connector.point_id)) is not None and place[0].id == station.id:
                 self._forgotten.on_ready(*place)
         self.withdrawals.on_ready(station.id)
         self._on_link(station)
@@ -357,8 +361,8 @@ class StationGateway(StationCalls):
         self._sampling.on_boot(station.id)
         self._states.on_reported(station.id)
         self._on_link(station)
-        for each in station.connectors:
-            if (place := self._connector_of(each.point_id)) is not None and place[0].id == station.id:
+        for connector in station.connectors:
+            if (place := self._connector_of(connector.point_id)) is not None and place[0].id == station.id:
                 self._forgotten.on_boot(*place)
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
@@ -419,7 +423,7 @@ class StationGateway(StationCalls):
 
 def _reading_of(report: TransactionReport, payload: Json, *, is_ac: bool) -> Reading | None:
     """Return what a report shows of the connector's power, if anything."""
-    flows = [each for each in report.samples if each.power_w is not None or each.current_ma is not None]
+    flows = [sample for sample in report.samples if sample.power_w is not None or sample.current_ma is not None]
     if not flows:
         return Reading(*report.readings[-1]) if report.readings else None
     at_ms, _, power_w, current_ma, _ = flows[-1]

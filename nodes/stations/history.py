@@ -150,20 +150,24 @@ class StationHistory:
     def forget(self, station_id: str) -> None:
         """Drop a removed station's history from memory. The store deletes the stored history with the station."""
         if self._stations.pop(station_id, None) is not None and station_id in self._registry.stations:
-            self._repeated = {key: each for key, each in self._repeated.items() if each.station_id != station_id}
-            for key, each in list(self._waiting.items()):
-                if not isinstance(each, NodeRun) and each.station_id == station_id:
+            self._repeated = {
+                key: station_event
+                for key, station_event in self._repeated.items()
+                if station_event.station_id != station_id
+            }
+            for key, station_event in list(self._waiting.items()):
+                if not isinstance(station_event, NodeRun) and station_event.station_id == station_id:
                     del self._waiting[key]
 
     def rewrite(self, change: Callable[[StationEvent], StationEvent]) -> None:
         """Change the events that are in memory."""
-        self._repeated = {key: change(each) for key, each in self._repeated.items()}
-        for key, each in list(self._waiting.items()):
-            if isinstance(each, StationEvent):
-                self._waiting[key] = change(each)
+        self._repeated = {key: change(station_event) for key, station_event in self._repeated.items()}
+        for key, station_event in list(self._waiting.items()):
+            if isinstance(station_event, StationEvent):
+                self._waiting[key] = change(station_event)
         for known in self._stations.values():
-            known.last = {kind: change(each) for kind, each in known.last.items()}
-            known.unstored = {key: change(each) for key, each in known.unstored.items()}
+            known.last = {kind: change(station_event) for kind, station_event in known.last.items()}
+            known.unstored = {key: change(station_event) for key, station_event in known.unstored.items()}
 
     def start(self) -> None:
         """Start recording every ``save_s`` that the node is running, for as long as the node has stations."""
@@ -200,11 +204,11 @@ class StationHistory:
         stored = await self._store.read_long(
             queries.list_station_events, EventQuery(station_id=station_id, kinds=kinds, before=before, limit=limit)
         )
-        events = {each.id: self._repeated.get(each.id, each) for each in stored}
+        events = {station_event.id: self._repeated.get(station_event.id, station_event) for station_event in stored}
         for name in self._registry.unknown if station_id is None else (station_id,):
-            for each in self._stations[name].unstored.values() if name in self._stations else ():
-                if (not kinds or each.kind in kinds) and (before is None or each.id < before):
-                    events[each.id] = each
+            for station_event in self._stations[name].unstored.values() if name in self._stations else ():
+                if (not kinds or station_event.kind in kinds) and (before is None or station_event.id < before):
+                    events[station_event.id] = station_event
         return [events[key] for key in sorted(events, reverse=True)[:limit]]
 
     async def uptimes(self, station_id: str) -> dict[str, Uptime]:
@@ -212,7 +216,7 @@ class StationHistory:
         await self._flushed()
         spans, runs = await self._store.read_long(queries.find_online_times, station_id)
         if (known := self._stations.get(station_id)) is not None and (span := known.span) is not None:
-            spans = [*(each for each in spans if each.id != span.id), span]
+            spans = [*(stored_span for stored_span in spans if stored_span.id != span.id), span]
         run = self._run()
         station = self._registry.find(station_id)
         now_ms = run.alive_ms
@@ -278,4 +282,4 @@ class StationHistory:
 
 
 def _printable(text: str | None, chars_max: int) -> str | None:
-    return "".join(each if each.isprintable() else "?" for each in text[:chars_max]) if text else None
+    return "".join(character if character.isprintable() else "?" for character in text[:chars_max]) if text else None

@@ -155,7 +155,9 @@ class Matcher:
     async def last_if_open(self, point: Point) -> Session | None:
         """Return the station's last charge at a point, if the station hasn't reported that charge's end."""
         known = [
-            each for each in (point.session, *point.open_sessions.values()) if each and each.station_id == self._id
+            session
+            for session in (point.session, *point.open_sessions.values())
+            if session and session.station_id == self._id
         ]
         last = max([*known, *await self._closed_at([point])], key=_order) if known else None
         return last if last and last.is_open else None
@@ -193,7 +195,10 @@ class Matcher:
         Some stations restart their ids at each boot.
         """
         last_ms = max(named.started_ms, named.metered_ms or 0, 0 if named.is_open else named.ended_ms or 0)
-        pending = next((each for each in self._connectors.record.pending if each.id == named.transaction_id), None)
+        pending = next(
+            (transaction for transaction in self._connectors.record.pending if transaction.id == named.transaction_id),
+            None,
+        )
         if pending is not None and not named.is_open and pending.began_ms > named.started_ms:
             return True
         if event.phase is not Phase.STARTED:
@@ -220,7 +225,9 @@ class Matcher:
         if report.phase is Phase.ENDED:
             is_other_card = report.id_tag is not None and canonical_tag(report.id_tag) != named.id_tag
             others = [self._running(point) for point in self._connectors.points() if point.id != named.point_id]
-            is_theirs = is_other_card and canonical_tag(report.id_tag or "") in {each.id_tag for each in others if each}
+            is_theirs = is_other_card and canonical_tag(report.id_tag or "") in {
+                other.id_tag for other in others if other
+            }
             return is_theirs and not continues(named, at_ms, register_wh, by_the_clock=True)
         point = self._connectors.point(report.connector)
         other = None if point is None or point.id == named.point_id else self._running(point)
@@ -229,7 +236,7 @@ class Matcher:
     async def _of_unknown_id(self, report: TransactionReport, named: Session | None) -> list[Match]:
         """Match a report of OCPP 1.6 whose id the node didn't give to that charge."""
         name = report.transaction_id or ""
-        is_pending = any(each.id == name for each in self._connectors.record.pending)
+        is_pending = any(transaction.id == name for transaction in self._connectors.record.pending)
         if is_pending:
             return [Match(name, report)]
         if report.phase is Phase.UPDATED:
@@ -261,20 +268,26 @@ class Matcher:
         is_charging = session.reason is None and self._connectors.status_of(session.point_id) in IN_USE
         if not (self._knows_ids and is_charging and stop.transaction_id in NO_IDS):
             return None
-        last = max((each for each in closed if each.point_id == session.point_id), key=_order, default=None)
+        last = max(
+            (closed_session for closed_session in closed if closed_session.point_id == session.point_id),
+            key=_order,
+            default=None,
+        )
         has_own_card = stop.id_tag is not None and canonical_tag(stop.id_tag) == session.id_tag
         may_be_refused = stop.reason == "DeAuthorized" or (session.meter_start_wh == 0 and not has_own_card)
         return last if last is not None and last.reason == NOT_RESERVED and may_be_refused else None
 
     def _pending_ended_by(self, stop: TransactionReport, session: Session | None) -> str | None:
         """Return the id of the pending transaction that a stop ends, unless ``session`` fits the stop better."""
-        for each in reversed(self._connectors.record.pending):
-            has_card = stop.id_tag is None or canonical_tag(stop.id_tag) == canonical_tag(each.id_tag or stop.id_tag)
-            if not has_card or each.ended_ms is not None or not each.readings or stop.stop_wh is None:
+        for transaction in reversed(self._connectors.record.pending):
+            has_card = stop.id_tag is None or canonical_tag(stop.id_tag) == canonical_tag(
+                transaction.id_tag or stop.id_tag
+            )
+            if not has_card or transaction.ended_ms is not None or not transaction.readings or stop.stop_wh is None:
                 continue
-            rise_wh = stop.stop_wh - each.readings[-1][1]
+            rise_wh = stop.stop_wh - transaction.readings[-1][1]
             if rise_wh >= 0 and (session is None or rise_wh < abs(stop.stop_wh - (session.meter_stop_wh or 0))):
-                return each.id
+                return transaction.id
         return None
 
     def _of_samples(self, report: TransactionReport, point: Point | None, former: Session | None = None) -> Match:
@@ -386,8 +399,8 @@ class Matcher:
             recent = await self._store.read(
                 list_bookings, ReadBookings(BookingKind.SESSIONS, _RECENT, point_id=point.id)
             )
-            found += (each for each in recent if isinstance(each, Session) and each.station_id == self._id)
-        return [each for each in found if not each.is_open]
+            found += (record for record in recent if isinstance(record, Session) and record.station_id == self._id)
+        return [session for session in found if not session.is_open]
 
 
 def start_key(report: TransactionReport) -> str | None:
@@ -468,21 +481,21 @@ def _before_end(closed: Session, report: TransactionReport) -> tuple[Transaction
         is_known = report.stop_wh in (stop_wh, stop_wh + (closed.implausible_wh or 0), closed.implausible_wh)
         later: _Readings = () if is_known else ((report.at_ms, report.stop_wh),)
     else:
-        later = tuple(each for each in report.readings if each[0] >= ended_ms and each[1] != stop_wh)
-    own = replace(report, readings=tuple(each for each in report.readings if each not in later))
+        later = tuple(reading for reading in report.readings if reading[0] >= ended_ms and reading[1] != stop_wh)
+    own = replace(report, readings=tuple(reading for reading in report.readings if reading not in later))
     return (replace(own, card_use=None) if report.at_ms > ended_ms else own), later
 
 
 def _next_after(session: Session, known: Iterable[Session | None]) -> Session | None:
     """Return the point's first charge after ``session``, both at the station and in the order of reports."""
     later = [
-        each
-        for each in known
-        if each is not None
-        and each.station_id == session.station_id
-        and (each.is_open or each.energy_wh)
-        and follows(session, each.started_ms, each.meter_start_wh)
-        and _order(each) > _order(session)
+        other
+        for other in known
+        if other is not None
+        and other.station_id == session.station_id
+        and (other.is_open or other.energy_wh)
+        and follows(session, other.started_ms, other.meter_start_wh)
+        and _order(other) > _order(session)
     ]
     return min(later, key=_order, default=None)
 
@@ -509,8 +522,8 @@ def _before_next(
             return register_wh > limit_wh
         return at_ms > following.started_ms
 
-    later = tuple(each for each in report.readings if is_later(*each))
-    own = replace(report, readings=tuple(each for each in report.readings if each not in later))
+    later = tuple(reading for reading in report.readings if is_later(*reading))
+    own = replace(report, readings=tuple(reading for reading in report.readings if reading not in later))
     if limit_wh is not None and report.stop_wh is not None and report.stop_wh > limit_wh:
         own = replace(own, stop_wh=limit_wh)
     return own, later

@@ -71,7 +71,7 @@ class MessageLog:
             # A response may quote its call.
             call = _Call(None, has_secret=False) if kind == 2 else calls.get((not is_sent, message_id), _UNKNOWN_CALL)
             is_about_unreadable = is_sent and message_id == "-1"
-            if is_about_unreadable or (kind == 0 and not any(each.has_secret for each in calls.values())):
+            if is_about_unreadable or (kind == 0 and not any(call.has_secret for call in calls.values())):
                 call = _Call(None, has_secret=False)
             match frame:
                 case [2, str(), str(action), dict(payload)]:

@@ -75,20 +75,30 @@ def ended_by(
     station uses.
     """
     points = {point.id: point for point in connectors.points()}
-    in_memory = (each for point in points.values() for each in (point.session, *point.open_sessions.values()))
-    running = [each for each in in_memory if each is not None and each.station_id == connectors.id]
+    in_memory = (candidate for point in points.values() for candidate in (point.session, *point.open_sessions.values()))
+    running = [candidate for candidate in in_memory if candidate is not None and candidate.station_id == connectors.id]
     last = (point.ended_session for point in points.values())
-    over = [each for each in (*last, *closed) if each and each.station_id == connectors.id and not each.is_open]
+    over = [
+        candidate
+        for candidate in (*last, *closed)
+        if candidate and candidate.station_id == connectors.id and not candidate.is_open
+    ]
     session = _repeated(stop, over, running)
     if session is None:
         known = [*running, *over]
-        weighed = [(each, _evidence(connectors, stop, each, sample_ids or {}, known)) for each in running]
-        doubtful = [each for each, evidence in weighed if _may_be_repeated(stop, each, evidence, over)]
-        if not any(0 < (each.meter_stop_wh or 0) == _register_of(stop) for each in doubtful):  # else it is that meter's
-            others = (each for each in weighed if each[0] not in doubtful)
-            session = _best(stop, [each for each in others if _suffices(connectors, stop, *each, over)])
+        weighed = [
+            (candidate, _evidence(connectors, stop, candidate, sample_ids or {}, known)) for candidate in running
+        ]
+        doubtful = [candidate for candidate, evidence in weighed if _may_be_repeated(stop, candidate, evidence, over)]
+        if not any(
+            0 < (closed_session.meter_stop_wh or 0) == _register_of(stop) for closed_session in doubtful
+        ):  # else it is that meter's
+            others = (candidate for candidate in weighed if candidate[0] not in doubtful)
+            session = _best(stop, [other for other in others if _suffices(connectors, stop, *other, over)])
     if session is None:  # the same register at another time: a repetition by a station whose clock is ahead
-        session = next((each for each in over if each.meter_stop_wh == _register_of(stop)), None)
+        session = next(
+            (closed_session for closed_session in over if closed_session.meter_stop_wh == _register_of(stop)), None
+        )
     return (None, None) if session is None else (session, points[session.point_id])
 
 
@@ -100,7 +110,7 @@ def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Seque
     """
     register_wh = _register_of(stop)
     begun = _begun_as(stop, [*running, *closed])
-    has_running_start = any(each in begun for each in running)
+    has_running_start = any(candidate in begun for candidate in running)
     for session in closed:
         has_its_start = session in begun
         if has_its_start and not has_running_start:
@@ -109,7 +119,9 @@ def _repeated(stop: TransactionReport, closed: Sequence[Session], running: Seque
             continue
         if register_wh is None or register_wh != session.meter_stop_wh:
             continue
-        is_followed = any(each.meter_start_wh == register_wh and _card(stop, each) >= 0 for each in running)
+        is_followed = any(
+            candidate.meter_start_wh == register_wh and _card(stop, candidate) >= 0 for candidate in running
+        )
         if stop.at_ms in (session.ended_ms, session.metered_ms) or (register_wh > _CHARGE_WH and not is_followed):
             return session
     return None
@@ -127,12 +139,12 @@ def _evidence(
     took_nothing = register_wh is not None and 0 <= register_wh - start_wh <= STANDBY_WH
     is_timely = session.reason != "station" or stop.at_ms <= (session.ended_ms or 0) + _CLOCK_MS
     used_id = sample_ids.get(session.id)
-    starts_ms = (each.started_ms for each in known if each.point_id == session.point_id)
+    starts_ms = (other.started_ms for other in known if other.point_id == session.point_id)
     return _Evidence(
         has_its_start=session in _begun_as(stop, known),
         register_fits=register_wh is not None and continues(session, stop.at_ms, register_wh, by_the_clock=False),
         card=_card(stop, session),
-        is_latest=not any(session.started_ms < each < stop.at_ms for each in starts_ms),
+        is_latest=not any(session.started_ms < start_ms < stop.at_ms for start_ms in starts_ms),
         is_timely=is_timely,
         id=0 if used_id is None else 1 if used_id == stop.transaction_id else -1,
         register_is_equal=register_wh == session.meter_stop_wh,
@@ -184,7 +196,10 @@ def _may_be_repeated(stop: TransactionReport, session: Session, evidence: _Evide
     Closing the new charge in error would lose its energy; leaving the charge open loses none.
     """
     has_just_begun = session.reason is None and stop.at_ms < session.started_ms + _CLOCK_MS
-    is_known = any(each.meter_stop_wh == (_register_of(stop) or 0) and _card(stop, each) >= 0 for each in closed)
+    is_known = any(
+        closed_session.meter_stop_wh == (_register_of(stop) or 0) and _card(stop, closed_session) >= 0
+        for closed_session in closed
+    )
     return is_known and has_just_begun and not evidence.end_is_due
 
 
@@ -204,7 +219,7 @@ def _suffices(
     if is_of_refused_card and not (is_only or evidence.has_its_start or evidence.end_is_due):
         return False  # the same card may have been refused at another connector
     if evidence.card < 0:  # a card of the same group may stop a charge
-        is_of_other = stop.reason == _REFUSED or any(_card(stop, each) > 0 for each in closed)
+        is_of_other = stop.reason == _REFUSED or any(_card(stop, closed_session) > 0 for closed_session in closed)
         if is_of_other and not (evidence.end_is_due and evidence.register_fits and stop.reason != _REFUSED):
             return False
         return is_only or (evidence.register_fits and (evidence.end_is_due or evidence.id > 0))
@@ -224,7 +239,7 @@ def _best(stop: TransactionReport, fitting: Sequence[tuple[Session, _Evidence]])
     best = [session for session, evidence in fitting if evidence == strongest]
     if len(best) < 2:
         return next(iter(best), None)
-    if not all(each.energy_wh for each in best):
+    if not all(candidate.energy_wh for candidate in best):
         return None
 
     def distance_wh(session: Session) -> int:

@@ -92,7 +92,7 @@ class StationOperator:
         refused = await self._gateway.history.read(station_id, (EventKind.CARD,), _REFUSED_CARDS)
         if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
-        more = {"refused_cards": [event_json(each) for each in refused]} if refused else {}
+        more = {"refused_cards": [event_json(event) for event in refused]} if refused else {}
         return Answer(200, orjson.dumps(self._json(station) | more))
 
     async def put(
@@ -132,7 +132,7 @@ class StationOperator:
                 )
         if connectors is not None:
             points = sorted((int(connector), point_id) for connector, point_id in connectors.items())
-            changes["connectors"] = tuple(ConnectorPoint(*each) for each in points)
+            changes["connectors"] = tuple(ConnectorPoint(*point) for point in points)
         if certificate_name is not None:
             changes["certificate_name"] = certificate_name or None
         # Read only now: the record may have changed while the password was set
@@ -193,7 +193,11 @@ class StationOperator:
             return problem(STATION_OFFLINE, f"{station_id} is not connected")
         if action in actor.dialect.from_station:
             return _invalid("action", f"{action} is sent by stations")
-        in_sites = [each.point_id for each in station.connectors if self._gateway.limit_w(each.point_id) is not None]
+        in_sites = [
+            connector.point_id
+            for connector in station.connectors
+            if self._gateway.limit_w(connector.point_id) is not None
+        ]
         if action in PROFILE_ACTIONS and in_sites:
             advice = "Set a grid limit for the site, or take the station's points out of it"
             return _invalid("action", f"{in_sites[0]} is in a site, which sets the profiles of {station_id}. {advice}")
@@ -235,7 +239,7 @@ class StationOperator:
         cards = self._registry.cards
         part_of_tag = canonical_tag(search)
         part_of_name = folded(search)
-        named = (cards[each] for each in dict.fromkeys(map(canonical_tag, id_tags)) if each in cards)
+        named = (cards[canonical] for canonical in dict.fromkeys(map(canonical_tag, id_tags)) if canonical in cards)
         ids = sorted(
             card.id_tag
             for card in (named if id_tags else cards.values())
@@ -357,7 +361,7 @@ class StationOperator:
     def _json(self, station: Station) -> Json:
         actor = self._gateway.actors.get(station.id)
         status = {} if actor is None else actor.status
-        numbers = sorted({each.connector for each in station.connectors} | (status.keys() - {0}))
+        numbers = sorted({connector.connector for connector in station.connectors} | (status.keys() - {0}))
         return {
             "id": station.id,
             "version": self.station_version(station.id),
@@ -378,7 +382,9 @@ class StationOperator:
             "warning": None if actor is None else actor.warnings.last,
             "warning_ms": None if actor is None else actor.warnings.last_ms,
             "unassigned": [
-                record_json(each) | {"energy_wh": each.energy_wh} for each in station.unassigned if each.bill_id is None
+                record_json(unassigned_report) | {"energy_wh": unassigned_report.energy_wh}
+                for unassigned_report in station.unassigned
+                if unassigned_report.bill_id is None
             ],
             "connectors": {
                 str(number): self._connector_json(station, number, status.get(number)) for number in numbers

@@ -70,7 +70,7 @@ class ProfileCalls(SettingCalls):
         match isinstance(response, dict) and (response.get("chargingSchedule") or response.get("schedule")):
             case {"chargingRateUnit": unit, "chargingSchedulePeriod": periods}:
                 with suppress(TypeError, LookupError):  # a lenient station's response may be anything
-                    return [round(min(each["limit"], 1e9) * (ampere_w if unit == "A" else 1)) for each in periods]
+                    return [round(min(period["limit"], 1e9) * (ampere_w if unit == "A" else 1)) for period in periods]
         return []
 
     async def top_level(self) -> int | None:

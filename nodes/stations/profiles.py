@@ -80,8 +80,8 @@ class Profiles:
         if point_id in self._registry.connectors or point_id not in self._registry.closed:
             return self._registry.connectors.get(point_id)
         stations = self._registry.stations.values()
-        places = ((station.id, each) for station in stations for each in station.connectors)
-        return next(((name, each.connector) for name, each in places if each.point_id == point_id), None)
+        places = ((station.id, connector) for station in stations for connector in station.connectors)
+        return next(((name, connector.connector) for name, connector in places if connector.point_id == point_id), None)
 
     def is_ready(self, station_id: str) -> bool:
         """See ``Stations.is_ready``."""
@@ -228,8 +228,10 @@ class Profiles:
         The defaults for all connectors are cleared too if the station has only one connector. Otherwise the other
         connectors may depend on them.
         """
-        for each in (0, slot.wiring.connector) if len(link.actor.record.connectors) == 1 else (slot.wiring.connector,):
-            await link.clear(link.criteria(each, "TxDefaultProfile"))
+        for connector in (
+            (0, slot.wiring.connector) if len(link.actor.record.connectors) == 1 else (slot.wiring.connector,)
+        ):
+            await link.clear(link.criteria(connector, "TxDefaultProfile"))
 
     async def _is_in_force(self, link: ProfileCalls, slot: Slot, limit_w: float) -> bool | None:
         """Whether the station's schedule stays within ``limit_w``; None if the station doesn't say."""

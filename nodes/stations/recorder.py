@@ -98,7 +98,7 @@ class Recorder:
 
     def add(self, kind: EventKind, code: str, *details: object, connector: int | None = None) -> None:
         """Add an event, hiding secrets in texts that may come from the station."""
-        detail = ", ".join(shown_text(str(each)[:_TEXT_CHARS]) for each in details if each)
+        detail = ", ".join(shown_text(str(detail)[:_TEXT_CHARS]) for detail in details if detail)
         self._history.add(self._connectors.id, kind, shown_text(code[:_TEXT_CHARS]), detail, connector=connector)
 
     def on_frame(self, data: str | bytes, is_sent: bool) -> None:
@@ -151,8 +151,8 @@ class Recorder:
         elif action in _FIRMWARE:
             self.add(EventKind.FIRMWARE, payload["status"])
         elif action == "NotifyEvent":
-            for each in payload["eventData"][:_FAULTS_MAX]:
-                self._on_monitored(each)
+            for event_data in payload["eventData"][:_FAULTS_MAX]:
+                self._on_monitored(event_data)
 
     def _on_status(self, payload: Json) -> None:
         """Add a fault when it begins, changes or ends. In OCPP 1.6 any state may have an error code."""
@@ -220,7 +220,7 @@ class Recorder:
         if status == "ConcurrentTx":
             return "charging-elsewhere"
         points = self._connectors.points() if point is None else [point]
-        admitted = [each.tariffs.admits(each.id, card.driver_id) for each in points] if card else []
+        admitted = [candidate.tariffs.admits(candidate.id, card.driver_id) for candidate in points] if card else []
         if admitted and not any(admitted):
             return "restricted"
         if point is None:

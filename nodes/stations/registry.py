@@ -128,7 +128,7 @@ class StationRegistry:
             return known
         if len(self.unknown) >= UNKNOWN_MAX:
             present = set(connected)
-            away = next((each for each in self.unknown if each not in present), None)
+            away = next((station_id for station_id in self.unknown if station_id not in present), None)
             if away is None:
                 raise NodeBusy(f"{UNKNOWN_MAX} unknown stations are connected")
             del self.unknown[away]
@@ -153,10 +153,10 @@ class StationRegistry:
         self.stations[station.id] = station
         self.connectors = {point: place for point, place in self.connectors.items() if place[0] != station.id}
         former = () if before is None else before.connectors
-        self.closed -= {each.point_id for each in former}
+        self.closed -= {connector.point_id for connector in former}
         self._index(station)
-        for each in (*former, *station.connectors):
-            self.on_point(each.point_id)
+        for connector in (*former, *station.connectors):
+            self.on_point(connector.point_id)
         await self._journal.flushed(self._journal.register(station))
         return station
 
@@ -169,8 +169,8 @@ class StationRegistry:
         # A station that isn't accepted may share its points with another.
         self.connectors = {}
         self.closed = set()
-        for each in self.stations.values():
-            self._index(each)
+        for other in self.stations.values():
+            self._index(other)
         for connector in station.connectors:
             self.on_point(connector.point_id)
         await self._journal.flushed(self._journal.register(replace(station, is_deleted=True)))
@@ -187,7 +187,7 @@ class StationRegistry:
 
     def delete_app_cards(self) -> None:
         """Delete the cards that earlier versions made for apps, without keeping who held them."""
-        for card in [each for each in self.cards.values() if each.is_app]:
+        for card in [card for card in self.cards.values() if card.is_app]:
             del self.cards[card.id_tag]
             self._journal.register(replace(card, is_deleted=True))
 
@@ -200,8 +200,10 @@ class StationRegistry:
             self.on_card(Card(id_tag=id_tag, driver_id="", created_ms=0, is_deleted=True), True)
         for id_tag, deletions in self._deletions.items():
             self._deletions[id_tag] = tuple(
-                CardDeletion(each.at_ms, person.driver(each.driver_id, is_early=each.at_ms < person.until_ms) or "")
-                for each in deletions
+                CardDeletion(
+                    deletion.at_ms, person.driver(deletion.driver_id, is_early=deletion.at_ms < person.until_ms) or ""
+                )
+                for deletion in deletions
             )
         self._by_driver = {name: id_tag for name, id_tag in self._by_driver.items() if id_tag in self.cards}
         for card in self.cards.values():
@@ -220,7 +222,7 @@ class StationRegistry:
     def former_driver(self, id_tag: str, at_ms: int) -> str | None:
         """Return the driver who held a card at ``at_ms``, if the card has been deleted since."""
         deletions = self._deletions.get(canonical_tag(id_tag), ())
-        return next((each.driver_id for each in deletions if at_ms < each.at_ms), None)
+        return next((deletion.driver_id for deletion in deletions if at_ms < deletion.at_ms), None)
 
     async def save_card(self, card: Card) -> Card:
         """Store a new or changed card. Returns when the card is durable."""
@@ -259,7 +261,7 @@ class StationRegistry:
         if (id_tag := self._by_driver.get(driver_id)) is None:
             return None
         now_ms = self._clock.now_ms()
-        others = (each for each in self.cards.values() if each.driver_id == driver_id)
+        others = (card for card in self.cards.values() if card.driver_id == driver_id)
         for card in chain([self.cards[id_tag]], others):
             if len(card.id_tag) <= chars_max and card.at(now_ms).status is CardStatus.ACCEPTED:
                 return card
@@ -285,7 +287,9 @@ class StationRegistry:
             return ()
         parent = canonical_tag(card.parent)
         of_group = (
-            each.driver_id for each in self.cards.values() if each.parent and canonical_tag(each.parent) == parent
+            other_card.driver_id
+            for other_card in self.cards.values()
+            if other_card.parent and canonical_tag(other_card.parent) == parent
         )
         return tuple(sorted({driver_id for driver_id in of_group if driver_id != card.driver_id}))
 
@@ -306,20 +310,24 @@ class StationRegistry:
 
     def certificate_holder(self, name: str) -> str | None:
         """Return the id of the stored station whose certificate has that common name."""
-        return next((each.id for each in self.stations.values() if each.certificate_name == name), None)
+        return next((station.id for station in self.stations.values() if station.certificate_name == name), None)
 
     async def is_authentic(self, station: Station, password: bytes) -> bool:
         """Whether a password is the station's."""
-        stored = [each for each in (station.password_hash, station.next_password_hash) if each is not None]
+        stored = [
+            password_hash
+            for password_hash in (station.password_hash, station.next_password_hash)
+            if password_hash is not None
+        ]
         digest = hashlib.sha256(password + "".join(stored).encode()).digest()
         if self._verified.get(station.id) == digest:
             return True
-        for each in stored:
-            if await asyncio.to_thread(matches, password, each):
+        for password_hash in stored:
+            if await asyncio.to_thread(matches, password, password_hash):
                 self._verified[station.id] = digest
                 present = self.find(station.id)  # it may have changed during the check
-                if present is not None and each == present.next_password_hash:
-                    await self.save(replace(present, password_hash=each, next_password_hash=None))
+                if present is not None and password_hash == present.next_password_hash:
+                    await self.save(replace(present, password_hash=password_hash, next_password_hash=None))
                 return True
         return False
 
@@ -328,11 +336,11 @@ class StationRegistry:
         return await asyncio.to_thread(hashed, password)
 
     def _index(self, station: Station) -> None:
-        for each in station.connectors:
+        for connector in station.connectors:
             if station.registration is Registration.ACCEPTED:
-                self.connectors[each.point_id] = station.id, each.connector
+                self.connectors[connector.point_id] = station.id, connector.connector
             else:
-                self.closed.add(each.point_id)
+                self.closed.add(connector.point_id)
 
 
 def card_answer(card: Card | None) -> CardAnswer:

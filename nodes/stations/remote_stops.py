@@ -140,7 +140,7 @@ def _still_charging(point: Point, station_id: str) -> Session | None:
         return None
     last = point.ended_session
     if last is None or last.station_id is None:  # a start by app that never began has followed it
-        last = max(point.open_sessions.values(), key=lambda each: each.started_ms, default=None)
+        last = max(point.open_sessions.values(), key=lambda session: session.started_ms, default=None)
     return last if last is not None and last.station_id == station_id and last.stop_pending else None
 
 

@@ -43,7 +43,7 @@ class RunningCosts:
             sessions = list(actor.states.sessions()) if actor.connection is connection else []
             if not sessions:
                 break
-            told_minor = {each.id: told_minor.get(each.id, 0) for _, each in sessions}
+            told_minor = {session.id: told_minor.get(session.id, 0) for _, session in sessions}
             for point, session in sessions:
                 now_ms = self._clock.now_ms()
                 cost_minor = as_of(session, point, now_ms).cost_minor

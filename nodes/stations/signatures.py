@@ -29,14 +29,14 @@ def checked(session: Session, values: Sequence[SignedValue], meter_keys: Sequenc
 
     Blocks for a millisecond per value and key, and for half a second on the first call.
     """
-    in_order = sorted(values, key=lambda each: (each.at_ms, each.context != _BEGIN))
-    items = [_checked(each, meter_keys) for each in in_order]
-    verdicts = {each["verdict"] for each in items}
-    records = (each["ocmf"] for each in items if each["ocmf"] and each["verdict"] is not Verdict.FAILED)
+    in_order = sorted(values, key=lambda value: (value.at_ms, value.context != _BEGIN))
+    items = [_checked(signed, meter_keys) for signed in in_order]
+    verdicts = {item["verdict"] for item in items}
+    records = (item["ocmf"] for item in items if item["ocmf"] and item["verdict"] is not Verdict.FAILED)
     signed_wh = _signed_wh(records, session.energy_wh)
     return {
         "session_id": session.id,
-        "verdict": next((each for each in Verdict if each in verdicts), None),
+        "verdict": next((verdict for verdict in Verdict if verdict in verdicts), None),
         "signed_wh": signed_wh,
         "billed_wh": session.energy_wh,
         "energy_matches": None if signed_wh is None else abs(signed_wh - session.energy_wh) <= SIGNED_TOLERANCE_WH,
@@ -102,9 +102,9 @@ def _signed_wh(records: Iterable[str], billed_wh: int) -> int | None:
     A meter may sign several registers, such as before and after the cable's loss. The register that is closest to the
     bill is taken.
     """
-    registers = [each for record in records for each in registers_in(record)]
-    begins = {each.name: each.wh for each in reversed(registers) if each.is_begin}
-    ends = {each.name: each.wh for each in registers if each.is_end}
+    registers = [register for record in records for register in registers_in(record)]
+    begins = {register.name: register.wh for register in reversed(registers) if register.is_begin}
+    ends = {register.name: register.wh for register in registers if register.is_end}
     rises = [end_wh - begins[name] for name, end_wh in ends.items() if name in begins]
     return min(rises, key=lambda wh: abs(wh - billed_wh), default=None)
 
@@ -115,7 +115,7 @@ def transparency_xml(values: Sequence[Json]) -> bytes:
     The Transparenzsoftware pairs a beginning and an end by ``transactionId``, and needs exactly one of each. Other
     records stand alone.
     """
-    records = {each["ocmf"]: each["public_key"] for each in values if each["ocmf"]}
+    records = {value["ocmf"]: value["public_key"] for value in values if value["ocmf"]}
     contexts = {record: _context(record) for record in records}
     is_pair = sorted(filter(None, contexts.values())) == [_BEGIN, _END]
     root = Element("values")
@@ -134,9 +134,9 @@ def transparency_xml(values: Sequence[Json]) -> bytes:
 
 def ocpi_signed_data(values: Sequence[SignedValue], meter_keys: Sequence[str]) -> Json | None:
     """Return a CDR's ``signed_data``: the OCMF records, with samples only if there is nothing else. Blocks like ``checked``."""
-    kept = [each for each in values if not each.is_sample] or values
-    in_order = sorted(kept, key=lambda each: (each.at_ms, each.context != _BEGIN))
-    items = {item["ocmf"]: item for each in in_order if (item := _checked(each, meter_keys))["ocmf"]}
+    kept = [value for value in values if not value.is_sample] or values
+    in_order = sorted(kept, key=lambda signed: (signed.at_ms, signed.context != _BEGIN))
+    items = {item["ocmf"]: item for signed in in_order if (item := _checked(signed, meter_keys))["ocmf"]}
     if not items:
         return None
     signed = [
@@ -153,7 +153,7 @@ def ocpi_signed_data(values: Sequence[SignedValue], meter_keys: Sequence[str]) -
 
 
 def _nature(record: str) -> str:
-    if any(each.is_end for each in registers_in(record)):
+    if any(register.is_end for register in registers_in(record)):
         return "End"
     return "Start" if _context(record) == _BEGIN else "Intermediate"
 
@@ -164,6 +164,6 @@ def _context(record: str) -> str | None:
     Not all stations give the context in OCPP.
     """
     registers = list(registers_in(record))
-    has_begin = any(each.is_begin for each in registers)
-    has_end = any(each.is_end for each in registers)
+    has_begin = any(register.is_begin for register in registers)
+    has_end = any(register.is_end for register in registers)
     return None if has_begin == has_end else _BEGIN if has_begin else _END

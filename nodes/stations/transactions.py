@@ -93,14 +93,14 @@ class Transactions:
         if self._registry.is_erased(report.id_tag):
             report = replace(report, id_tag=ERASED_CARD, signed=())
         if report.id_tag is not None and may_begin:
-            charging = (each.session.id_tag for each in self._connectors.points() if each.session is not None)
+            charging = (point.session.id_tag for point in self._connectors.points() if point.session is not None)
             if report.phase is Phase.STARTED or canonical_tag(report.id_tag) not in charging:
                 point = self._connectors.point(report.connector)
                 await self._cards.ask_partners(report.id_tag, has_begun=True, point=point)
         first, *others = await self.matcher.match(report)
         answer = await self._record(first, may_begin)
-        for each in others:
-            await self._record(each, may_begin)
+        for other in others:
+            await self._record(other, may_begin)
         return answer
 
     async def read_connector(self, report: TransactionReport) -> None:
@@ -125,7 +125,7 @@ class Transactions:
         point = self._node_actor.point(session.point_id) if session else None
         if point and session and transaction_of(point, self._id, name) is session:
             report = await self._station_clock.adjusted(session, report)
-        before = next((each for each in self._connectors.record.pending if each.id == name), None)
+        before = next((transaction for transaction in self._connectors.record.pending if transaction.id == name), None)
         known = joined(before, name, report)
         if known.id_tag == ERASED_CARD:
             known = replace(known, signed=())
@@ -233,13 +233,17 @@ class Transactions:
         earlier = [start.former]
         if start.report.seq_no is None and (point := self._connectors.point(start.report.connector)) is not None:
             earlier = [point.session, *point.open_sessions.values()]
-        for each in earlier:
-            if each is None or each.started_ms > start.report.at_ms:
+        for earlier_session in earlier:
+            if earlier_session is None or earlier_session.started_ms > start.report.at_ms:
                 continue
-            if each.is_open and each.station_id == self._id and each.transaction_id is not None:
-                end = each.metered_ms or each.started_ms, "Other"
+            if (
+                earlier_session.is_open
+                and earlier_session.station_id == self._id
+                and earlier_session.transaction_id is not None
+            ):
+                end = earlier_session.metered_ms or earlier_session.started_ms, "Other"
                 await self._connectors.command(
-                    each.point_id, ReportTransaction(self._id, each.transaction_id, (), *end)
+                    earlier_session.point_id, ReportTransaction(self._id, earlier_session.transaction_id, (), *end)
                 )
 
     async def _give_up_earlier(self, match: Match) -> None:
@@ -254,9 +258,9 @@ class Transactions:
             end = former.metered_ms or former.started_ms, "Other"
             await self._connectors.command(former.point_id, ReportTransaction(self._id, match.name, (), *end))
         if report.seq_no is None and report.phase is Phase.STARTED:
-            for each in self._connectors.record.pending:
-                if each.connector == report.connector and each.id != match.name:
-                    await self._set_pending(each.id, None)
+            for transaction in self._connectors.record.pending:
+                if transaction.connector == report.connector and transaction.id != match.name:
+                    await self._set_pending(transaction.id, None)
 
     async def _begin(
         self, point: Point, known: PendingTransaction, report: TransactionReport
@@ -410,7 +414,7 @@ class Transactions:
     async def _set_pending(self, name: str, pending: PendingTransaction | None) -> None:
         """Store or remove a pending transaction. Returns when that is durable."""
         station = self._connectors.record
-        others = tuple(each for each in station.pending if each.id != name)
+        others = tuple(transaction for transaction in station.pending if transaction.id != name)
         self._registry.note(replace(station, pending=others if pending is None else with_pending(others, pending)))
         await self._node_actor.flushed()
 

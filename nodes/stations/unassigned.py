@@ -45,16 +45,19 @@ class Unassigned:
             return
         new = self._entry(name, report, cause, former)
         entries = self._connectors.record.unassigned
-        if any(_repeats(new, each) for each in entries):
+        if any(_repeats(new, entry) for entry in entries):
             return
-        assigned = next((each for each in reversed(entries) if _repeats_part(each, new, report, former)), None)
+        assigned = next((entry for entry in reversed(entries) if _repeats_part(entry, new, report, former)), None)
         if assigned is not None:
             if (assigned.first_wh or 0) <= (new.last_wh or 0) <= (assigned.last_wh or 0):
                 return
             new = replace(new, first_ms=min(new.last_ms, assigned.last_ms), first_wh=assigned.last_wh)
         draft = self._drafts.pop(new.connector, None)
-        earlier = [each for each in (*entries, draft) if each is not None and each.bill_id is None]
-        before = next((each for each in reversed(earlier) if _goes_on(each, new, report, former)), None)
+        earlier = [report for report in (*entries, draft) if report is not None and report.bill_id is None]
+        before = next(
+            (earlier_report for earlier_report in reversed(earlier) if _goes_on(earlier_report, new, report, former)),
+            None,
+        )
         entry = new if before is None else _joined(before, new)
         is_stored = before is not None and before is not draft
         if not is_stored and not _is_notable(entry, report):
@@ -62,7 +65,7 @@ class Unassigned:
                 self._drafts[entry.connector] = entry
             return
         if is_stored:
-            self._store([entry if each is before else each for each in entries])
+            self._store([entry if report is before else report for report in entries])
         else:
             self._add(entry)
         if not is_stored or report.phase is Phase.ENDED:
@@ -76,8 +79,8 @@ class Unassigned:
         """
         connector = self._connectors.number_of(former.point_id)
         entries = self._connectors.record.unassigned
-        kept_wh = (each.last_wh or 0 for each in entries if each.connector == connector)
-        first_wh = max([_billed_until_wh(former), *(each for each in kept_wh if each <= start_wh)])
+        kept_wh = (entry.last_wh or 0 for entry in entries if entry.connector == connector)
+        first_wh = max([_billed_until_wh(former), *(register_wh for register_wh in kept_wh if register_wh <= start_wh)])
         if former.meter_start_wh is None or start_wh - first_wh <= _IDLE_WH:
             return
         entry = UnassignedReport(
@@ -96,7 +99,7 @@ class Unassigned:
 
     def _add(self, entry: UnassignedReport) -> None:
         entries = self._connectors.record.unassigned
-        number = max([self._last_number, *(each.number for each in entries)]) + 1
+        number = max([self._last_number, *(report.number for report in entries)]) + 1
         self._store([*entries, replace(entry, number=number)])
 
     def forget_billed(self, session: Session) -> None:
@@ -123,13 +126,19 @@ class Unassigned:
             return entry.connector == connector and is_within and is_in_time
 
         left = [
-            replace(each, first_wh=_billed_until_wh(session)) if is_its_lost_stop(each) else each  # a late sample
-            for each in station.unassigned
-            if not is_billed(each)
+            replace(unassigned_report, first_wh=_billed_until_wh(session))
+            if is_its_lost_stop(unassigned_report)
+            else unassigned_report  # a late sample
+            for unassigned_report in station.unassigned
+            if not is_billed(unassigned_report)
         ]
         if tuple(left) != station.unassigned:
             self._store(left)
-            for bill_id in (each.bill_id for each in station.unassigned if each.bill_id and each not in left):
+            for bill_id in (
+                unassigned_report.bill_id
+                for unassigned_report in station.unassigned
+                if unassigned_report.bill_id and unassigned_report not in left
+            ):
                 text = f"session {session.id} now includes energy that {bill_id} has billed; correct that bill"
                 self._warnings.doubt(text, bill_id)
 
@@ -137,7 +146,10 @@ class Unassigned:
         """Note that a bill includes an entry's energy. Doesn't wait for the disk."""
         self._warnings.withdraw(_described(entry))
         self._store(
-            [replace(each, bill_id=bill_id) if each == entry else each for each in self._connectors.record.unassigned]
+            [
+                replace(unassigned_report, bill_id=bill_id) if unassigned_report == entry else unassigned_report
+                for unassigned_report in self._connectors.record.unassigned
+            ]
         )
 
     def dismiss(self, number: int) -> None:
@@ -145,7 +157,7 @@ class Unassigned:
         entries = self._connectors.record.unassigned
         for entry in entries:
             if entry.number == number and entry.bill_id is None:
-                self._store([each for each in entries if each is not entry])
+                self._store([report for report in entries if report is not entry])
                 _log.warning("station %s: dismissed: %r", self._connectors.id, _described(entry))
 
     def _entry(
@@ -178,17 +190,17 @@ class Unassigned:
 
     def _store(self, entries: list[UnassignedReport]) -> None:
         if len(entries) > _ENTRIES_MAX:
-            least = min(entries[:-1], key=lambda each: (each.bill_id is None, each.energy_wh or 0))
+            least = min(entries[:-1], key=lambda entry: (entry.bill_id is None, entry.energy_wh or 0))
             entries.remove(least)
             _log.error(
                 "station %s has %d unassigned reports; no longer kept: %r", self._connectors.id, _ENTRIES_MAX, least
             )
         station = self._connectors.record
-        numbers = {each.number for each in entries}
-        for each in station.unassigned:
-            self._last_number = max(self._last_number, each.number)
-            if each.number not in numbers:
-                self._warnings.withdraw(_described(each))
+        numbers = {entry.number for entry in entries}
+        for unassigned_report in station.unassigned:
+            self._last_number = max(self._last_number, unassigned_report.number)
+            if unassigned_report.number not in numbers:
+                self._warnings.withdraw(_described(unassigned_report))
         self._registry.note(replace(station, unassigned=tuple(entries)))
 
 

@@ -72,7 +72,7 @@ class StationWarnings:
 
     def withdraw(self, part: str) -> None:
         """Forget the warnings that contain that text."""
-        self._warnings = {kind: each for kind, each in self._warnings.items() if part not in each.text}
+        self._warnings = {kind: warning for kind, warning in self._warnings.items() if part not in warning.text}
 
     def warn(self, text: str) -> None:
         """Keep and log a warning."""
@@ -118,4 +118,4 @@ class StationWarnings:
 
 def _printable(text: str) -> str:
     """Return a text that may quote the station, without control characters."""
-    return text if text.isprintable() else "".join(each if each.isprintable() else "?" for each in text)
+    return text if text.isprintable() else "".join(character if character.isprintable() else "?" for character in text)

@@ -64,8 +64,10 @@ class CardWithdrawals:
         self._registry = registry
         self._node_actor = node_actor
         self._clock = clock
-        self._numbers = {each.id: each.number for each in node_actor.recovered(queries.load).withdrawals}
-        self._last = max([0, *self._numbers.values(), *(each.withdrawal for each in registry.stations.values())])
+        self._numbers = {
+            withdrawal.id: withdrawal.number for withdrawal in node_actor.recovered(queries.load).withdrawals
+        }
+        self._last = max([0, *self._numbers.values(), *(station.withdrawal for station in registry.stations.values())])
         self._plans: dict[str, object] = {}
         """By station, a token that identifies the latest planned attempt. A newer plan replaces the token."""
         self._busy: set[str] = set()
@@ -109,7 +111,7 @@ class CardWithdrawals:
             if self._numbers.pop(card.id_tag, None) is not None:
                 journal.register(Withdrawal(id=card.id_tag, number=0, is_deleted=True))
         elif card.id_tag not in self._numbers:
-            may_be_stored = was_known or any(each.last_seen_ms for each in self._registry.stations.values())
+            may_be_stored = was_known or any(station.last_seen_ms for station in self._registry.stations.values())
             self._last += may_be_stored
             number = self._numbers[card.id_tag] = self._last if may_be_stored else 0
             journal.register(Withdrawal(id=card.id_tag, number=number))
@@ -121,14 +123,20 @@ class CardWithdrawals:
         """Return how many accepted stations may still accept a withdrawn card offline."""
         if not (number := self._numbers.get(id_tag)):
             return 0
-        accepted = (each for each in self._registry.stations.values() if each.registration is Registration.ACCEPTED)
-        return sum(each.withdrawal < number for each in accepted)
+        accepted = (
+            station for station in self._registry.stations.values() if station.registration is Registration.ACCEPTED
+        )
+        return sum(station.withdrawal < number for station in accepted)
 
     def stations_with(self, card_digests: Collection[str]) -> list[str]:
         """Return the accepted stations that may still have one of these erased cards."""
         last = max(map(self._numbers.__getitem__, self._erased(card_digests)), default=0)
-        seen = (each for each in self._registry.stations.values() if each.last_seen_ms is not None)
-        return sorted(each.id for each in seen if each.registration is Registration.ACCEPTED and each.withdrawal < last)
+        seen = (station for station in self._registry.stations.values() if station.last_seen_ms is not None)
+        return sorted(
+            station.id
+            for station in seen
+            if station.registration is Registration.ACCEPTED and station.withdrawal < last
+        )
 
     def forget(self, card_digests: Collection[str]) -> None:
         """Delete the withdrawals of these erased cards."""
@@ -138,7 +146,9 @@ class CardWithdrawals:
 
     def _erased(self, card_digests: Collection[str]) -> list[str]:
         return [
-            each for each in self._numbers if each not in self._registry.cards and card_digest(each) in card_digests
+            id_tag
+            for id_tag in self._numbers
+            if id_tag not in self._registry.cards and card_digest(id_tag) in card_digests
         ]
 
     def on_ready(self, station_id: str) -> None:
@@ -262,9 +272,9 @@ async def _remove(link: SettingCalls, id_tags: Sequence[str]) -> bool:
     if not isinstance(version, int) or version <= 0:  # the list is empty, or the station has none
         return True
     entries: list[Json] = (
-        [{"idTag": each} for each in id_tags if len(each) <= 20]
+        [{"idTag": id_tag} for id_tag in id_tags if len(id_tag) <= 20]
         if link.is_16
-        else [{"idToken": {"idToken": each, "type": kind}} for each in id_tags for kind in _TOKEN_TYPES]
+        else [{"idToken": {"idToken": id_tag, "type": kind}} for id_tag in id_tags for kind in _TOKEN_TYPES]
     )
     step = _ENTRIES_MAX
     while entries:

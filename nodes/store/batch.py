@@ -301,7 +301,7 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
         else:
             rows[_SAVE[kind]].append(row)
     if batch.events:
-        rows[_ADD_EVENT] = [_journal_row(each, node_id) for each in batch.events]
+        rows[_ADD_EVENT] = [_journal_row(event, node_id) for event in batch.events]
         rows[_SET_POINT_VERSION] = _point_versions(batch.events)
         rows[_SET_NODE_VERSION] = [(batch.events[-1].ver, node_id)]
     if batch.readings:
@@ -348,13 +348,15 @@ def _last_states(events: Iterable[JournalEvent]) -> list[Snapshot]:
 
 def _changed_beyond_metering(events: Iterable[JournalEvent]) -> set[str]:
     """Return the ids of the records that events other than meter readings have changed."""
-    return {values[0] for _, values in _last_states(each for each in events if type(each.event) is not SessionMetered)}
+    return {
+        values[0] for _, values in _last_states(event for event in events if type(event.event) is not SessionMetered)
+    }
 
 
 def _point_versions(events: Iterable[JournalEvent]) -> list[Sequence[Any]]:
     """Return each point's version, taken from its last event. Most events change nothing else in the point's row."""
-    last = {each.point_id: each for each in events if not isinstance(each.event, TRIP_EVENTS)}
-    return [(each.epoch, each.point_seq, each.at_ms, point_id) for point_id, each in last.items()]
+    last = {event.point_id: event for event in events if not isinstance(event.event, TRIP_EVENTS)}
+    return [(event.epoch, event.point_seq, event.at_ms, point_id) for point_id, event in last.items()]
 
 
 def _reading_rows(readings: Iterable[tuple[str, Reading]]) -> list[Sequence[Any]]:

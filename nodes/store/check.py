@@ -129,7 +129,7 @@ def _check(connection: Connection, node_id: str | None, checked: Checked) -> Non
     if connection.dialect.name == "sqlite":
         connection.exec_driver_sql("begin")
         pages = connection.exec_driver_sql(f"pragma integrity_check({_FINDINGS_MAX})").scalars()
-        checked.findings += (" ".join(each.split()) for each in pages if each != "ok")
+        checked.findings += (" ".join(page.split()) for page in pages if page != "ok")
         if checked.findings:
             return  # what is read from damaged pages proves nothing
     else:

@@ -95,7 +95,7 @@ def check(
     if checked.findings:
         advice = "keep a copy of it, and restore a backup" if file is None else "restore only from a sound backup"
         verdict = f"damaged; {advice} (docs/guides/back_up_and_restore.md)"
-    details = [*checked.findings, *(f"not checked: {each}" for each in checked.left_out)]
+    details = [*checked.findings, *(f"not checked: {left_out}" for left_out in checked.left_out)]
     say(json, "\n  ".join([f"{checked.database}: {verdict}", *details]), event="check", **asdict(checked))
     if checked.findings:
         raise typer.Exit(1)

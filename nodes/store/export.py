@@ -58,11 +58,11 @@ def position_of(cursor: str, export: str, node_id: str, ver: int) -> ExportPosit
     if position.schema_version != SCHEMA_VERSION or position.ver > ver:
         raise ValueError("the node was upgraded or restored since the export began; begin it again")
     table = Row.metadata.tables.get(position.table) if export in ("all", position.table) else None
-    numbers = (position.ver, position.rows, *(each for each in position.key if isinstance(each, int)))
+    numbers = (position.ver, position.rows, *(part for part in position.key if isinstance(part, int)))
     if (
         table is None
-        or [column.type.python_type for column in table.primary_key] != [type(each) for each in position.key]
-        or not all(each in _INTEGERS for each in numbers)
+        or [column.type.python_type for column in table.primary_key] != [type(part) for part in position.key]
+        or not all(number in _INTEGERS for number in numbers)
     ):
         raise ValueError("expected the next_cursor of an export")
     return position
@@ -159,4 +159,4 @@ def _pages(connection: Connection, name: str, after: _Key, last_ver: int) -> Ite
 
 
 def _lines(objects: Sequence[dict[str, object]]) -> bytes:
-    return b"".join(orjson.dumps(each, option=orjson.OPT_APPEND_NEWLINE) for each in objects)
+    return b"".join(orjson.dumps(record, option=orjson.OPT_APPEND_NEWLINE) for record in objects)

@@ -95,12 +95,17 @@ def load_points(connection: Connection, epoch: int, now_ms: int = 0) -> dict[str
         points[row.point_id].reservations[row.id] = reservation_from(row)
     for point in points.values():
         point.epoch = epoch
-        entries = [Entry(each.start_ms, each.end_ms, each.id) for each in point.reservations.values()]
+        entries = [
+            Entry(reservation.start_ms, reservation.end_ms, reservation.id)
+            for reservation in point.reservations.values()
+        ]
         point.calendar = Calendar.from_sorted(entries)
         point.in_doubt = {
-            (each.trip_id, each.trip_stop): each.id
-            for each in point.reservations.values()
-            if each.status is ReservationStatus.PENDING and each.trip_id is not None and each.trip_stop is not None
+            (reservation.trip_id, reservation.trip_stop): reservation.id
+            for reservation in point.reservations.values()
+            if reservation.status is ReservationStatus.PENDING
+            and reservation.trip_id is not None
+            and reservation.trip_stop is not None
         }
     _load_sessions(connection, points, now_ms)
     return points

@@ -66,7 +66,7 @@ def _stored_fields(record: type, prefix: str = "") -> Iterator[tuple[str, Member
 def row_reader(record: type[T]) -> Callable[[Any], T]:
     """Return the function that makes a record from a row, or a model, whose attributes are the columns."""
     kind: type = record
-    readers = [(each.name, _field_reader(each)) for each in members(kind) if each.layout.is_column]
+    readers = [(member.name, _field_reader(member)) for member in members(kind) if member.layout.is_column]
     return lambda row: record(**{name: read(row) for name, read in readers})
 
 

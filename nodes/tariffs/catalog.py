@@ -68,7 +68,7 @@ class TariffCatalog:
         """
         until_s = self._clock.monotonic_s() + self._node_actor.config.limits.wait_ms(None) / 2000
         waiting = list(self._node_actor.actors.values())
-        while (waiting := [each for each in waiting if each.is_repricing]) and self._clock.monotonic_s() < until_s:
+        while (waiting := [actor for actor in waiting if actor.is_repricing]) and self._clock.monotonic_s() < until_s:
             await self._clock.sleep_s(_POLL_S)
         await self._node_actor.flushed()
 
@@ -119,8 +119,10 @@ class TariffCatalog:
 
     def naming(self, name: str) -> list[TariffVersion]:
         """Return the tariffs that assign the tariff ``name`` to one of their groups."""
-        with_groups = (each for each in self.catalog.last.values() if each.groups)
-        return [each for each in with_groups if any(name_in(tariff_id) == name for _, tariff_id in each.groups)]
+        with_groups = (version for version in self.catalog.last.values() if version.groups)
+        return [
+            version for version in with_groups if any(name_in(tariff_id) == name for _, tariff_id in version.groups)
+        ]
 
     def uses(self, name: str) -> list[str]:
         """Return the points, sites and tariffs that name a tariff."""
@@ -137,7 +139,9 @@ class TariffCatalog:
             return [Finding((), f"a node has at most {MAX_TARIFFS:,} tariffs; delete one first")]
         known = [group for group in self.catalog.groups if self.catalog.group(group)]
         findings = list(group_findings(name, tariff, groups, tariffs, known))
-        findings += (has_groups_itself(*each) for each in groups.items() if each[1] != name and self.groups_of(each[1]))
+        findings += (
+            has_groups_itself(*group) for group in groups.items() if group[1] != name and self.groups_of(group[1])
+        )
         for parent in self.naming(name)[:1]:
             if groups:
                 findings.append(
@@ -166,7 +170,9 @@ class TariffCatalog:
         The points in ``without`` are skipped.
         """
         names = (name, *(parent.name for parent in self.naming(name)))
-        for point in (point for each in names for point in by_tariff.get(each, ()) if point.id not in without):
+        for point in (
+            point for tariff_name in names for point in by_tariff.get(tariff_name, ()) if point.id not in without
+        ):
             zone = zone_of(point.spec, self._sites.site_of(point.id))
             for other, tariff in tariffs.items():
                 if reason := misfit(other, tariff, point.id, point.spec.currency, zone):
@@ -179,7 +185,9 @@ class TariffCatalog:
         A version refers to the versions of its groups' tariffs. So a new version of a group's tariff also creates a new
         version of each tariff that refers to it.
         """
-        changed = {entry.name for entry in sorted(entries, key=lambda each: bool(each.groups)) if self._add(entry, by)}
+        changed = {
+            entry.name for entry in sorted(entries, key=lambda entry: bool(entry.groups)) if self._add(entry, by)
+        }
         for parent in self.catalog.all_current():
             if any(name_in(tariff_id) in changed for _, tariff_id in parent.groups):
                 self._add(TariffEntry(parent.name, parent.tariff, self.groups_of(parent.name), parent.short_form), by)

@@ -42,13 +42,13 @@ def read_entry(
         groups = data.get("groups") or {}
         data = without_groups(data)
         currency = None if data.get("currency") is not None else currency
-    if not isinstance(groups, dict) or not all(isinstance(each, str) for each in groups.values()):
+    if not isinstance(groups, dict) or not all(isinstance(tariff_name, str) for tariff_name in groups.values()):
         return None, [Finding(("groups",), "expected groups with the names of their tariffs, such as {staff: cheap}")]
     tariff, problems, warnings = read_tariff(data, currency, is_foreign)
     if tariff is None:
-        return None, [Finding(*each) for each in problems]
+        return None, [Finding(*problem) for problem in problems]
     assert isinstance(data, dict)
-    findings = [Finding(*each) for each in warnings]
+    findings = [Finding(*warning) for warning in warnings]
     if warning := gap(tariff, now_ms):
         findings.append(Finding((), warning))
     if (tariff.valid_from_s or 0) * 1000 > now_ms:
@@ -79,11 +79,11 @@ def group_findings(
 
 def untaxed_groups(tariff: Tariff, groups: Mapping[str, str], tariffs: Mapping[str, Tariff]) -> Iterator[str]:
     """Yield a warning for each group that pays no tax although other drivers do. A group's tariff inherits nothing."""
-    if not any(each.taxes for each in tariff.components):
+    if not any(component.taxes for component in tariff.components):
         return
     for group, name in groups.items():
-        priced = [each for each in tariffs[name].components if each.price] if name in tariffs else []
-        if priced and not any(each.taxes for each in priced):
+        priced = [component for component in tariffs[name].components if component.price] if name in tariffs else []
+        if priced and not any(component.taxes for component in priced):
             yield f"groups.{group}: the tariff {name} has no taxes, and doesn't get those of this one"
 
 

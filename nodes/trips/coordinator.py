@@ -124,7 +124,11 @@ class Coordinator:
 
     def under_way(self, driver_id: str | None) -> list[Trip]:
         """Return a driver's trips in flight."""
-        return [each.trip for each in self._trip_store.active_trips.values() if each.trip.driver_id == driver_id]
+        return [
+            active_trip.trip
+            for active_trip in self._trip_store.active_trips.values()
+            if active_trip.trip.driver_id == driver_id
+        ]
 
     def start(self, recovered: Sequence[Trip]) -> None:
         """Resume the previous process's trips: abort the undecided trips, and deliver the decisions of the others."""

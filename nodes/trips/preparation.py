@@ -41,7 +41,7 @@ def candidates(
     """
     wanted: list[WantedStop] = []
     for at, stop in enumerate(plan.stops):
-        points: Sequence[str] = [each for each in stop.points if nodes is None or owner_of(each) in nodes]
+        points: Sequence[str] = [point for point in stop.points if nodes is None or owner_of(point) in nodes]
         if stop.points and not points:
             assert nodes is not None
             raise TokenForOtherNodes(nodes, owner_of(stop.points[0]))
@@ -65,7 +65,7 @@ async def locate_stops(
         found = None if stop.points else await search.find(_filters(stop, nodes), "", limit)
         if found is None or isinstance(found, Answer):
             return found or stop
-        if not found.items and any(each["area"] for each in found.missing):
+        if not found.items and any(missing_node["area"] for missing_node in found.missing):
             return problem(AREA_MISSING, found.missing[0]["detail"], retry_after_s=5)
         point_ids = [point["id"] for point in found.items]
         # The company's nearest point is tried second at the latest, so that invented points can't use up the trip's time.
@@ -78,8 +78,8 @@ async def locate_stops(
     if not search.is_needed:
         return plan
     stops = await asyncio.gather(*map(locate, plan.stops))
-    located = replace(plan, stops=tuple(each for each in stops if isinstance(each, StopWish)))
-    return next((each for each in stops if isinstance(each, Answer)), located)
+    located = replace(plan, stops=tuple(stop for stop in stops if isinstance(stop, StopWish)))
+    return next((stop for stop in stops if isinstance(stop, Answer)), located)
 
 
 def _nearby(point_index: PointIndex, stop: StopWish, limit: int, nodes: frozenset[str] | None) -> Sequence[str]:

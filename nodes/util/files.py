@@ -64,4 +64,4 @@ def versions_of(files: Iterable[str | os.PathLike[str]]) -> list[tuple[int, int,
             return None
         return found.st_ino, found.st_size, found.st_ctime_ns
 
-    return [version(Path(each)) for each in files]
+    return [version(Path(file)) for file in files]

@@ -16,7 +16,7 @@ def accepts_gzip(accept_encoding: str) -> bool:
 
 def is_unmodified(etag: str, if_none_match: str) -> bool:
     """Whether a client with that ``If-None-Match`` has the representation with that ETag (section 13.1.2)."""
-    known = [each.strip().removeprefix("W/") for each in if_none_match.split(",")]
+    known = [tag.strip().removeprefix("W/") for tag in if_none_match.split(",")]
     return etag.removeprefix("W/") in known or known == ["*"]
 
 

@@ -84,7 +84,7 @@ def allow_connections(connections: int, files_each: int = 1) -> None:
         logging.getLogger(__name__).warning(
             "this process may open %s files, but %s connections need %s: raise the limit (ulimit -Hn, LimitNOFILE of "
             "systemd, --ulimit nofile of Docker), or lower --max-connections",
-            *(f"{each:,}" for each in (allowed, connections, wanted)),
+            *(f"{number:,}" for number in (allowed, connections, wanted)),
         )
 
 

@@ -126,7 +126,7 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         method, target, rest = head.split(b" ", 2)
         if target.startswith(self._root + b"/ocpp/"):
             target = target.removeprefix(self._root)
-        segments = [each.decode("latin-1") for each in target.partition(b"?")[0].split(b"/") if each]
+        segments = [segment.decode("latin-1") for segment in target.partition(b"?")[0].split(b"/") if segment]
         if method != b"GET" or not target.startswith(b"/ocpp/") or len(segments) < 2:
             raise _Refused(HTTPStatus.NOT_FOUND, "expected /ocpp/{node id}/{station id}")
         node_id = segments[1] if len(segments) > 2 else None
@@ -137,7 +137,11 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         async with asyncio.timeout(CONNECT_TIMEOUT_S):
             node, to_node = await asyncio.open_connection(parts.hostname, parts.port or (443 if tls else 80), ssl=tls)
         # The node may trust this server, so the station's own header must not reach it.
-        lines = [each for each in rest.split(b"\r\n") if each and not each.lower().startswith(FORWARDED_FOR + b":")]
+        lines = [
+            header_line
+            for header_line in rest.split(b"\r\n")
+            if header_line and not header_line.lower().startswith(FORWARDED_FOR + b":")
+        ]
         lines.append(FORWARDED_FOR + b": " + self._caller)
         to_node.write(b" ".join((method, target, b"\r\n".join(lines))) + _HEAD_END)
         return url, node, to_node

@@ -27,7 +27,7 @@ def asked_hosts(headers: Iterable[tuple[bytes, bytes]]) -> list[bytes]:
     own = []
     for name, value in headers:
         if name == FORWARDED_HOST:
-            forwarded += [each.strip() for each in value.split(b",")]
+            forwarded += [host.strip() for host in value.split(b",")]
         elif name == b"host":
             own.append(value.strip())
     return forwarded + own
@@ -39,7 +39,7 @@ def asked_prefix(headers: Iterable[tuple[bytes, bytes]]) -> str:
     It begins the paths that browsers and other clients must use, in ``Location``, ``Link`` and cookies.
     """
     found = b",".join(value for name, value in headers if name == PREFIX_HEADER).decode("latin-1")
-    prefix = "".join(each.strip().rstrip("/") for each in found.split(","))  # the first proxy's first
+    prefix = "".join(prefix.strip().rstrip("/") for prefix in found.split(","))  # the first proxy's first
     return prefix if is_path(prefix) else ""
 
 

@@ -83,4 +83,4 @@ def replication_router(handler: RequestHandler) -> APIRouter:
 
 
 def _area(cells: str | None) -> Area | None:
-    return None if cells is None else Area.of(int(each) for each in cells.split(",") if each)
+    return None if cells is None else Area.of(int(cell) for cell in cells.split(",") if cell)

@@ -99,7 +99,7 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         "reservation-over",
         "too-late-to-move",
         "point-unavailable",
-        *(each for each in WINDOW_PROBLEMS if each != "too-many-reservations"),
+        *(problem_type for problem_type in WINDOW_PROBLEMS if problem_type != "too-many-reservations"),
         "method-not-allowed",
         docs=command_docs(),
     )

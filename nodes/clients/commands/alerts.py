@@ -53,27 +53,27 @@ async def _test(context: CommandContext) -> None:
     from nodes.clients.alert_api import send_test_events
 
     found = await send_test_events(context.network)
-    for each in found.items:
-        outcome = plain(each.error) if each.error else context.localizer("webhook_delivered")
-        context.print_line(json_line(each.raw) if context.json else f"{each.node} → {plain(each.receiver)}: {outcome}")
+    for item in found.items:
+        outcome = plain(item.error) if item.error else context.localizer("webhook_delivered")
+        context.print_line(json_line(item.raw) if context.json else f"{item.node} → {plain(item.receiver)}: {outcome}")
     if found.errors:
         raise found.errors[0]
     if not found.items:
         typer.echo(f"recarga: {context.localizer('no_webhooks')}", err=True)
-    if not found.items or any(each.error for each in found.items):
+    if not found.items or any(item.error for item in found.items):
         raise typer.Exit(int(ExitCode.ERROR))
 
 
 def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "alert.since", "node", "alert.subject", "alert.kind")
-    for each in items:
-        kind = localizer.named("alert", each.kind)
-        if each.details.fault:
-            kind += f": {plain(each.details.fault)}"
-        elif each.kind == "bill_disputed":
-            kind += f": {plain(each.details.bill_id or '')}"
+    for item in items:
+        kind = localizer.named("alert", item.kind)
+        if item.details.fault:
+            kind += f": {plain(item.details.fault)}"
+        elif item.kind == "bill_disputed":
+            kind += f": {plain(item.details.bill_id or '')}"
         table.add_row(
-            *map(Text, (localizer.moment(each.since_ms, now_ms), plain(each.node), plain(each.subject), kind))
+            *map(Text, (localizer.moment(item.since_ms, now_ms), plain(item.node), plain(item.subject), kind))
         )
     return table
 

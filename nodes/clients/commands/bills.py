@@ -79,8 +79,8 @@ async def _list(
     query |= _scope(all_servers, name, current)
     page = await _bills(context).page(query | {"limit": limit})
     localizer = context.localizer
-    for each in page.missing:
-        context.warn(localizer("away_list", url=plain(each.get("node"))))
+    for missing_node in page.missing:
+        context.warn(localizer("away_list", url=plain(missing_node.get("node"))))
     if context.json:
         for item in page.items:
             context.print_line(json_line(item))
@@ -113,10 +113,10 @@ def _totals(context: CommandContext, page: "BillPage") -> Iterator[str]:
 async def _name_other_nodes(context: CommandContext, query: dict[str, Any], page: "BillPage") -> None:
     """Warn if the bills are those of one node only because that one has answered."""
     if not any(query[name] for name in ("driver_id", "driver_contains", "id_tag", "point_id", "site_id", "node")):
-        asked = {*page.nodes, *(each.get("node") for each in page.missing)}
+        asked = {*page.nodes, *(missing_node.get("node") for missing_node in page.missing)}
         allowed = (await context.network.client.ask("GET", "/v1/session")).data.get("nodes")
-        known = (each.id for each in await context.network.nodes() if allowed is None or each.id in allowed)
-        if others := [plain(each) for each in known if each not in asked]:
+        known = (node.id for node in await context.network.nodes() if allowed is None or node.id in allowed)
+        if others := [plain(node_id) for node_id in known if node_id not in asked]:
             context.warn(context.localizer("bills_elsewhere", nodes=", ".join(others)))
 
 
@@ -136,7 +136,7 @@ async def _show(
     if verdict == "verified" and signed_wh is None:
         verdict = "partial"
     if signed_wh is not None and abs(signed_wh - billed_wh) > SIGNED_TOLERANCE_WH:
-        signed, billed = (localizer.number(each / 1000, 3) for each in (signed_wh, billed_wh))
+        signed, billed = (localizer.number(energy_wh / 1000, 3) for energy_wh in (signed_wh, billed_wh))
         context.print_line(localizer("bill_signed.differs", signed=signed, billed=billed))
         verdict = None if verdict == "verified" else verdict
     if verdict is not None:
@@ -258,7 +258,7 @@ def _review(context: CommandContext, yes: bool) -> "Review":
         localizer = context.localizer
         name = draft["driver_id"]
         drivers, _ = await check_name(context, name, is_new=True)
-        if drivers and all(each.id != name for each in drivers):
+        if drivers and all(driver.id != name for driver in drivers):
             context.warn(localizer("bill_similar", name=plain(name), known=plain(drivers[0].id)))
         if draft["most_wh"] is not None:
             context.warn(localizer("bill_too_much", most=localizer.energy(draft["most_wh"])))

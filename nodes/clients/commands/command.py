@@ -344,14 +344,15 @@ def add_command(app: typer.Typer, function: CommandFunction[...], name: str | No
     kind = inspect.Parameter.KEYWORD_ONLY
     parameters = [inspect.Parameter("ctx", kind, annotation=typer.Context)]
     parameters += [
-        inspect.Parameter(each.name, kind, default=each.default, annotation=hints[each.name]) for each in own
+        inspect.Parameter(parameter.name, kind, default=parameter.default, annotation=hints[parameter.name])
+        for parameter in own
     ]
     parameters += [
         inspect.Parameter(option, kind, default=default, annotation=annotation)
         for option, (annotation, default) in _SHARED_OPTIONS.items()
     ]
     command.__signature__ = inspect.Signature(parameters)  # type: ignore[attr-defined] # a function may have one (PEP 362)
-    command.__annotations__ = {each.name: each.annotation for each in parameters}
+    command.__annotations__ = {parameter.name: parameter.annotation for parameter in parameters}
     command.__doc__ = function.__doc__
     app.command(name or function.__name__)(command)
 

@@ -294,7 +294,11 @@ async def sessions(context: CommandContext, past: PastOption = False) -> None:
     items: list[Session] = found.items
     if not past:  # energy may still flow after a stop
         ended = await context.network.sessions(driver_id, active=False, most=_ENDED_MAX)
-        items = list({each.id: each for each in (*items, *ended.items) if each.is_open or each.stop_pending}.values())
+        items = list(
+            {
+                session.id: session for session in (*items, *ended.items) if session.is_open or session.stop_pending
+            }.values()
+        )
     context.print_list(_ordered(context, items), found.errors, sessions_table, "no_sessions")
 
 
@@ -382,10 +386,10 @@ async def trips(context: CommandContext) -> None:
         context.print_line(context.localizer("no_trips"))
     zones = await time_zones_of(context, {stop.point_id for trip in found.items for stop in trip.stops if stop.is_open})
     items: list[Trip] = found.items
-    for each in _ordered(context, items):
-        context.print_object(each, f"{plain(each.id)}  {context.localizer.status(each.status)}")
-        if not context.json and each.stops:
-            context.print_tables(reservations_table(each.stops, context.localizer, context.now_ms, zones))
+    for listed_trip in _ordered(context, items):
+        context.print_object(listed_trip, f"{plain(listed_trip.id)}  {context.localizer.status(listed_trip.status)}")
+        if not context.json and listed_trip.stops:
+            context.print_tables(reservations_table(listed_trip.stops, context.localizer, context.now_ms, zones))
 
 
 # Live output

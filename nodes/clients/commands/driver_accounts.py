@@ -50,7 +50,7 @@ async def _invite(
     from nodes.clients.driver_api import Invitation
 
     drivers, _ = await check_name(context, name, is_new=new)
-    if any(each.id == name for each in drivers) and is_asked(yes):
+    if any(driver.id == name for driver in drivers) and is_asked(yes):
         context.confirm(context.localizer("invite_known", name=plain(name)))
     body = {"driver_id": name, "is_new": True, "page_url": url}
     if mail:
@@ -116,7 +116,7 @@ async def _devices(context: CommandContext, name: _Name) -> None:
     from nodes.clients.driver_api import Device
 
     drivers, errors = await check_name(context, name)
-    devices = [Device.read(device) for each in drivers if each.id == name for device in each.raw["devices"]]
+    devices = [Device.read(device) for driver in drivers if driver.id == name for device in driver.raw["devices"]]
     context.print_list(devices, errors, _devices_table, "no_devices")
 
 
@@ -163,8 +163,10 @@ async def _export(
     context.print_line(_readable_json(document, None if context.json else 2))
     if not any(rows for tables in document["nodes"].values() for rows in tables.values()):
         context.warn(context.localizer("driver_unknown", name=plain(document["driver_id"])))
-    for each in document["missing"]:
-        context.warn(context.localizer("export_missing", node=plain(each["node"]), detail=plain(each["detail"])))
+    for missing_node in document["missing"]:
+        context.warn(
+            context.localizer("export_missing", node=plain(missing_node["node"]), detail=plain(missing_node["detail"]))
+        )
     if document["missing"]:
         raise typer.Exit(ExitCode.UNREACHABLE)
 
@@ -174,7 +176,7 @@ def _readable_json(document: Any, indent: int | None) -> str:
     if (sys.stdout.encoding or "").lower() != "utf-8":
         return json.dumps(document, indent=indent)
     text = json.dumps(document, indent=indent, ensure_ascii=False)
-    return re.sub(r"[^\n -~]", lambda each: each[0] if each[0].isprintable() else json.dumps(each[0])[1:-1], text)
+    return re.sub(r"[^\n -~]", lambda match: match[0] if match[0].isprintable() else json.dumps(match[0])[1:-1], text)
 
 
 async def _erase(
@@ -213,11 +215,11 @@ def _print_erasure(context: CommandContext, erasure: "Erasure", *, has_begun_now
         return context.localizer(key, **values) if find_text(key := f"erasure.{word}") else plain(word)
 
     lines = []
-    for each in erasure.nodes:
-        words = each.waits_for if each.state == "waiting" else [each.state]
-        stations = plain(", ".join(each.stations))
-        lines.append(f"{plain(each.node)}: {'; '.join(said(word, stations=stations) for word in words)}")
-    if has_begun_now and any(each.state not in ("done", "not-asked") for each in erasure.nodes):
+    for node in erasure.nodes:
+        words = node.waits_for if node.state == "waiting" else [node.state]
+        stations = plain(", ".join(node.stations))
+        lines.append(f"{plain(node.node)}: {'; '.join(said(word, stations=stations) for word in words)}")
+    if has_begun_now and any(node.state not in ("done", "not-asked") for node in erasure.nodes):
         lines.append(context.localizer("erasure_follow"))
     context.print_object(erasure, "\n".join(lines))
 
@@ -238,8 +240,8 @@ async def check_name(
 ) -> tuple[list["Driver"], list[ClientError]]:
     """Return the drivers with such a name. Raises ``BadInput`` if all of them spell it differently."""
     drivers, errors = await _drivers(context, like=name)
-    if drivers and not is_new and all(each.id != name for each in drivers):
-        raise BadInput("bad.similar_name", typed=plain(name), known=plain(", ".join(each.id for each in drivers)))
+    if drivers and not is_new and all(driver.id != name for driver in drivers):
+        raise BadInput("bad.similar_name", typed=plain(name), known=plain(", ".join(driver.id for driver in drivers)))
     return drivers, errors
 
 
@@ -256,20 +258,22 @@ async def _drivers(context: CommandContext, **query: str | None) -> tuple[list["
 
 def _drivers_table(drivers: "Iterable[Driver]", localizer: Localizer, _now_ms: int) -> Table:
     table = _table(localizer, "name", "driver_devices", "driver_cards", "state")
-    for each in drivers:
-        devices = sum(device.signed_in_ms is not None for device in each.devices)
-        state = localizer("driver_blocked") if each.blocked else ""
-        table.add_row(*map(Text, (plain(each.id), str(devices), str(each.cards), state)))
+    for driver in drivers:
+        devices = sum(device.signed_in_ms is not None for device in driver.devices)
+        state = localizer("driver_blocked") if driver.blocked else ""
+        table.add_row(*map(Text, (plain(driver.id), str(devices), str(driver.cards), state)))
     return table
 
 
 def _devices_table(devices: "Iterable[Device]", localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "id", "name", "device_since", "device_until")
-    for each in devices:
+    for device in devices:
         since = (
-            localizer("device_invited") if each.signed_in_ms is None else localizer.moment(each.signed_in_ms, now_ms)
+            localizer("device_invited")
+            if device.signed_in_ms is None
+            else localizer.moment(device.signed_in_ms, now_ms)
         )
-        cells = plain(each.id), plain(each.name or "–"), since, localizer.moment(each.expires_ms, now_ms)
+        cells = plain(device.id), plain(device.name or "–"), since, localizer.moment(device.expires_ms, now_ms)
         table.add_row(*map(Text, cells))
     return table
 

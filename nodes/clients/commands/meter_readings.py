@@ -35,16 +35,16 @@ async def readings(context: CommandContext, session: SessionArgument) -> None:
 def _readings_table(found: "Readings", localizer: Localizer, now_ms: int) -> Table:
     """Return a row for each reading and each change of state."""
     table = _table(localizer, "window", "energy", "power", "reading.current", "reading.soc", "state")
-    readings_at = {each.at_ms: each for each in found.readings}
-    states_at = {each.at_ms: each for each in found.states}
+    readings_at = {reading.at_ms: reading for reading in found.readings}
+    states_at = {state.at_ms: state for state in found.states}
     for at_ms in sorted(readings_at | states_at):
         cells = [""] * 4
-        if (each := readings_at.get(at_ms)) is not None:
+        if (reading := readings_at.get(at_ms)) is not None:
             cells = [
-                "–" if each.energy_wh is None else localizer.energy(each.energy_wh),
-                "–" if each.power_w is None else localizer.power(each.power_w),
-                "–" if each.current_a is None else f"{localizer.number(each.current_a, 1)} A",
-                "–" if each.soc is None else f"{each.soc} %",
+                "–" if reading.energy_wh is None else localizer.energy(reading.energy_wh),
+                "–" if reading.power_w is None else localizer.power(reading.power_w),
+                "–" if reading.current_a is None else f"{localizer.number(reading.current_a, 1)} A",
+                "–" if reading.soc is None else f"{reading.soc} %",
             ]
         state = localizer.named("reading", states_at[at_ms].state) if at_ms in states_at else ""
         table.add_row(*map(Text, (localizer.moment(at_ms, now_ms), *cells, state)))
@@ -55,9 +55,9 @@ def _signed_lines(signed: "SignedValues", localizer: Localizer) -> list[str]:
     if signed.verdict is None:
         return []
     lines = ["", localizer.named("signed", signed.verdict)]
-    lines += dict.fromkeys(plain(each.detail) for each in signed.values if each.verdict == "not-checked")
+    lines += dict.fromkeys(plain(value.detail) for value in signed.values if value.verdict == "not-checked")
     if signed.signed_wh is not None:
         energies = {"signed": localizer.energy(signed.signed_wh), "billed": localizer.energy(signed.billed_wh)}
         lines.append(localizer("signed.matches" if signed.energy_matches else "signed.differs", **energies))
-    keys = {each.public_key: each.key_source for each in signed.values if each.public_key}
+    keys = {value.public_key: value.key_source for value in signed.values if value.public_key}
     return lines + [f"{localizer.named('signed.key', source)}: {plain(key)}" for key, source in keys.items()]

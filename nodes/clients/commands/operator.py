@@ -111,7 +111,9 @@ async def change(
 
     check_point_id(point)
     new_terms = _parse_terms(terms)
-    if not new_terms and all(each is None for each in (name, price, time_zone, kw, currency, connector, address, at)):
+    if not new_terms and all(
+        option is None for option in (name, price, time_zone, kw, currency, connector, address, at)
+    ):
         raise BadInput("bad.no_change")
     if if_version is not None and not _VERSION.fullmatch(if_version):
         raise BadInput("bad.version", typed=if_version[:40])
@@ -204,7 +206,7 @@ async def _warn_if_far(context: CommandContext, point: "Point") -> None:
     async def has_other(lat: float, lon: float, radius_m: float) -> bool:
         query: dict[str, str | float] = {"near": f"{lat:.6f},{lon:.6f}", "radius_m": radius_m, "limit": 2}
         found = (await context.network.client.ask("GET", "/v1/points", query=query)).data["items"]
-        return any(each["id"] != point.id for each in found)
+        return any(other["id"] != point.id for other in found)
 
     lat = point.location.lat
     lon = point.location.lon
@@ -225,8 +227,8 @@ def _print_changed(context: CommandContext, point: "Point") -> None:
     affected = affected_reservations(point)
     if affected:
         lines = (
-            f"{context.localizer.span(each.start_ms, each.end_ms, context.now_ms)}  {plain(each.driver_id)}  {each.id}"
-            for each in affected
+            f"{context.localizer.span(reservation.start_ms, reservation.end_ms, context.now_ms)}  {plain(reservation.driver_id)}  {reservation.id}"
+            for reservation in affected
         )
         changed = "\n".join((changed, "", context.localizer("affected", n=len(affected)), *lines))
     context.print_object(point, changed)

@@ -107,7 +107,7 @@ async def _agree(
     offline_s = None if offline_cards is None else parse_duration_s(offline_cards)
     for node_id in await _own_nodes(context, server):
         known = await context.network.items(Partner, "/v1/partners", node=node_id)
-        own = next((each.raw["own"] for each in known if each.node == partner), None) or {}
+        own = next((known_partner.raw["own"] for known_partner in known if known_partner.node == partner), None) or {}
         is_new = not (own.get("accept_drivers") or own.get("send_drivers"))
         body: Json = {"group": group, "time_zone": time_zone, "offline_cards_s": offline_s}
         for name, given in (("accept_drivers", accept), ("send_drivers", send)):
@@ -239,15 +239,15 @@ async def _change(context: CommandContext, method: str, partner: str, node_id: s
 
 def _print(context: CommandContext, partners: list["Partner"]) -> None:
     localizer = context.localizer
-    for each in partners:
-        name = plain(f"{each.node} ({each.company})" if each.company else each.node)
-        state = localizer(f"partner.{_STATES[each.accepts_drivers][each.sends_drivers]}")
-        offline_s = (each.raw["own"] or {}).get("offline_cards_s")
-        options = each.group and f"--group {plain(each.group)}", offline_s and f"--offline-cards {offline_s}s"
-        context.print_object(each, "; ".join(filter(None, (f"{name}: {state}", *options))))
-        if each.ocpi is not None and not context.json:
-            _print_party(context, each.raw["ocpi"])
-        for note in each.notes:
+    for partner in partners:
+        name = plain(f"{partner.node} ({partner.company})" if partner.company else partner.node)
+        state = localizer(f"partner.{_STATES[partner.accepts_drivers][partner.sends_drivers]}")
+        offline_s = (partner.raw["own"] or {}).get("offline_cards_s")
+        options = partner.group and f"--group {plain(partner.group)}", offline_s and f"--offline-cards {offline_s}s"
+        context.print_object(partner, "; ".join(filter(None, (f"{name}: {state}", *options))))
+        if partner.ocpi is not None and not context.json:
+            _print_party(context, partner.raw["ocpi"])
+        for note in partner.notes:
             context.warn(plain(note))
     if not partners and not context.json:
         context.print_line(localizer("no_partners"))
@@ -314,7 +314,8 @@ def _print_statement(context: CommandContext, statement: "Statement", partner: s
     for side in ("receivable", "payable") if partner else ("payable",):
         amounts = [
             " + ".join(
-                f"{localizer.money(each.incl_minor, each.currency)} ({each.bills})" for each in getattr(statement, name)
+                f"{localizer.money(total.incl_minor, total.currency)} ({total.bills})"
+                for total in getattr(statement, name)
             )
             for name in (side, f"disputed_{side}")
         ]

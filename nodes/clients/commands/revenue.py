@@ -41,8 +41,8 @@ async def figures(
         Comparison, "/v1/figures", period=period, date=str(day) if day else None, time_zone=zone_name, node=server
     )
     localizer = context.localizer
-    for each in found.missing:
-        context.warn(localizer("figures.missing", node=plain(each.node)))
+    for missing_node in found.missing:
+        context.warn(localizer("figures.missing", node=plain(missing_node.node)))
     if context.json:
         context.print_line(json_line(found.raw))
         return
@@ -76,6 +76,6 @@ def _local(at_ms: int, zone: tzinfo, form: str) -> str:
 
 
 def _row(name: str, found: "FiguresAnswer", localizer: Localizer) -> list[Text]:
-    revenue = "\n".join(localizer.money(each.incl_minor, each.currency) for each in found.revenue)
+    revenue = "\n".join(localizer.money(total.incl_minor, total.currency) for total in found.revenue)
     share = "–" if found.utilisation is None else f"{localizer.number(100 * found.utilisation, 1)} %"
     return [Text(cell) for cell in (name, str(found.charges), localizer.energy(found.energy_wh), revenue or "–", share)]

@@ -81,12 +81,14 @@ async def _set(
     changes = _limits(kw, amperes) | {"scheduler": scheduler}
     definition |= {name: value for name, value in changes.items() if value is not None}
     if points and isinstance(known := definition.setdefault("points", []), list):
-        wired = {each.get("point_id") for each in known if isinstance(each, dict) and document is None}
-        known += (each for each in points if each not in wired and f"{owner_of(site)}.{each}" not in wired)
+        wired = {entry.get("point_id") for entry in known if isinstance(entry, dict) and document is None}
+        known += (point for point in points if point not in wired and f"{owner_of(site)}.{point}" not in wired)
     for name in without or ():
         whole = name if "." in name else f"{owner_of(site)}.{name}"
         listed = definition.get("points", [])
-        definition["points"] = [each for each in listed if not isinstance(each, dict) or each.get("point_id") != whole]
+        definition["points"] = [
+            entry for entry in listed if not isinstance(entry, dict) or entry.get("point_id") != whole
+        ]
         if definition["points"] == listed:
             raise BadInput("bad.not_in_site", point=name[:60], site=site)
     try:
@@ -95,9 +97,9 @@ async def _set(
     except InvalidRequest as error:
         if document is None or context.json or points or any(changes.values()) or "errors" not in error.body:
             raise
-        for each in error.body["errors"]:
-            path = tuple(int(step) if step.isdecimal() else step for step in each["field"].split("."))
-            context.warn(plain(document.problem((*place, *path), each["message"])))
+        for problem in error.body["errors"]:
+            path = tuple(int(step) if step.isdecimal() else step for step in problem["field"].split("."))
+            context.warn(plain(document.problem((*place, *path), problem["message"])))
         raise BadInput("bad.site_unchanged", site=site) from error
 
 
@@ -149,7 +151,7 @@ async def _meter(
 ) -> None:
     """Report what everything but the site's points takes from the grid connection now."""
     power_w = None if kw is None else _signed_thousandths(kw)
-    currents_a = [_signed_thousandths(each) / 1000 for each in amperes] if amperes else None
+    currents_a = [_signed_thousandths(current_a) / 1000 for current_a in amperes] if amperes else None
     effect = await _sites(context, site).meter(site, power_w=power_w, currents_a=currents_a)
     power = context.localizer.power(effect.limit_w)
     when = context.localizer.moment(effect.stale_ms, context.now_ms)
@@ -166,11 +168,11 @@ async def _power(context: CommandContext, site: _Site) -> None:
     table = _table(localizer, "point", "status", "granted", "counted", "measured", "why_less")
     for point in state.points:
         watts = (point.granted_w, point.counted_w, point.measured_w)
-        powers = ("–" if each is None else localizer.power(round(each, -1)) for each in watts)
+        powers = ("–" if power_w is None else localizer.power(round(power_w, -1)) for power_w in watts)
         cells = (point.point_id, point.state, *powers, point.reason or "")
         table.add_row(*(Text(plain(cell)) for cell in cells))
     granted_w = sum(point.granted_w for point in state.points)
-    given, limit = (localizer.power(round(each, -1)) for each in (granted_w, state.limit_w))
+    given, limit = (localizer.power(round(power_w, -1)) for power_w in (granted_w, state.limit_w))
     context.print_tables(localizer("site_counted", counted=given, limit=limit), table)
     for problem in state.problems:
         context.warn(plain(str(problem.get("text"))))
@@ -192,7 +194,7 @@ async def _check(context: CommandContext, site: _Site) -> None:
     for point in found.points:
         table = Table.grid(padding=(0, 2))
         rows = [(name, point[name]) for name in ("profile", "readings", "cut", "offline")]
-        for name, text in (*rows, *(("advice", each) for each in point["advice"])):
+        for name, text in (*rows, *(("advice", advice) for advice in point["advice"])):
             table.add_row(Text(f"  {localizer(f'check.{name}')}"), Text(plain(text)))
         context.print_tables(plain(f"{point['point_id']} ({point['station_id']})"), table)
     if not found.points:
@@ -245,8 +247,8 @@ def _sites_table(sites: "Iterable[Site]", localizer: Localizer, now_ms: int) -> 
     table = _table(localizer, "site", "site_limit", "owned", "scheduler", "grid_limits")
     for site in sites:
         grid_limits = (
-            f"{plain(each.name)}: {_limit_text(each, localizer)}, {localizer.span(each.start_ms, each.end_ms, now_ms)}"
-            for each in site.grid_limits
+            f"{plain(grid_limit.name)}: {_limit_text(grid_limit, localizer)}, {localizer.span(grid_limit.start_ms, grid_limit.end_ms, now_ms)}"
+            for grid_limit in site.grid_limits
         )
         limit = _limit_text(site, localizer)
         cells = (plain(site.id), limit or "–", str(len(site.points)), plain(site.scheduler) if limit else "–")

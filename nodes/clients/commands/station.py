@@ -147,7 +147,7 @@ async def _dismiss(
     """Remove a report that fits no charge from a station's list, when you have dealt with it. It stays unbilled."""
     api = stations(context)
     found = await api.get(station)
-    if all(each.number != number for each in found.unassigned):
+    if all(unassigned_report.number != number for unassigned_report in found.unassigned):
         raise BadInput("bad.unassigned", station=found.id, n=number)
     _print(context, await api.dismiss(found, number))
 

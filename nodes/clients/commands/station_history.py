@@ -27,18 +27,18 @@ async def history(
     ] = None,
 ) -> None:
     """Show what has happened at a station, oldest first. --kind card says why cards were refused."""
-    query = [("limit", str(_PAGE)), *(("kind", each) for each in kinds or ())]
+    query = [("limit", str(_PAGE)), *(("kind", kind) for kind in kinds or ())]
     page = await _ask(context, station, "events", query)
     events = page["items"]
     while page["next_cursor"] is not None:
         page = await _ask(context, station, "events", [*query, ("cursor", page["next_cursor"])])
         events += page["items"]
     words = context.localizer
-    for each in reversed(events):
-        place = "" if each["connector"] is None else f" [{each['connector']}]"
-        last = words.moment(each["last_ms"], context.now_ms)
-        repeats = "" if each["count"] == 1 else f" ({words('station_repeats', n=each['count'], when=last)})"
-        _print(context, each, f"{words.moment(each['at_ms'], context.now_ms)}{place}  {each['text']}{repeats}")
+    for event in reversed(events):
+        place = "" if event["connector"] is None else f" [{event['connector']}]"
+        last = words.moment(event["last_ms"], context.now_ms)
+        repeats = "" if event["count"] == 1 else f" ({words('station_repeats', n=event['count'], when=last)})"
+        _print(context, event, f"{words.moment(event['at_ms'], context.now_ms)}{place}  {event['text']}{repeats}")
     if not events and not context.json:
         context.print_line(words("station_nothing"))
 
@@ -46,10 +46,10 @@ async def history(
 async def messages(context: CommandContext, station: _Station) -> None:
     """Show a station's last OCPP messages without their secrets, oldest first. > is to the station, < from it."""
     found = (await _ask(context, station, "messages"))["items"]
-    for each in reversed(found):
-        when = context.localizer.moment(each["at_ms"], context.now_ms)
-        arrow = ">" if each["direction"] == "to-station" else "<"
-        _print(context, each, f"{when} {arrow} {each['text']}{'…' if each['is_cut'] else ''}")
+    for message in reversed(found):
+        when = context.localizer.moment(message["at_ms"], context.now_ms)
+        arrow = ">" if message["direction"] == "to-station" else "<"
+        _print(context, message, f"{when} {arrow} {message['text']}{'…' if message['is_cut'] else ''}")
     if not found and not context.json:
         context.print_line(context.localizer("station_nothing"))
 
@@ -62,10 +62,10 @@ async def uptime(context: CommandContext, station: _Station) -> None:
         context.print_line(json_line(periods))
         return
     table = _table(words, "uptime.period", "uptime.share", "station.online", "station.offline", "uptime.node_down")
-    for name, each in periods.items():
-        known_ms = each["online_ms"] + each["offline_ms"]
-        share = f"{words.number(each['online_ms'] * 1000 // known_ms / 10, 1)} %" if known_ms else "–"
-        times = (words.duration(each[part]) for part in ("online_ms", "offline_ms", "node_down_ms"))
+    for name, period in periods.items():
+        known_ms = period["online_ms"] + period["offline_ms"]
+        share = f"{words.number(period['online_ms'] * 1000 // known_ms / 10, 1)} %" if known_ms else "–"
+        times = (words.duration(period[part]) for part in ("online_ms", "offline_ms", "node_down_ms"))
         table.add_row(*map(Text, (words.named("uptime", name), share, *times)))
     context.print_tables(table)
 
@@ -85,13 +85,13 @@ async def config(
     found = await _ask(context, station, "configuration")
     if not found["is_complete"]:
         context.warn(words("config.incomplete"))
-    items = [each for each in found["items"] if key is None or each["key"].lower() == key.lower()]
+    items = [item for item in found["items"] if key is None or item["key"].lower() == key.lower()]
     if key is not None and not items:
         raise BadInput("bad.config_key", station=plain(station), name=plain(key))
-    for each in items:
-        shown = each["value"] or ("***" if each["is_secret"] else "")
-        note = f"  ({words('config.read_only')})" if each["is_read_only"] else ""
-        _print(context, each, f"{each['key']} = {shown}{note}")
+    for item in items:
+        shown = item["value"] or ("***" if item["is_secret"] else "")
+        note = f"  ({words('config.read_only')})" if item["is_read_only"] else ""
+        _print(context, item, f"{item['key']} = {shown}{note}")
 
 
 async def _ask(

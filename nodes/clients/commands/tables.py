@@ -105,7 +105,7 @@ def stations_table(stations: "Iterable[Station]", localizer: Localizer, now_ms: 
     """Return a table of charging stations, with a line for each connector."""
     table = _table(localizer, "station", "status", "connectors", "model")
     for station in stations:
-        connectors = (connector_text(number, each, localizer) for number, each in station.connectors.items())
+        connectors = (connector_text(number, connector, localizer) for number, connector in station.connectors.items())
         status = station_status(station, localizer)
         if not station.connected and station.last_seen_ms is not None:
             status.append(f"\n{localizer('since')} {localizer.moment(station.last_seen_ms, now_ms)}")

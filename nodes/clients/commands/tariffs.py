@@ -84,10 +84,10 @@ async def _set(
     except InvalidRequest as error:
         if context.json or "errors" not in error.body:
             raise
-        for each in error.body["errors"]:
-            steps = () if each["field"] == "body" else each["field"].split(".")
+        for problem in error.body["errors"]:
+            steps = () if problem["field"] == "body" else problem["field"].split(".")
             path = tuple(int(step) if step.isdecimal() else step for step in steps)
-            context.warn(plain(document.problem(path, each["message"])))
+            context.warn(plain(document.problem(path, problem["message"])))
         raise BadInput("bad.site_unchanged", site=tariff) from error
     _print(context, saved)
     context.print_warnings(saved)
@@ -112,10 +112,10 @@ async def _assign(
     from nodes.clients.operator_api import Operator, PointChange
     from nodes.clients.site_api import Sites
 
-    targets = [check_point_id(each) for each in (*(points or ()), *(() if site is None else (site,)))]
+    targets = [check_point_id(target) for target in (*(points or ()), *(() if site is None else (site,)))]
     name = {"none": "none", "inherit": ""}.get(tariff, tariff.partition(".")[2])
     if not targets or (
-        tariff not in ("none", "inherit") and any(f"{owner_of(each)}.{name}" != tariff for each in targets)
+        tariff not in ("none", "inherit") and any(f"{owner_of(target)}.{name}" != tariff for target in targets)
     ):
         raise BadInput("bad.assignment")
     if site is not None:
@@ -151,7 +151,9 @@ async def _quote(
         driver_id=context.settings.driver,
     )
     localizer = context.localizer
-    cost, staying = (localizer.money(each, quote.currency) for each in (quote.cost_minor, quote.staying_cost_minor))
+    cost, staying = (
+        localizer.money(amount_minor, quote.currency) for amount_minor in (quote.cost_minor, quote.staying_cost_minor)
+    )
     energy = localizer.energy(quote.energy_wh)
     span = localizer.duration(1000 * quote.charge_s)
     lines = [localizer.tariff(quote.summary), localizer("quote", energy=energy, span=span, cost=cost)]
@@ -206,12 +208,14 @@ async def _points_group(
 
 async def _add_group(context: CommandContext, group: _Group, drivers: _Drivers) -> None:
     """Add drivers to a group."""
-    _print_group(context, [await _api(context, group).group("PUT", group, "drivers", each) for each in drivers][-1])
+    _print_group(context, [await _api(context, group).group("PUT", group, "drivers", driver) for driver in drivers][-1])
 
 
 async def _remove_group(context: CommandContext, group: _Group, drivers: _Drivers) -> None:
     """Take drivers out of a group."""
-    _print_group(context, [await _api(context, group).group("DELETE", group, "drivers", each) for each in drivers][-1])
+    _print_group(
+        context, [await _api(context, group).group("DELETE", group, "drivers", driver) for driver in drivers][-1]
+    )
 
 
 async def _delete_group(context: CommandContext, group: _Group) -> None:

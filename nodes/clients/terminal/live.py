@@ -190,15 +190,17 @@ class LiveUpdates:
         # What was open and is no longer listed has ended, or its node did not answer: reading it by id tells which.
         ended_reservations = await look_up(self.network.reservation, _missing(state.reservations, reservations))
         ended_sessions = await look_up(self.network.session, _missing(state.sessions, sessions))
-        state.reservations |= {each.id: each for each in (*ended_reservations.items, *reservations.items)}
-        state.sessions |= {each.id: each for each in (*ended_sessions.items, *sessions.items)}
+        state.reservations |= {
+            reservation.id: reservation for reservation in (*ended_reservations.items, *reservations.items)
+        }
+        state.sessions |= {session.id: session for session in (*ended_sessions.items, *sessions.items)}
         if now_s >= self._past_due_s:
             reservations = await self.network.reservations(driver_id, active=False, most=_PAST_MAX)
             sessions = await self.network.sessions(driver_id, active=False, most=_PAST_MAX)
             is_complete = not reservations.errors and not sessions.errors
             self._past_due_s = now_s + (_PAST_INTERVAL_S if is_complete else 0)
-            state.reservations |= {each.id: each for each in reservations.items}
-            state.sessions |= {each.id: each for each in sessions.items}
+            state.reservations |= {item.id: item for item in reservations.items}
+            state.sessions |= {item.id: item for item in sessions.items}
         self._changed(StatePart.MINE)
 
     def _set_connected(self, url: str) -> None:
@@ -219,5 +221,5 @@ class LiveUpdates:
 
 def _missing(known: Mapping[str, Reservation | Session], listed: ListResult) -> list[str]:
     """Return the ids that are known as unfinished and are not listed as open."""
-    listed_ids = {each.id for each in listed.items}
-    return [each.id for each in known.values() if is_unfinished(each) and each.id not in listed_ids]
+    listed_ids = {item.id for item in listed.items}
+    return [booking.id for booking in known.values() if is_unfinished(booking) and booking.id not in listed_ids]

@@ -102,8 +102,8 @@ class OperatorActions(Actions):
         affected = affected_reservations(point)
         if affected:
             windows = (
-                f"{self._localizer.span(each.start_ms, each.end_ms, now_ms())}  {plain(each.driver_id)}"
-                for each in affected
+                f"{self._localizer.span(reservation.start_ms, reservation.end_ms, now_ms())}  {plain(reservation.driver_id)}"
+                for reservation in affected
             )
             shown = "\n".join(islice(windows, _AFFECTED_SHOWN)) + "\n…" * (len(affected) > _AFFECTED_SHOWN)
             text = f"{self._localizer('affected', n=len(affected))}\n{shown}"

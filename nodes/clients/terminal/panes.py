@@ -90,16 +90,18 @@ class MinePane(Pane):
             localizer("trip").lower(),
         )
         bookings: list[Session | Reservation] = [*state.sessions.values()]
-        bookings += [each for each in state.reservations.values() if state.session_of(each.id) is None]
+        bookings += [
+            reservation for reservation in state.reservations.values() if state.session_of(reservation.id) is None
+        ]
         withdrawn = {  # their drivers may still count on them
-            each.id
-            for each in state.reservations.values()
-            if each.shown_status == "POINT_RETIRED" and each.end_ms > now_ms
+            reservation.id
+            for reservation in state.reservations.values()
+            if reservation.shown_status == "POINT_RETIRED" and reservation.end_ms > now_ms
         }
-        wanted = (each for each in bookings if is_unfinished(each) or self.past or each.id in withdrawn)
+        wanted = (booking for booking in bookings if is_unfinished(booking) or self.past or booking.id in withdrawn)
         shown = sorted(wanted, key=order_in_lists)
         rows = {entry.id: self._entry_row(entry, now_ms) for entry in state.entries.values()}
-        rows |= {each.id: self._row(each, now_ms) for each in shown}
+        rows |= {booking.id: self._row(booking, now_ms) for booking in shown}
         self.table.fill(headers, rows, needed=4)
         driver = localizer("driver") + ": " + plain(state.driver_id or "?")
         show_text(self, "mine-head", driver if rows else f"{driver} · {localizer('no_mine')}")
@@ -289,7 +291,9 @@ class NodesPane(Pane):
 
         The age when the list was made is by the clock of the node that made it; the time since then is by ours.
         """
-        listed_ms = next((each.heard_ms for each in self._state.nodes if each.self), self._state.nodes_ms)
+        listed_ms = next(
+            (known_node.heard_ms for known_node in self._state.nodes if known_node.self), self._state.nodes_ms
+        )
         return listed_ms - node.heard_ms + at_ms - self._state.nodes_ms
 
 

@@ -76,7 +76,7 @@ class TripDraft:
 
     def add(self, stop: StopRequest) -> int:
         """Insert a stop by its time; return its index."""
-        self._set_stops(tuple(sorted((*self.stops, stop), key=lambda each: each.start_ms)))
+        self._set_stops(tuple(sorted((*self.stops, stop), key=lambda planned_stop: planned_stop.start_ms)))
         return self.stops.index(stop)
 
     def remove(self, number: int) -> None:
@@ -163,17 +163,21 @@ class AppState:
 
     def matching(self, wanted: PointFilter) -> list[Point]:
         """Return the points that match a filter, in order of id."""
-        return [self.points[each] for each in sorted(self.points) if wanted.matches(self.points[each])]
+        return [self.points[point_id] for point_id in sorted(self.points) if wanted.matches(self.points[point_id])]
 
     def is_mine(self, point_id: str) -> bool:
         """Whether the driver has an open reservation or session at a point."""
         bookings: list[Reservation | Session] = [*self.reservations.values(), *self.sessions.values()]
-        return any(each.point_id == point_id and each.is_open for each in bookings)
+        return any(booking.point_id == point_id and booking.is_open for booking in bookings)
 
     def my_windows(self, point_id: str) -> list[tuple[int, int]]:
         """Return the windows that the driver has reserved on a point."""
         reservations = self.reservations.values()
-        return [(each.start_ms, each.end_ms) for each in reservations if each.point_id == point_id and each.is_open]
+        return [
+            (reservation.start_ms, reservation.end_ms)
+            for reservation in reservations
+            if reservation.point_id == point_id and reservation.is_open
+        ]
 
     def can_start(self, point: Point, now_ms: int) -> bool:
         """Whether the driver has a reservation at a point that can start now."""
@@ -182,5 +186,5 @@ class AppState:
 
     def session_of(self, reservation_id: str) -> Session | None:
         """Return the charging session of a reservation."""
-        found = (each for each in self.sessions.values() if each.reservation_id == reservation_id)
+        found = (session for session in self.sessions.values() if session.reservation_id == reservation_id)
         return next(found, None)

@@ -30,7 +30,7 @@ class StationActions(Actions):
             found = await self._reader.list()
         except ClientError:  # the status bar shows a lost connection
             return
-        self._state.stations = {f"{each.node} {each.id}": each for each in found.items}
+        self._state.stations = {f"{item.node} {item.id}": item for item in found.items}
         self._app.show("stations")
 
     def accept(self) -> None:
@@ -66,8 +66,10 @@ class StationActions(Actions):
             for connector in other.connectors.values()
             if other is not station
         }
-        points = (each for each in self._state.points.values() if each.node == station.node and each.id not in taken)
-        choices = [("-", localizer("no_point")), *((each.id, f"{each.name} ({each.id})") for each in points)]
+        points = (
+            point for point in self._state.points.values() if point.node == station.node and point.id not in taken
+        )
+        choices = [("-", localizer("no_point")), *((point.id, f"{point.name} ({point.id})") for point in points)]
         known = max([_CONNECTORS_MIN, *map(int, station.connectors)])
         numbers = [str(number) for number in range(1, min(known, _CONNECTORS_MAX) + 1)]
         fields = [Field(number, localizer("connector_no", n=number), choices) for number in numbers]

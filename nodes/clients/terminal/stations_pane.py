@@ -42,7 +42,7 @@ class StationsPane(Pane):
         show_text(self, "station-sheet", sheet)
 
     def _row(self, station: Station) -> Cells:
-        states = (self._localizer.named("connector", each.status) for each in station.connectors.values())
+        states = (self._localizer.named("connector", connector.status) for connector in station.connectors.values())
         return (
             Text(plain(station.id)),
             station_status(station, self._localizer),

@@ -86,7 +86,9 @@ class RefusalTracker:
 
     def on_started(self, subscriptions: Sequence[str]) -> None:
         """The client will subscribe to these topic filters."""
-        patterns = (re.escape(each).replace(r"\+", "[^/]*").replace(r"\#", ".*") for each in subscriptions)
+        patterns = (
+            re.escape(subscription).replace(r"\+", "[^/]*").replace(r"\#", ".*") for subscription in subscriptions
+        )
         self._subscribed = re.compile("|".join(patterns))
 
     def on_login_refused(self, reason: str) -> None:

@@ -73,7 +73,7 @@ class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
     ) -> None:
         """When a client connects, amqtt calls this with the subscriptions of all clients."""
         subscribers = self.subscriptions.get(subscription[0], ())
-        if any(each.client_id == session.client_id for each, _ in subscribers):
+        if any(subscriber.client_id == session.client_id for subscriber, _ in subscribers):
             await super()._publish_retained_messages_for_subscription(subscription, session)
 
 

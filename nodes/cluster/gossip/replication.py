@@ -62,13 +62,13 @@ class ReplicationEndpoint:
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Note which points have changed, so that the next response hashes only these."""
         if self._named is not None:
-            for each in events:
-                if isinstance(each.event, (PointCreated, PointChanged)):
-                    self._named[each.event.spec.name].add(each.point_id)
+            for event in events:
+                if isinstance(event.event, (PointCreated, PointChanged)):
+                    self._named[event.event.spec.name].add(event.point_id)
         if events and events[0].ver <= self._hashed_ver + 1:
             self._hashed_ver = max(self._hashed_ver, events[-1].ver)
             points = self._node_actor.actors
-            self._changed.update((each.point_id, None) for each in events if each.point_id in points)
+            self._changed.update((event.point_id, None) for event in events if event.point_id in points)
 
     def position(self) -> Witness:
         """Return this node's position: the epoch and the journal's head."""
@@ -156,7 +156,7 @@ class ReplicationEndpoint:
         """Return this node's position: epoch, connection to the broker, journal, and the hash of all points or ``held``."""
         node_actor = self._node_actor
         journal = self._node_actor.journal
-        changed = map(node_actor.point, [*self._changed, *(each.point_id for each in journal.pending_events())])
+        changed = map(node_actor.point, [*self._changed, *(event.point_id for event in journal.pending_events())])
         for point in filter(None, changed) if self._hashed_ver >= journal.durable_ver else node_actor.points():
             self._hash.set(point.id, (point.epoch, point.seq))
         self._hashed_ver = journal.ver

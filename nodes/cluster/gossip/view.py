@@ -213,7 +213,7 @@ class View:
 
     def set_area(self, area: Area) -> None:
         """Hold another area from now on. Each owner's points change to it when that is asked next."""
-        ring = sorted(each.node_id for each in self.nodes.values() if each.state is NodeState.ALIVE)
+        ring = sorted(node.node_id for node in self.nodes.values() if node.state is NodeState.ALIVE)
         at = bisect_left(ring, self.node_id)
         witnessed = (ring[at:] + ring[:at])[:_WITNESSES]
         was_world = self.area is WORLD
@@ -269,9 +269,13 @@ class View:
         """Return the nodes whose points in these cells have not all arrived; None if this node doesn't hold the cells."""
         if not all(map(self.area.covers, cells)):
             return None
-        behind = (each for each in self.nodes.values() if each.loaded is not self.area or each.synced is None)
-        lacked = (each for each in behind if each.synced is None or not all(map(each.loaded.covers, cells)))
-        return [each.node_id for each in lacked if each.state is not NodeState.REMOVED]
+        behind = (node for node in self.nodes.values() if node.loaded is not self.area or node.synced is None)
+        lacked = (
+            node_view
+            for node_view in behind
+            if node_view.synced is None or not all(map(node_view.loaded.covers, cells))
+        )
+        return [node_view.node_id for node_view in lacked if node_view.state is not NodeState.REMOVED]
 
     def needs_sync(self, node: NodeView) -> bool:
         """Whether a node should be asked: the view is behind, or gossip can't be relied on to say when it is."""
@@ -446,7 +450,9 @@ class View:
     def _apply_points(self, event: Event[ChangedPoints], node: NodeView) -> str:
         outcomes = {self._apply_point(point, point.witness, event.epoch, node) for point in event.data.points}
         outcomes.add(self._take_digest(node, (event.epoch, event.ver), event.data.points_hash))
-        return next(each for each in ("contradicted", "over-limit", "news", "repeated", "stale") if each in outcomes)
+        return next(
+            outcome for outcome in ("contradicted", "over-limit", "news", "repeated", "stale") if outcome in outcomes
+        )
 
     def _reads_public(self, node: NodeView) -> bool:
         """Whether the view of a node's points follows its public messages."""

@@ -51,7 +51,7 @@ class Watchers:
             for node_id, node in view.nodes.items():
                 if node.sample is None and node.state is not NodeState.REMOVED:  # of a version without feeds
                     self._of_view += (node_topic(cluster, node_id, kind) for kind in (Kind.DIGEST, Kind.POINTS))
-                    self._of_view += (point_topic(each, Kind.AVAILABILITY) for each in view.ids_of(node_id))
+                    self._of_view += (point_topic(point_id, Kind.AVAILABILITY) for point_id in view.ids_of(node_id))
                 elif node.is_witnessed:
                     self._of_view.append(node_topic(cluster, node_id, Kind.DIGEST))
         self._update()
@@ -84,9 +84,11 @@ class Watchers:
         else:
             topics = [node_topic(cluster, _ALL, kind) for kind in (Kind.BIRTH, Kind.DEATH)]
             topics += (point_topic(_ALL, kind) for kind in POINT_KINDS if watches_all and self._is_decided)
-        single = [point_topic(each, kind) for each in self._watched if each != _ALL for kind in POINT_KINDS]
-        wide = {each.rpartition("/")[2] for each in topics}
-        return topics + [each for each in dict.fromkeys(self._of_view + single) if each.rpartition("/")[2] not in wide]
+        single = [point_topic(point_id, kind) for point_id in self._watched if point_id != _ALL for kind in POINT_KINDS]
+        wide = {topic.rpartition("/")[2] for topic in topics}
+        return topics + [
+            topic for topic in dict.fromkeys(self._of_view + single) if topic.rpartition("/")[2] not in wide
+        ]
 
     def _update(self) -> None:
         if self._wanted and isinstance(self._bus, Resubscribes) and (wanted := self._topics()) != self._wanted:

@@ -177,7 +177,7 @@ class Prober:
         # 2. Through some other nodes: only the link from here may be broken.
         indirect = 0
         if self._members.state(node_id) in (NodeState.ALIVE, NodeState.SUSPECT):
-            answers = await asyncio.gather(*(self._ask_through(each, node_id) for each in self._others(node_id)))
+            answers = await asyncio.gather(*(self._ask_through(other, node_id) for other in self._others(node_id)))
             if any(answers):
                 self._members.status_of(node_id).answered(self._clock.monotonic_s())
                 self._on_detour(node_id)
@@ -204,7 +204,7 @@ class Prober:
     def _others(self, node_id: str) -> list[str]:
         """Return some nodes that may reach this one, others each time."""
         there = [node.node_id for node in self._nodes.values() if node.state is NodeState.ALIVE]
-        others = sorted(each for each in there if each != node_id)
+        others = sorted(other_id for other_id in there if other_id != node_id)
         start = self._ticks % len(others) if others else 0
         return [*others[start:], *others[:start]][: self._limits.indirect_probes]
 

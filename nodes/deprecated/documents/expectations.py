@@ -99,12 +99,12 @@ def _advice(wanted: list[str], value: Plain) -> str:
     """Return what a reader may have meant."""
     if not isinstance(value, str):
         return "; put it in quotes" if wanted == ["text"] and isinstance(value, (bool, int, float)) else ""
-    if any("number" in each for each in wanted):
+    if any("number" in expectation for expectation in wanted):
         if _NUMBER_IN_QUOTES.fullmatch(value):
             return "; write it without quotes"
         if _NUMBER_WITH_UNIT.fullmatch(value):
             return "; write the number alone, in the unit that the key names"
-    return suggestion(value, [choice for each in wanted for choice in re.findall(r"'([^']*)'", each)])
+    return suggestion(value, [choice for expectation in wanted for choice in re.findall(r"'([^']*)'", expectation)])
 
 
 def _number(limit: object) -> object:

@@ -63,7 +63,8 @@ def with_default_loaders(function: Callable[..., Any]) -> Callable[..., Any]:
     """Return the function, which loads all features if it is given no ``loaders``."""
     present = signature(function)
     parameters = [
-        each.replace(default=None) if each.name == "loaders" else each for each in present.parameters.values()
+        parameter.replace(default=None) if parameter.name == "loaders" else parameter
+        for parameter in present.parameters.values()
     ]
     released = present.replace(parameters=parameters)
 

@@ -51,8 +51,8 @@ def added(from_ms: int, until_ms: int, parts: Iterable[Figures]) -> Figures:
             total.energy_wh += part.energy_wh
             total.occupied_ms += part.occupied_ms
             total.offered_ms += part.offered_ms
-            for each in part.revenue:
-                excl_minor, incl_minor = amounts.get(each.currency, (0, 0))
-                amounts[each.currency] = excl_minor + each.excl_minor, incl_minor + each.incl_minor
+            for added_total in part.revenue:
+                excl_minor, incl_minor = amounts.get(added_total.currency, (0, 0))
+                amounts[added_total.currency] = excl_minor + added_total.excl_minor, incl_minor + added_total.incl_minor
     total.revenue = [Revenue(currency, *amounts[currency]) for currency in sorted(amounts)]
     return total

@@ -148,8 +148,12 @@ def differs(draft: Bill, bill: Bill) -> bool:
 
 def unpriced_wh(bill: Bill, tariff: Tariff) -> int:
     """Return the energy of a bill that no element has priced, if its tariff has prices for energy at all."""
-    priced_wh = sum(each.volume - Fraction(each.step_surplus) * 1000 for each in bill.lines if each.kind == "energy")
-    return int(bill.energy_wh - priced_wh) if any(each.dimension == "ENERGY" for each in tariff.components) else 0
+    priced_wh = sum(line.volume - Fraction(line.step_surplus) * 1000 for line in bill.lines if line.kind == "energy")
+    return (
+        int(bill.energy_wh - priced_wh)
+        if any(component.dimension == "ENERGY" for component in tariff.components)
+        else 0
+    )
 
 
 def _zone(priced: Session | Reservation | Bill) -> str:
@@ -209,14 +213,14 @@ def _completed(draft: Bill, tariff: Tariff | None, priced: Priced, energy_wh: in
     draft.has_net_prices = tariff is not None and tariff.tax_included == "NO"
     draft.periods = tuple(
         BillPeriod(
-            each.start_s,
-            each.duration_s,
-            each.state,
-            int(each.energy_wh),
-            each.power_w and tuple(map(str, each.power_w)),
-            each.current_a and tuple(map(str, each.current_a)),
+            period.start_s,
+            period.duration_s,
+            period.state,
+            int(period.energy_wh),
+            period.power_w and tuple(map(str, period.power_w)),
+            period.current_a and tuple(map(str, period.current_a)),
         )
-        for each in priced.periods
+        for period in priced.periods
     )
     return draft
 

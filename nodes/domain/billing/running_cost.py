@@ -120,7 +120,9 @@ def _reported_states(session: Session, command: Command, events: Sequence[Event]
         case BeginTransaction(began_ms=began_ms), [SessionAttached()] if session.station_id is None:
             # Started by app: nothing was offered until the car was plugged in
             waited = (ChargeState.PAUSED, session.started_ms), (ChargeState.CHARGING, began_ms)
-            return [ReportChargeState(session.id, *each) for each in waited if began_ms > session.started_ms]
+            return [
+                ReportChargeState(session.id, *timed_state) for timed_state in waited if began_ms > session.started_ms
+            ]
     return []
 
 
@@ -170,7 +172,9 @@ def new_state(session: Session, command: ReportChargeState, now_ms: int) -> tupl
 
 def _new_points(session: Session, command: Command, events: Sequence[Event], now_ms: int) -> _Points:
     """Return new points for the session's curve. They replace the curve from the time of the first point on."""
-    read = next((each for each in events if isinstance(each, (SessionMetered, SessionStopped, SessionSettled))), None)
+    read = next(
+        (event for event in events if isinstance(event, (SessionMetered, SessionStopped, SessionSettled))), None
+    )
     energy_wh = session.energy_wh if read is None else read.energy_wh
     if isinstance(command, Meter) and session.station_id is None and is_running(session):
         return ((now_ms, energy_wh),) if _is_due(session, (), now_ms) else ()
@@ -187,7 +191,7 @@ def _new_points(session: Session, command: Command, events: Sequence[Event], now
             points.append((min(at_ms, until_ms), sampled.energy_wh))
     if command.ended_ms is not None and command.reason is not None:
         stop_ms = max(until_ms, session.curve[-1][0] if session.curve else session.started_ms)
-        points = [*(each for each in points if each[0] < stop_ms), (stop_ms, energy_wh)]
+        points = [*(point for point in points if point[0] < stop_ms), (stop_ms, energy_wh)]
     return tuple(points)
 
 

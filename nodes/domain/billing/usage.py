@@ -219,7 +219,7 @@ def _whole_curve(session: Session, end_ms: int) -> list[tuple[int, int]]:
 
 def _spans(session: Session, track: Sequence[ChargeState], state: ChargeState, end_ms: int) -> list[_Span]:
     """Return the spans within the session in which a track was in ``state``."""
-    steps = [*(each for each in session.states if each[1] in track), (end_ms, "")]
+    steps = [*(entry for entry in session.states if entry[1] in track), (end_ms, "")]
     found = ((since, until) for (since, held), (until, _) in pairwise(steps) if held == state)
     return _merged((max(since, session.started_ms), min(until, end_ms)) for since, until in found)
 

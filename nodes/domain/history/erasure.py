@@ -110,7 +110,7 @@ class Person:
         Members are selected by their names, so that no other value changes.
         """
         if isinstance(data, list):
-            return [self.without(each, at_ms) for each in data]
+            return [self.without(item, at_ms) for item in data]
         if not isinstance(data, dict):
             return data
         is_theirs = self.owns(data, at_ms)
@@ -169,7 +169,7 @@ class Person:
     @cached_property
     def words(self) -> list[str]:
         """The name and cards to search for in free text, the longest first."""
-        cards = [each for each in self.cards if len(each) >= _CARD_CHARS_MIN]
+        cards = [card for card in self.cards if len(card) >= _CARD_CHARS_MIN]
         return sorted([*cards, self.name] if self.name and self._is_distinctive else cards, key=len, reverse=True)
 
     @cached_property

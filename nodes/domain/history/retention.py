@@ -59,7 +59,7 @@ class ArchivedReadings:
 
 def summary(session_id: str, readings: Rows, file: str) -> ArchivedReadings:
     """Return the summary of a session's readings that stays in the database. ``readings`` must be in order of time."""
-    curve = [(each["at_ms"], each["register_wh"]) for each in readings if each["register_wh"] is not None]
+    curve = [(reading["at_ms"], reading["register_wh"]) for reading in readings if reading["register_wh"] is not None]
     if len(curve) > _CURVE_POINTS:
         curve = [curve[place * (len(curve) - 1) // (_CURVE_POINTS - 1)] for place in range(_CURVE_POINTS)]
     return ArchivedReadings(id=session_id, file=file, count=len(readings), curve=tuple(curve))

@@ -101,8 +101,8 @@ class Uptime:
 def uptime(spans: Sequence[OnlineSpan], runs: Iterable[NodeRun], from_ms: int, to_ms: int) -> Uptime:
     """Compute a station's uptime in a period, as far as records of the period exist."""
     by_epoch = {run.id: run for run in runs}
-    spans = [each for each in spans if each.epoch in by_epoch]
-    known = [each.from_ms for each in spans] or [run.started_ms for run in by_epoch.values()]
+    spans = [span for span in spans if span.epoch in by_epoch]
+    known = [span.from_ms for span in spans] or [run.started_ms for run in by_epoch.values()]
     from_ms = min(to_ms, max(from_ms, min(known, default=to_ms)))
 
     def overlap_ms(start_ms: int, end_ms: int) -> int:

@@ -147,7 +147,7 @@ def _has_not_moved(session: Session, stop_wh: int) -> bool:
     """Whether a stop is the start's register but for jitter, and the samples have counted no more than their rounding."""
     start_wh = session.meter_start_wh or 0
     last_wh = session.meter_stop_wh or 0
-    unit_wh = next((each for each in (1_000, 100) if last_wh % each == 0), _JITTER_WH)
+    unit_wh = next((factor for factor in (1_000, 100) if last_wh % factor == 0), _JITTER_WH)
     is_rounding = session.energy_wh < unit_wh and abs(last_wh - start_wh) < unit_wh
     return start_wh // 2 < stop_wh <= start_wh <= stop_wh + max(unit_wh, 100) and is_rounding
 

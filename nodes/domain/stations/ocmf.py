@@ -81,8 +81,8 @@ def registers_in(record: str) -> Iterator[Register]:
     with suppress(ValueError, LookupError, TypeError, ArithmeticError, RecursionError):
         payload = json.loads(record.split("|")[1], parse_float=Decimal)
         reading: dict[str, str] = {}
-        for each in payload["RD"]:
-            reading = reading | each  # members that are left out are those of the reading before
+        for register in payload["RD"]:
+            reading = reading | register  # members that are left out are those of the reading before
             if reading.get("RU") in _WH and 0 <= (wh := Decimal(reading["RV"]) * _WH[reading["RU"]]) <= _MOST_WH:
                 name = f"{payload.get('MS') or payload.get('GS')} {reading.get('RI')}"
                 kind = reading.get("TX")

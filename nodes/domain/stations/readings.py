@@ -103,22 +103,22 @@ def with_energies(session: Session, stored: Sequence[Reading]) -> list[tuple[Rea
     if start_wh is not None and not (readings and readings[0].at_ms <= session.started_ms):
         readings.insert(0, Reading(session.started_ms, start_wh))
     if start_wh is None:
-        return [(each, None) for each in readings]
+        return [(reading, None) for reading in readings]
     stop_wh = start_wh + session.energy_wh
     if session.station_id is None or session.meter_stop_wh == stop_wh:
         return [
-            (each, wh - start_wh if (wh := each.register_wh) is not None and start_wh <= wh <= stop_wh else None)
-            for each in readings
+            (reading, wh - start_wh if (wh := reading.register_wh) is not None and start_wh <= wh <= stop_wh else None)
+            for reading in readings
         ]
     # The register was reset or has jumped: count as the bill did.
     read = replace(session, energy_wh=0, implausible_wh=None, metered_ms=None, meter_peak_wh=None)
     read.meter_stop_wh = start_wh
     found: list[tuple[Reading, int | None]] = []
-    for each in readings:
-        if each.register_wh is not None:
-            read = with_register(read, each.at_ms, each.register_wh)
-        if each is readings[-1] and each.register_wh == session.meter_stop_wh:
-            found.append((each, session.energy_wh))
+    for reading in readings:
+        if reading.register_wh is not None:
+            read = with_register(read, reading.at_ms, reading.register_wh)
+        if reading is readings[-1] and reading.register_wh == session.meter_stop_wh:
+            found.append((reading, session.energy_wh))
         else:
-            found.append((each, read.energy_wh if read.meter_stop_wh == each.register_wh else None))
+            found.append((reading, read.energy_wh if read.meter_stop_wh == reading.register_wh else None))
     return found

@@ -180,7 +180,7 @@ class Station:
 
     def point_of(self, connector: int) -> str | None:
         """Return the id of the point that a connector is mapped to, or None."""
-        return next((each.point_id for each in self.connectors if each.connector == connector), None)
+        return next((mapping.point_id for mapping in self.connectors if mapping.connector == connector), None)
 
 
 @dataclass(frozen=True, slots=True)

@@ -137,7 +137,7 @@ def _before_end(closed: Session, command: ReportTransaction) -> ReportTransactio
     since_ms = closed.metered_ms or closed.started_ms
     ended_ms = closed.ended_ms or 0
     samples = command.readings if command.ended_ms is None else ()
-    in_time = tuple(each for each in samples if since_ms < each[0] <= ended_ms)
+    in_time = tuple(sample for sample in samples if since_ms < sample[0] <= ended_ms)
     return ReportTransaction(command.station_id, command.transaction_id, in_time)
 
 

@@ -48,7 +48,7 @@ def choice_for(
     version: TariffVersion, driver_id: str | None, groups: Mapping[str, GroupVersion]
 ) -> tuple[str | None, str]:
     """Return a driver's group under a tariff, if any, and the id of the version that the driver pays by."""
-    fitting = (each for each in version.groups if driver_id and driver_id in groups.get(each[0], ()))
+    fitting = (group for group in version.groups if driver_id and driver_id in groups.get(group[0], ()))
     return next(fitting, (None, version.id))
 
 
@@ -84,8 +84,8 @@ def why_not_in_force(catalog: Catalog, point_id: str, spec: PointSpec, site: Sit
     version = catalog.current(name)
     if version is None:
         return f"there is no tariff {name}"
-    for each in (version, *(catalog.versions[tariff_id] for _, tariff_id in version.groups)):
-        if reason := misfit(each.name, each.tariff, point_id, spec.currency, zone_of(spec, site)):
+    for checked_version in (version, *(catalog.versions[tariff_id] for _, tariff_id in version.groups)):
+        if reason := misfit(checked_version.name, checked_version.tariff, point_id, spec.currency, zone_of(spec, site)):
             return reason
     return None
 
@@ -93,8 +93,10 @@ def why_not_in_force(catalog: Catalog, point_id: str, spec: PointSpec, site: Sit
 def gap_warnings(catalog: Catalog, name: str | None, max_power_w: int, now_ms: int) -> list[str]:
     """Return warnings if a tariff, or any of its group tariffs, gives energy away at a point with ``max_power_w``."""
     version = catalog.current(name or "")
-    versions = () if version is None else (version, *(catalog.versions[each] for _, each in version.groups))
-    return [f"tariff {each.name}: {text}" for each in versions if (text := gap(each.tariff, now_ms, max_power_w))]
+    versions = () if version is None else (version, *(catalog.versions[tariff_id] for _, tariff_id in version.groups))
+    return [
+        f"tariff {version.name}: {text}" for version in versions if (text := gap(version.tariff, now_ms, max_power_w))
+    ]
 
 
 def with_tariff_in_force(point: Point, spec: PointSpec, now_ms: int) -> PointSpec:

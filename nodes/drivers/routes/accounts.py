@@ -116,7 +116,7 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
                 page = await all_drivers(
                     node, blocks, invitations, DriverQuery(_SIMILAR_MAX, like=body.driver_id), caller
                 )
-                if (similar := [each["id"] for each in page["items"]]) and body.driver_id not in similar:
+                if (similar := [item["id"] for item in page["items"]]) and body.driver_id not in similar:
                     detail = f"there is a driver {similar[0]}; invite that one, or say that {body.driver_id} is new"
                     return problem(PROBLEM_TYPES["similar-name"], detail, similar=similar)
             by = None if caller is None else caller.principal
@@ -260,7 +260,7 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
         async def answer() -> Answer:
             page = list(islice(blocks.notices.values(), cursor, cursor + _NOTICES_PAGE))
             following = cursor + _NOTICES_PAGE if len(page) == _NOTICES_PAGE else None
-            return ok({"items": [each.text for each in page if each.is_for(asker)], "next_cursor": following})
+            return ok({"items": [notice.text for notice in page if notice.is_for(asker)], "next_cursor": following})
 
         return await handler.answer_at(http, None, answer)
 
@@ -316,7 +316,7 @@ async def own_drivers(node: Core, blocks: Blocks, invitations: Invitations, quer
     devices = defaultdict(list)
     async for invitation in invitations.of_drivers():
         devices[invitation.holder].append(invitation)
-    others = {*cards, *devices, *(each.driver_id for each in blocks.notices.values() if each.driver_id)}
+    others = {*cards, *devices, *(notice.driver_id for notice in blocks.notices.values() if notice.driver_id)}
     others.update(*(group.drivers or () for group in node.actor.tariffs.groups.values()))
     with node.actor.count_request():
         names = await node.store.read_long(queries.list_drivers, replace(query, limit=query.limit + 1), others)
@@ -325,7 +325,7 @@ async def own_drivers(node: Core, blocks: Blocks, invitations: Invitations, quer
             "id": name,
             "blocked": blocks.is_blocked(name),
             "cards": cards[name],
-            "devices": [device_json(node.id, each) for each in devices.get(name, ())],
+            "devices": [device_json(node.id, device) for device in devices.get(name, ())],
         }
         for name in names[: query.limit]
     ]

@@ -132,8 +132,8 @@ class Transport:
     ) -> list[orjson.Fragment]:
         """Return the objects of a page, and set its headers. Other requests get a turn after each object."""
         items = []
-        for each in found:
-            items.append(orjson.Fragment(orjson.dumps(await write(each))))
+        for item in found:
+            items.append(orjson.Fragment(orjson.dumps(await write(item))))
             await self._core.clock.sleep_s(0)
         call.headers |= {"X-Total-Count": str(total), "X-Limit": str(PAGE_MAX)}
         if (offset := asked.offset + len(items)) < total:

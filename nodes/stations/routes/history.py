@@ -126,7 +126,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         before = None if cursor is None else int(cursor)
         found = await gateway.history.read(station_id, tuple(kinds or ()), limit + 1, before)
         next_cursor = str(found[limit - 1].id) if len(found) > limit else None
-        return {"items": [event_json(each) for each in found[:limit]], "next_cursor": next_cursor}
+        return {"items": [event_json(event) for event in found[:limit]], "next_cursor": next_cursor}
 
     @api.get(
         "/station-events",
@@ -188,7 +188,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         """How long it was connected. Nothing is known of it while its node is down, so that time is told apart."""
 
         async def read() -> Json:
-            return {name: record_json(each) for name, each in (await gateway.history.uptimes(station_id)).items()}
+            return {name: record_json(uptime) for name, uptime in (await gateway.history.uptimes(station_id)).items()}
 
         return await run(http, asked, station_id, read)
 

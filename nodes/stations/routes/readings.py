@@ -60,20 +60,20 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         stored = await node.store.read(find_readings, session.id)
         left = None if stored or session.ended_ms is None else await node.store.read(find_archived_readings, session.id)
         if left is not None:
-            stored = [Reading(*each) for each in left.curve]
+            stored = [Reading(*sample) for sample in left.curve]
         repeat = node.actor.journal.repeated_reading(session)
         if repeat is not None and all(reading.at_ms < repeat.at_ms for reading in stored[-1:]):
             stored = [*stored, repeat]  # it shows that the car takes nothing
         items = [
             {
-                "at_ms": each.at_ms,
+                "at_ms": reading.at_ms,
                 "energy_wh": energy_wh,
-                "register_wh": each.register_wh,
-                "power_w": each.power_w,
-                "current_a": None if each.current_ma is None else each.current_ma / 1000,
-                "soc": each.soc,
+                "register_wh": reading.register_wh,
+                "power_w": reading.power_w,
+                "current_a": None if reading.current_ma is None else reading.current_ma / 1000,
+                "soc": reading.soc,
             }
-            for each, energy_wh in with_energies(session, stored)
+            for reading, energy_wh in with_energies(session, stored)
         ]
         states = [{"at_ms": at_ms, "state": state} for at_ms, state in billed_states(session, node.clock.now_ms())]
         archived = {} if left is None else {"archived": {"file": left.file, "count": left.count}}

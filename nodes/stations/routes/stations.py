@@ -54,7 +54,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         """Also those that have connected and wait to be accepted (`PENDING`)."""
 
         async def answer() -> Answer:
-            return ok({"items": [each async for each in operator.each_station()]})
+            return ok({"items": [station async for station in operator.each_station()]})
 
         return await handler.answer_at(http, asked, answer)
 

@@ -28,7 +28,7 @@ def upgrade(op: Operations) -> None:
     op.add_column("bill", Column("company_address", STRING))
     op.add_column("bill", Column("tax_number", STRING))
     for table, described in _TABLES.items():
-        parts = (each.split(":") for each in described.split())
+        parts = (description.split(":") for description in described.split())
         columns = (Column(name, _TYPES[kind.rstrip("?")], nullable=kind.endswith("?")) for name, kind in parts)
         op.create_table(table, Column("id", STRING, primary_key=True), *columns)
     op.create_index("partner_authorization_contract", "partner_authorization", ["contract_id", "until_ms"])

@@ -207,7 +207,7 @@ class Election:
         self.has_waited = False
         """Whether another process was seen with the lock."""
         self._schema = PostgresSchema(url, node_id)
-        self._hosts = [_Host(each) for each in each_host(url)]
+        self._hosts = [_Host(host_url) for host_url in each_host(url)]
         self._node_id = node_id
         self._limits = limits
         self._last_observer: LockSession | None = None
@@ -245,7 +245,9 @@ class Election:
                 host.timeline = 0
                 host.is_connected = False
                 host.able_until_s = 0.0
-                if host.refuses and all(each.timeline is not None and not each.is_connected for each in self._hosts):
+                if host.refuses and all(
+                    candidate.timeline is not None and not candidate.is_connected for candidate in self._hosts
+                ):
                     raise
                 self._warn(host, str(PostgresSchema(host.url, self._node_id).error(error)))
             else:
@@ -288,7 +290,9 @@ class Election:
             timeline = await session.value_or(_TIMELINE if len(self._hosts) > 1 else _PRIMARY, _PRIMARY)
             host.timeline = int(timeline or "0", 16)
             if not self._is_primary(host):
-                await asyncio.sleep(_POLL_S if any(each.timeline is None for each in self._hosts) else _INSPECT_S)
+                await asyncio.sleep(
+                    _POLL_S if any(candidate.timeline is None for candidate in self._hosts) else _INSPECT_S
+                )
                 continue
             primary_since_s = min(primary_since_s, monotonic())
             await self._check_version(session)
@@ -337,9 +341,9 @@ class Election:
         return not host.problem
 
     def _is_primary(self, host: _Host) -> bool:
-        if any(each.timeline is None for each in self._hosts):
+        if any(candidate.timeline is None for candidate in self._hosts):
             return False
-        best = max(self._hosts, key=lambda each: each.timeline or 0)
+        best = max(self._hosts, key=lambda candidate: candidate.timeline or 0)
         if not best.timeline:
             self._warn(host, f"{self._schema.name}: no server is a primary")
         return best is host and bool(host.timeline)

@@ -47,7 +47,7 @@ def _read(text: str) -> URL:
     found = _HOSTS.match(text)
     if found is None or ":" not in found[1].rpartition(",")[0]:
         return make_url(text)
-    hosts = [host for each in found[1].split(",") if (host := _HOST.fullmatch(each))]
+    hosts = [host for address in found[1].split(",") if (host := _HOST.fullmatch(address))]
     if len(hosts) <= found[1].count(","):
         raise ValueError("invalid host")
     names = ",".join(host[1] or host[2] for host in hosts)
@@ -68,7 +68,7 @@ def each_host(url: URL) -> list[URL]:
     if count == 1:
         return [url]
     bare = URL.create(url.drivername, url.username, url.password, database=url.database, query=url.query)
-    places = zip(*(repeat(each[0], count) if len(each) == 1 else each for each in lists.values()), strict=True)
+    places = zip(*(repeat(values[0], count) if len(values) == 1 else values for values in lists.values()), strict=True)
     return [bare.update_query_dict(dict(zip(lists, place, strict=True))) for place in places]
 
 

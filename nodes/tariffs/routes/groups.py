@@ -85,7 +85,7 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         """Returns it as it was. One of the points file returns at the next start."""
 
         def answer(group: GroupVersion) -> Answer:
-            if uses := [each.name for each in catalog.all_current() if group.name in dict(each.groups)]:
+            if uses := [version.name for version in catalog.all_current() if group.name in dict(version.groups)]:
                 return problem(PROBLEM_TYPES["group-in-use"], f"{group.name} is in the groups of {named(uses)}")
             if group.points:
                 return problem(PROBLEM_TYPES["group-in-use"], f"{group.name} has the points {named(group.points)}")
@@ -131,7 +131,7 @@ async def _run(
     async def if_known(own: str) -> Answer:
         if (group := node.actor.tariffs.group(own)) is not None:
             return answer(group)
-        near = suggestion(own, [each.name for each in _present(node)])
+        near = suggestion(own, [group.name for group in _present(node)])
         return problem(PROBLEM_TYPES["unknown-group"], f"{node.id} has no group {own}{near}")
 
     return await at_owner(handler, http, name, if_known, {} if http.method == "PUT" else None)

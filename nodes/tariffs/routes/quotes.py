@@ -96,8 +96,8 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             taken_wh = min(energy_wh, power_w * charge_s // 3600)
             window_s = duration_s or charge_s
             stay, whole = (
-                _charge(tariff, offered.time_zone, at_ms, charge_s, each, taken_wh, is_reserved=reserved)
-                for each in (idle_s, window_s - charge_s)
+                _charge(tariff, offered.time_zone, at_ms, charge_s, idle_time_s, taken_wh, is_reserved=reserved)
+                for idle_time_s in (idle_s, window_s - charge_s)
             )
             more = {"point_id": identifier, "duration_s": window_s, "staying_cost_minor": whole["cost_minor"]}
             return ok(offered._asdict() | described(tariff) | stay | more)

@@ -70,7 +70,7 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
 
         async def answer(_: str) -> Answer:
             view = _View(node, http, form)
-            return await view.list(each for each in node.actor.tariffs.all_current() if view.shows(each.name))
+            return await view.list(version for version in node.actor.tariffs.all_current() if view.shows(version.name))
 
         return await at_owner(handler, http, f"{asked or node.id}.", answer, is_public=True)
 
@@ -159,7 +159,7 @@ async def _get(node: Core, http: HttpRequest, form: str, own: str) -> Answer:
     version = catalog.versions.get(f"{node.id}.{own}") if number else catalog.current(own)
     if version is None and number:
         found = await node.store.read(queries.list_tariff_versions, tariff_name, int(number), 1)
-        version = next((each for each in found if each.version == int(number)), None)
+        version = next((version for version in found if version.version == int(number)), None)
     return view.unknown(own) if version is None or version.definition is None else ok(await view.json(version))
 
 
@@ -169,7 +169,7 @@ async def _versions(node: Core, http: HttpRequest, form: str, up_to: int, limit:
         return view.unknown(own)
     await node.actor.flushed()
     found = await node.store.read(queries.list_tariff_versions, own, up_to, limit)
-    return await view.list(each for each in found if each.definition is not None)
+    return await view.list(version for version in found if version.definition is not None)
 
 
 async def _put(
@@ -190,7 +190,7 @@ async def _put(
     groups = entry.groups if "groups" in body else tariffs.groups_of(own)
     if findings := tariffs.conflicts(own, entry.tariff, groups):
         raise invalid_body(findings)
-    others = {each.name: each.tariff for each in node.actor.tariffs.all_current()}
+    others = {version.name: version.tariff for version in node.actor.tariffs.all_current()}
     warnings += untaxed_groups(entry.tariff, groups, others)
     tariffs.put([replace(entry, groups=groups)], operator(http))
     version = node.actor.tariffs.last[own]
@@ -222,10 +222,10 @@ class _View:
             role = Role.READER
         self._is_operator = role is Role.OPERATOR
         self._points = Counter(point.spec.tariff_id for point in node.actor.points())
-        in_force = [catalog.versions[each] for each in self._points if each is not None]
-        self._names = set(catalog.last) if self._is_operator else {each.name for each in in_force}
+        in_force = [catalog.versions[point] for point in self._points if point is not None]
+        self._names = set(catalog.last) if self._is_operator else {version.name for version in in_force}
         if identity is not None and role is Role.DRIVER:
-            of_groups = (each for version in in_force for each in version.groups)
+            of_groups = (group for version in in_force for group in version.groups)
             driver_id = identity.principal.sub
             self._names.update(name_in(id_) for group, id_ in of_groups if driver_id in catalog.groups.get(group, ()))
 
@@ -293,7 +293,7 @@ def _read(name: str, body: dict[str, Any], currency: str | None, now_ms: int) ->
     entry, findings = read_entry(name, body, currency, now_ms)
     if entry is None:
         raise invalid_body(findings)
-    return entry, [f"{'.'.join(map(str, each.path)) or 'tariff'}: {each.message}" for each in findings]
+    return entry, [f"{'.'.join(map(str, finding.path)) or 'tariff'}: {finding.message}" for finding in findings]
 
 
 def _check_forwardable(body: dict[str, Any]) -> None:

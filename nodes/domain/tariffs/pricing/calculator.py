@@ -61,10 +61,8 @@ class Priced:
 
     def negated(self) -> "Priced":
         """Return the cost with all amounts negated, for a credit."""
-        lines = tuple(replace(each, excl_minor=-each.excl_minor, incl_minor=-each.incl_minor) for each in self.lines)
-        taxes = tuple(
-            replace(each, base_minor=-each.base_minor, amount_minor=-each.amount_minor) for each in self.taxes
-        )
+        lines = tuple(replace(line, excl_minor=-line.excl_minor, incl_minor=-line.incl_minor) for line in self.lines)
+        taxes = tuple(replace(tax, base_minor=-tax.base_minor, amount_minor=-tax.amount_minor) for tax in self.taxes)
         return Priced(self.currency, -self.excl_minor, -self.incl_minor, lines, taxes, self.periods)
 
 
@@ -97,7 +95,9 @@ def price(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> Priced
     """Return the cost of periods, each at the prices of its start. The tariff's validity isn't checked."""
     items = _items(tariff, periods, zone)
     amounts = [_amount(item) for item in items]
-    metered = Amount(sum((each.net for each in amounts), Fraction()), sum((each.gross for each in amounts), Fraction()))
+    metered = Amount(
+        sum((amount.net for amount in amounts), Fraction()), sum((amount.gross for amount in amounts), Fraction())
+    )
     has_session = any(period.state not in RESERVED_STATES for period in periods)
     total = _limited(tariff, metered, has_session)
     scale = 10 ** minor_digits(tariff.currency)
@@ -108,12 +108,12 @@ def price(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> Priced
         amounts.append(Amount(total.net - metered.net, total.gross - metered.gross))
 
     # Readers multiply a line's quantity by its price, so the amounts on that side of the tax are rounded first.
-    taxes_minor = apportioned(incl_minor - excl_minor, [(each.gross - each.net) * scale for each in amounts])
+    taxes_minor = apportioned(incl_minor - excl_minor, [(amount.gross - amount.net) * scale for amount in amounts])
     if tariff.tax_included == "YES":
-        grosses_minor = apportioned(incl_minor, [each.gross * scale for each in amounts])
+        grosses_minor = apportioned(incl_minor, [amount.gross * scale for amount in amounts])
         nets_minor = [gross - tax for gross, tax in zip(grosses_minor, taxes_minor, strict=True)]
     else:
-        nets_minor = apportioned(excl_minor, [each.net * scale for each in amounts])
+        nets_minor = apportioned(excl_minor, [amount.net * scale for amount in amounts])
     lines = [_line(item, net, net + tax) for item, net, tax in zip(items, nets_minor, taxes_minor, strict=False)]
     if total != metered:
         net = nets_minor[-1]
@@ -159,27 +159,31 @@ def _items(tariff: Tariff, periods: Sequence[Period], zone: str | None) -> list[
         final = last.get((kind, False))
         if final is not None and final.component.step:
             priced = sum(
-                each.volume for each in items.values() if each.kind == kind and each.component.dimension != "FLAT"
+                item.volume for item in items.values() if item.kind == kind and item.component.dimension != "FLAT"
             )
             final.surplus = -priced % final.component.step if priced > 0 else 0
             final.volume += final.surplus
-    return sorted(items.values(), key=lambda each: _KINDS.index(each.kind)) + _idle_reductions(tariff, items.values())
+    return sorted(items.values(), key=lambda item: _KINDS.index(item.kind)) + _idle_reductions(tariff, items.values())
 
 
 def _idle_reductions(tariff: Tariff, items: Iterable[Item]) -> list[Item]:
     """Return the items that lower the idle fee to its maximum: the same share of each price, with that price's
     taxes.
     """
-    idle = [(each, each.component.price * each.volume / 3600) for each in items if each.kind == "idle"]
+    idle = [(item, item.component.price * item.volume / 3600) for item in items if item.kind == "idle"]
     total = sum(amount for _, amount in idle)
     if tariff.idle_max is None or total <= tariff.idle_max:
         return []
     share = tariff.idle_max / total - 1
     return [
         replace(
-            each, kind="limit", component=Component("FLAT", amount * share, each.component.taxes), volume=1, surplus=0
+            idle_item,
+            kind="limit",
+            component=Component("FLAT", amount * share, idle_item.component.taxes),
+            volume=1,
+            surplus=0,
         )
-        for each, amount in idle
+        for idle_item, amount in idle
         if amount
     ]
 
@@ -215,7 +219,7 @@ def _limited(tariff: Tariff, metered: Amount, has_session: bool) -> Amount:
 
 def _common_taxes(tariff: Tariff) -> tuple[Tax, ...]:
     """Return the taxes of a tariff whose components all have the same rate, else none."""
-    return tariff.components[0].taxes if len({each.tax_percent for each in tariff.components}) == 1 else ()
+    return tariff.components[0].taxes if len({component.tax_percent for component in tariff.components}) == 1 else ()
 
 
 def _taxes(
@@ -229,7 +233,7 @@ def _taxes(
             bases[tax] = bases.get(tax, 0) + (amount.gross if tax.is_of_gross else amount.net)
     if not bases and total.gross == total.net:
         return ()
-    net = sum(each.net for each in amounts)
+    net = sum(amount.net for amount in amounts)
     if not net and total.net:
         bases = {tax: total.gross if tax.is_of_gross else total.net for tax in _common_taxes(tariff)}
     elif net:
@@ -286,4 +290,6 @@ def next_price_change_ms(tariff: Tariff, at_ms: int, zone: str | None, power_w: 
     now_minor = price_now_minor(tariff, at_ms, zone, power_w)
     until_s = at_ms // 1000 + 7 * DAY_S
     cuts_ms = (at_s * 1000 for at_s in clock_cuts(tariff, at_ms // 1000, until_s, zone))
-    return next((each for each in cuts_ms if price_now_minor(tariff, each, zone, power_w) != now_minor), until_s * 1000)
+    return next(
+        (cut_ms for cut_ms in cuts_ms if price_now_minor(tariff, cut_ms, zone, power_w) != now_minor), until_s * 1000
+    )

@@ -32,7 +32,12 @@ def clock_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None) -> I
     """Yield the times from ``from_s`` to ``until_s`` at which a restriction of local time or date may begin or end."""
     if not tariff.needs_time_zone:
         return
-    times_s = sorted({DAY_S, *(time_s for _, each in tariff.elements for time_s in (each.from_s, each.until_s))})
+    times_s = sorted(
+        {
+            DAY_S,
+            *(time_s for _, restrictions in tariff.elements for time_s in (restrictions.from_s, restrictions.until_s)),
+        }
+    )
 
     def offset_s(at_s: int) -> int:
         return local_seconds(tariff, at_s, zone) - at_s

@@ -70,7 +70,7 @@ def price_cdr(data: object, tariffs: Mapping[str, Tariff], zone: str | None) -> 
     root = Field(data, (), remarks)
     entries = _entries(root)
     chosen = [] if remarks.problems else _chosen_tariffs(root, entries, tariffs)
-    used = tuple({id(each): each for each in chosen if each.elements}.values())
+    used = tuple({id(tariff): tariff for tariff in chosen if tariff.elements}.values())
     for tariff in used:
         currency = str(root["currency"].value or used[0].currency).upper()
         if tariff.currency != currency:
@@ -85,7 +85,7 @@ def price_cdr(data: object, tariffs: Mapping[str, Tariff], zone: str | None) -> 
         return CdrCheck(None, (None, None), used, tuple(remarks.problems), tuple(remarks.warnings))
 
     first = used[0] if used else chosen[0]
-    ends_s = [*(each.start_s for each in entries[1:]), max(entries[-1].start_s, _instant(root["end_date_time"]) or 0)]
+    ends_s = [*(entry.start_s for entry in entries[1:]), max(entries[-1].start_s, _instant(root["end_date_time"]) or 0)]
     placed = list(_periods(entries, ends_s, chosen, _instant(root["start_date_time"])))
     periods = [period for period, _, _ in placed]
     if not first.is_valid_at(entries[0].start_s * 1000):
@@ -108,9 +108,9 @@ def _entries(root: Field) -> list[_Entry]:
         return []
     entries = []
     start_s = _instant(root["start_date_time"]) or 0
-    for each in root["charging_periods"].required().items(_MAX_PERIODS, 1):
+    for period in root["charging_periods"].required().items(_MAX_PERIODS, 1):
         volumes: dict[str, Fraction] = {}
-        for dimension in each["dimensions"].required().items(50):
+        for dimension in period["dimensions"].required().items(50):
             name = str(dimension["type"].required().value).upper()
             # A meter that jumps within a millisecond gives a huge power.
             bounds = (0, 10**5) if name in _TIMES else (-(10**12), 10**12)
@@ -121,12 +121,12 @@ def _entries(root: Field) -> list[_Entry]:
                 dimension["type"].refuse(f"the period has {name} twice")
             else:
                 volumes[name] = volume
-        entry = _Entry(each["start_date_time"].required().instant() or 0, volumes, each)
+        entry = _Entry(period["start_date_time"].required().instant() or 0, volumes, period)
         if entry.start_s < start_s and not entry.is_only_reserved:
-            each["start_date_time"].warn("is before the CDR's start, which is taken instead")
+            period["start_date_time"].warn("is before the CDR's start, which is taken instead")
             entry = entry._replace(start_s=start_s)
         entries.append(entry)
-    ordered = sorted(entries, key=lambda each: each.start_s)
+    ordered = sorted(entries, key=lambda entry: entry.start_s)
     if ordered != entries:
         root["charging_periods"].warn("are not in the order of their times, and are priced in that order")
     return ordered
@@ -139,7 +139,7 @@ def _instant(field: Field) -> int | None:
 
 def _chosen_tariffs(root: Field, entries: list[_Entry], given: Mapping[str, Tariff]) -> list[Tariff]:
     """Return the tariff of each entry."""
-    ids = {each.tariff_id for each in entries} - {None}
+    ids = {entry.tariff_id for entry in entries} - {None}
     known = {key.upper(): tariff for key, tariff in given.items()}
     if len(known) == 1 and len(ids) == 1:
         known = {str(name): tariff for name in ids for tariff in known.values()}
@@ -151,21 +151,21 @@ def _chosen_tariffs(root: Field, entries: list[_Entry], given: Mapping[str, Tari
         if not root.remarks.problems:
             root.refuse("has no tariffs; name the tariff's file too")
         return []
-    default = next((each for each in known.values() if each.is_valid_at(entries[0].start_s * 1000)), None)
+    default = next((tariff for tariff in known.values() if tariff.is_valid_at(entries[0].start_s * 1000)), None)
     default = default or next(iter(known.values()))
     if not ids and len(known) > 1:
         root["charging_periods"].warn("name none of the tariffs; the first that is valid at the start is applied")
     chosen = []
-    for each in entries:
-        if each.tariff_id is None and ids:
-            each.field.warn("has no tariff_id, unlike other periods, so it is free")
+    for entry in entries:
+        if entry.tariff_id is None and ids:
+            entry.field.warn("has no tariff_id, unlike other periods, so it is free")
             chosen.append(Tariff(default.currency, ()))
-        elif each.tariff_id is None or (len(known) == 1 and len(ids) == 1):
+        elif entry.tariff_id is None or (len(known) == 1 and len(ids) == 1):
             chosen.append(default)
-        elif each.tariff_id in known:
-            chosen.append(known[each.tariff_id])
+        elif entry.tariff_id in known:
+            chosen.append(known[entry.tariff_id])
         else:
-            each.field["tariff_id"].refuse("names a tariff that is neither in the CDR nor in the tariff's file")
+            entry.field["tariff_id"].refuse("names a tariff that is neither in the CDR nor in the tariff's file")
     return chosen
 
 
@@ -173,7 +173,7 @@ def _periods(
     entries: list[_Entry], ends_s: list[int], tariffs: list[Tariff], start_s: int | None
 ) -> Iterator[tuple[Period, _Entry | None, int]]:
     """Yield a period for each kind of time in each entry, with that entry and its end."""
-    has_session = not all(each.is_only_reserved for each in entries)
+    has_session = not all(entry.is_only_reserved for entry in entries)
     if start_s and start_s < entries[0].start_s and not entries[0].is_only_reserved:
         yield Period(start_s, 0, "paused", tariff=tariffs[0]), None, start_s  # durations count from here
     idle_s = 0
@@ -239,19 +239,19 @@ def _changes_price(period: Period, first: Moment, end_s: int, zone: str | None) 
         differs(later(last_s, last_wh))
         # The energy at a time within the period is unknown.
         or any(differs(later(at_s, first.energy_wh)) and differs(later(at_s, last_wh)) for at_s in cuts_s)
-        or any(differs(first._replace(power_w=(each, each))) for each in first.power_w or ())
-        or any(differs(first._replace(current_a=(each, each))) for each in first.current_a or ())
+        or any(differs(first._replace(power_w=(power_w, power_w))) for power_w in first.power_w or ())
+        or any(differs(first._replace(current_a=(current_a, current_a))) for current_a in first.current_a or ())
     )
 
 
 def _check_quantities(root: Field, entries: list[_Entry], tariffs: tuple[Tariff, ...]) -> None:
     """Warn of quantities that the tariffs need and the periods lack."""
     place = root["charging_periods"]
-    charged = [each for each in entries if each.energy_wh]
+    charged = [entry for entry in entries if entry.energy_wh]
 
     def is_lacking(name: str) -> bool:
         return any(
-            not any(key.removeprefix("MIN_").removeprefix("MAX_") == name for key in each.volumes) for each in charged
+            not any(key.removeprefix("MIN_").removeprefix("MAX_") == name for key in entry.volumes) for entry in charged
         )
 
     has_time_price = any(
@@ -260,14 +260,14 @@ def _check_quantities(root: Field, entries: list[_Entry], tariffs: tuple[Tariff,
         for parts, restrictions in tariff.elements
         for part in parts
     )
-    if has_time_price and any(not each.volumes.keys() & {"TIME", "PARKING_TIME"} for each in charged):
+    if has_time_price and any(not entry.volumes.keys() & {"TIME", "PARKING_TIME"} for entry in charged):
         place.warn("a period has energy but no TIME, so the tariff's price for charging time isn't applied to it")
-    if any(each.needs_power for each in tariffs) and is_lacking("POWER"):
+    if any(tariff.needs_power for tariff in tariffs) and is_lacking("POWER"):
         place.warn("a period has no MIN_POWER or MAX_POWER, so its mean power decides its price")
-    if any(each.needs_current for each in tariffs) and is_lacking("CURRENT"):
+    if any(tariff.needs_current for tariff in tariffs) and is_lacking("CURRENT"):
         place.warn("a period has no MIN_CURRENT or MAX_CURRENT, so prices that depend on the current don't apply to it")
     total_kwh = Field(root["total_energy"].value, (), Remarks(is_foreign=True)).number()
-    sum_kwh = Fraction(sum(each.energy_wh for each in charged), 1000)
+    sum_kwh = Fraction(sum(entry.energy_wh for entry in charged), 1000)
     has_energy_price = any(part.dimension == "ENERGY" for tariff in tariffs for part in tariff.components)
     if has_energy_price and total_kwh is not None and abs(total_kwh - sum_kwh) > Fraction(len(charged) + 1, 1000):
         root["total_energy"].warn(
@@ -280,6 +280,6 @@ def _stated_minor(cost: Field, currency: str) -> tuple[int | None, int | None]:
     net = cost["excl_vat"].number()
     gross = cost["incl_vat"].number()
     if net is None and (net := cost["before_taxes"].number()) is not None and cost["taxes"]:
-        gross = net + sum(each["amount"].number() or 0 for each in cost["taxes"].items(100))
+        gross = net + sum(tax["amount"].number() or 0 for tax in cost["taxes"].items(100))
     scale = 10 ** minor_digits(currency)
     return None if net is None else rounded(net * scale), None if gross is None else rounded(gross * scale)

@@ -28,17 +28,17 @@ def cdr_members(
     A grace period has a ``PARKING_TIME`` of 0, and a pause a ``TIME`` of 0, so that any reader finds the same totals.
     """
     periods = priced.periods
-    session = [each for each in periods if each.state not in RESERVED_STATES]
+    session = [period for period in periods if period.state not in RESERVED_STATES]
     total = priced.negated() if is_credit else priced
     members = {
         "start_date_time": instant_text(periods[0].start_s),
         "end_date_time": instant_text(periods[-1].start_s + periods[-1].duration_s),
         "currency": priced.currency,
-        "charging_periods": [_period(each, tariff_id, has_session=bool(session)) for each in periods],
+        "charging_periods": [_period(period, tariff_id, has_session=bool(session)) for period in periods],
         "total_cost": price_json(total.excl_minor, total.incl_minor, total.taxes, priced.currency, version),
-        "total_energy": json_number(Fraction(sum(each.energy_wh for each in periods), 1000)),
-        "total_time": _hours(sum(each.duration_s for each in session)),
-        "total_parking_time": _hours(sum(each.duration_s for each in session if each.state != "charging")),
+        "total_energy": json_number(Fraction(sum(period.energy_wh for period in periods), 1000)),
+        "total_time": _hours(sum(period.duration_s for period in session)),
+        "total_parking_time": _hours(sum(period.duration_s for period in session if period.state != "charging")),
     }
     for kind, key in _COSTS.items():
         if lines := [line for line in priced.lines if line.kind == kind]:
@@ -95,4 +95,4 @@ def price_json(
         }
         for tax in taxes
     ]
-    return {"before_taxes": amount(excl_minor), "taxes": [given(each) for each in named]}
+    return {"before_taxes": amount(excl_minor), "taxes": [given(tax) for tax in named]}

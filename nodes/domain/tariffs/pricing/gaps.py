@@ -32,7 +32,7 @@ def gap(tariff: Tariff, now_ms: int, max_power_w: int | None = None) -> str | No
     and currents that a point with ``max_power_w`` can't reach are left out.
     """
     for dimension in ("ENERGY", "TIME"):
-        of_charges = (each for each in tariff.elements if each.restrictions.reservation is None)
+        of_charges = (element for element in tariff.elements if element.restrictions.reservation is None)
         if priced := [when for parts, when in of_charges if any(part.dimension == dimension for part in parts)]:
             break
     else:
@@ -52,16 +52,21 @@ def gap(tariff: Tariff, now_ms: int, max_power_w: int | None = None) -> str | No
 
 
 def _axes(priced: Sequence[Restrictions], today: int, max_power_w: int | None) -> Iterator[_Axis]:
-    yield _axis([[each.days] for each in priced], today, None, lambda day: f"from {day_text(int(day))}")
-    weekdays = [[Bounds(day, day + 1) for day in each.weekdays or range(7)] for each in priced]
+    yield _axis([[restrictions.days] for restrictions in priced], today, None, lambda day: f"from {day_text(int(day))}")
+    weekdays = [[Bounds(day, day + 1) for day in restrictions.weekdays or range(7)] for restrictions in priced]
     yield _axis(weekdays, 0, 6, lambda day: f"on {WEEKDAYS[int(day)].title()}s")
     # Hours that wrap past midnight are the whole day without the time between their bounds.
-    hours = [[Bounds(each.from_s, each.until_s), *[Bounds()] * (each.from_s > each.until_s)] for each in priced]
+    hours = [
+        [Bounds(restrictions.from_s, restrictions.until_s), *[Bounds()] * (restrictions.from_s > restrictions.until_s)]
+        for restrictions in priced
+    ]
     yield _axis(hours, 0, DAY_S - 1, lambda at_s: f"from {time_text(int(at_s))}")
     most_w = max_power_w and max_power_w * _ABOVE_RATING
     for name, (_, size) in BOUNDS.items():
         most = {"power_w": most_w, "current_a": most_w and most_w / _VOLTS}.get(name)
-        yield _axis([[getattr(each, name)] for each in priced], 0, most, partial(_from, size, _UNITS[name]))
+        yield _axis(
+            [[getattr(restrictions, name)] for restrictions in priced], 0, most, partial(_from, size, _UNITS[name])
+        )
 
 
 def _from(size: int, unit: str, value: Number) -> str:
@@ -77,7 +82,7 @@ def _axis(ranges: list[list[Bounds]], least: Number, most: Number | None, words:
                 switches[max(least, bound)] ^= 1 << index
     elements = 0
     seen = set()
-    for bound in sorted(each for each in switches if most is None or each <= most):
+    for bound in sorted(switch for switch in switches if most is None or switch <= most):
         elements ^= switches[bound]
         if elements not in seen:
             seen.add(elements)

@@ -110,7 +110,7 @@ def idle_fee_from_ms(tariff: Tariff, usage: Usage, zone: str | None) -> int | No
 
 
 def _time_cuts(tariff: Tariff, from_s: int, until_s: int, zone: str | None) -> set[int]:
-    durations_s = _whole_bounds(each.duration_s for _, each in tariff.elements)
+    durations_s = _whole_bounds(restrictions.duration_s for _, restrictions in tariff.elements)
     cuts = {from_s + each_s for each_s in durations_s if from_s + each_s < until_s}
     return cuts.union(clock_cuts(tariff, from_s, until_s, zone))
 
@@ -126,27 +126,27 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
     start_s = meter.start_s
     end_s = meter.end_s
     states = _states(usage, tariff.idle_grace_s)
-    samples = sorted(usage.currents, key=lambda each: each[0]) if tariff.needs_current else []
+    samples = sorted(usage.currents, key=lambda sample: sample[0]) if tariff.needs_current else []
     currents = [(at_ms // 1000, Fraction(str(amperes))) for at_ms, amperes in samples]
 
     times_s = _time_cuts(tariff, start_s, end_s, zone).union(at_s for at_s, _ in (*states, *currents))
     if tariff.needs_power:
         times_s.update(at_ms // 1000 for at_ms in meter.times_ms)
     cuts = {(at_s, meter.energy_wh(at_s)) for at_s in times_s if start_s < at_s < end_s}
-    for bound_wh in _whole_bounds(each.energy_wh for _, each in tariff.elements):
+    for bound_wh in _whole_bounds(restrictions.energy_wh for _, restrictions in tariff.elements):
         if bound_wh <= meter.total_wh:
             cuts.add((meter.second_of(bound_wh), bound_wh))
     first = (start_s, 0)
     last = (end_s, meter.total_wh)
 
     for (at_s, from_wh), (next_s, until_wh) in pairwise([first, *sorted(cuts - {first, last}), last]):
-        state = states[bisect_right(states, at_s, key=lambda each: each[0]) - 1][1]
+        state = states[bisect_right(states, at_s, key=lambda state: state[0]) - 1][1]
         period = Period(at_s, next_s - at_s, state, until_wh - from_wh)
         if tariff.needs_power:
             power_w = meter.power_w(at_s) if state == "charging" else 0
             period = period._replace(power_w=(power_w, power_w))
         if currents:
-            index = max(0, bisect_right(currents, at_s, key=lambda each: each[0]) - 1)
+            index = max(0, bisect_right(currents, at_s, key=lambda sample: sample[0]) - 1)
             current_a = currents[index][1] if state == "charging" else 0
             period = period._replace(current_a=(current_a, current_a))
         yield period
@@ -159,7 +159,7 @@ def _states(usage: Usage, grace_s: int) -> list[tuple[int, State]]:
     idle = _edges((start // 1000, end // 1000) for start, end in usage.idle)
     paused = _edges((start // 1000, end // 1000) for start, end in usage.paused)
     changes: list[tuple[int, State]] = []
-    for at_s in sorted(each for each in {start_s, *idle, *paused} if start_s <= each < end_s):
+    for at_s in sorted(edge_s for edge_s in {start_s, *idle, *paused} if start_s <= edge_s < end_s):
         state: State = (
             "paused" if bisect_right(paused, at_s) % 2 else "idle" if bisect_right(idle, at_s) % 2 else "charging"
         )
@@ -257,8 +257,8 @@ def _joined(tariff: Tariff, periods: list[Period], zone: str | None) -> list[Per
         return periods
     joined: list[Period] = []
     before = None
-    powers_w = sorted({bound for _, each in tariff.elements for bound in each.power_w if bound})
-    currents_a = sorted({bound for _, each in tariff.elements for bound in each.current_a if bound})
+    powers_w = sorted({bound for _, restrictions in tariff.elements for bound in restrictions.power_w if bound})
+    currents_a = sorted({bound for _, restrictions in tariff.elements for bound in restrictions.current_a if bound})
     for period, moment in moments_of(tariff, periods, zone):
         power_band = period.power_w and bisect_right(powers_w, period.power_w[0])
         current_band = period.current_a and bisect_right(currents_a, period.current_a[0])

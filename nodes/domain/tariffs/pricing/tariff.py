@@ -141,42 +141,51 @@ class Tariff:
     @cached_property
     def needs_time_zone(self) -> bool:
         """Whether a price depends on the local time or date."""
-        return any(each.has_hours or each.weekdays or each.days != UNBOUNDED for _, each in self.elements)
+        return any(
+            restrictions.has_hours or restrictions.weekdays or restrictions.days != UNBOUNDED
+            for _, restrictions in self.elements
+        )
 
     @cached_property
     def needs_power(self) -> bool:
         """Whether a price depends on the power."""
-        return any(each.power_w != UNBOUNDED for _, each in self.elements)
+        return any(restrictions.power_w != UNBOUNDED for _, restrictions in self.elements)
 
     @cached_property
     def needs_current(self) -> bool:
         """Whether a price depends on the current."""
-        return any(each.current_a != UNBOUNDED for _, each in self.elements)
+        return any(restrictions.current_a != UNBOUNDED for _, restrictions in self.elements)
 
     @cached_property
     def needs_curve(self) -> bool:
         """Whether a total can depend on when the energy flowed."""
-        return any(each != Restrictions(reservation=each.reservation) for _, each in self.elements)
+        return any(
+            restrictions != Restrictions(reservation=restrictions.reservation) for _, restrictions in self.elements
+        )
 
     @cached_property
     def has_idle_fee(self) -> bool:
         """Whether a vehicle that asks for no power may have to pay for its time."""
-        return any(each.dimension == "PARKING_TIME" and each.price > 0 for each in self.components)
+        return any(component.dimension == "PARKING_TIME" and component.price > 0 for component in self.components)
 
     @cached_property
     def idle_tax_percent(self) -> Number:
         """The taxes on the tariff's first price for idle time, in percent of the net price."""
-        return next((each.tax_percent for each in self.components if each.dimension == "PARKING_TIME"), 0)
+        return next(
+            (component.tax_percent for component in self.components if component.dimension == "PARKING_TIME"), 0
+        )
 
     @cached_property
     def prices_reservations(self) -> bool:
         """Whether a reservation may cost something."""
-        return any(each.reservation and any(part.price for part in parts) for parts, each in self.elements)
+        return any(
+            restrictions.reservation and any(part.price for part in parts) for parts, restrictions in self.elements
+        )
 
     @cached_property
     def time_unit(self) -> tuple[str, int]:
         """The unit to show prices of time in, and its seconds: minutes, unless such a price has endless decimals."""
-        hourly = (each.price for each in self.components if each.dimension in ("TIME", "PARKING_TIME"))
+        hourly = (component.price for component in self.components if component.dimension in ("TIME", "PARKING_TIME"))
         return ("min", 60) if all((price * 10**6 / 60).denominator == 1 for price in hourly) else ("h", 3600)
 
     def is_valid_at(self, at_ms: int) -> bool:
@@ -258,13 +267,13 @@ class _Index:
     """Finds the elements whose restrictions hold by binary search: testing 500 for each period of a month takes seconds."""
 
     def __init__(self, restrictions: Sequence[Restrictions]) -> None:
-        self._hours = _Axis(Bounds(each.from_s, each.until_s) for each in restrictions)
+        self._hours = _Axis(Bounds(restriction.from_s, restriction.until_s) for restriction in restrictions)
         self._days, self._energy, self._duration, self._power, self._current = (
             _Axis(map(attrgetter(name), restrictions))
             for name in ("days", "energy_wh", "duration_s", "power_w", "current_a")
         )
         self._weekdays = [
-            sum((day in (each.weekdays or [day])) << index for index, each in enumerate(restrictions))
+            sum((day in (restriction.weekdays or [day])) << index for index, restriction in enumerate(restrictions))
             for day in range(7)
         ]
 

@@ -90,7 +90,10 @@ def tariff_at(root: Field, currency: str | None) -> Tariff | None:
     root.has_keys(_OCPI_KEYS if is_ocpi else _SHORT_KEYS)
     currency = _currency(root["currency"], currency)
     if is_ocpi:
-        placed = [(each, _element(each)) for each in root["elements"].required().items(MAX_ELEMENTS, 1)]
+        placed = [
+            (element_field, _element(element_field))
+            for element_field in root["elements"].required().items(MAX_ELEMENTS, 1)
+        ]
     else:
         placed = list(_short_elements(root, currency))
     placed += _idle_elements(root["idle"], currency, needs_price=not is_ocpi and not root["times"])
@@ -102,7 +105,8 @@ def tariff_at(root: Field, currency: str | None) -> Tariff | None:
     tax_included = _tax_included(root, elements, is_ocpi)
     if tax_included == "N/A":
         elements = [
-            each._replace(components=tuple(part._replace(taxes=()) for part in each.components)) for each in elements
+            element._replace(components=tuple(part._replace(taxes=()) for part in element.components))
+            for element in elements
         ]
     tariff = Tariff(
         currency=currency,
@@ -157,12 +161,12 @@ def _currency(field: Field, wanted: str | None) -> str:
 
 def _tax_included(root: Field, elements: list[Element], is_ocpi: bool) -> str:
     field = root["tax_included"]
-    has_taxes = any(part.tax_percent for each in elements for part in each.components)
+    has_taxes = any(part.tax_percent for element in elements for part in element.components)
     if isinstance(field.value, bool):  # YAML 1.1 reads YES and NO so
         return "YES" if field.value else "NO"
     if not field and has_taxes and not is_ocpi:
         field.refuse("is required with taxes: yes if the prices contain them, no if they are added")
-    has_rates = any(part.taxes for each in elements for part in each.components)
+    has_rates = any(part.taxes for element in elements for part in element.components)
     in_2_2_1 = "NO" if has_rates else "N/A"  # there, a component without a rate has no VAT
     included = field.choice(("YES", "NO", "N/A")) or (in_2_2_1 if is_ocpi else "YES")
     if included == "N/A" and has_taxes:
@@ -181,7 +185,7 @@ def _limit(field: Field, tax_included: str, currency: str) -> Limit | None:
     net = field[net_key].required().number()
     gross = field[gross_key].number()
     if net is not None and gross is None and field["taxes"].value:  # written as 2.3.0's class Price
-        gross = net + sum(each["amount"].required().number() or 0 for each in field["taxes"].items(10))
+        gross = net + sum(tax["amount"].required().number() or 0 for tax in field["taxes"].items(10))
     if net is not None and gross is not None and 0 <= gross < net:
         field[gross_key].object_to(f"is below {net_key}", "it bounds both totals")
     return Limit(None if field["gross_only"].value is True and gross is not None else net, gross)
@@ -191,9 +195,9 @@ def _texts(root: Field) -> tuple[tuple[str, str], ...]:
     if root["text"] and "elements" not in root.value:
         return (("en", root["text"].text(512) or ""),)
     return tuple(
-        (each["language"].required().text(8) or "", each["text"].required().text(2000) or "")
-        for each in root["tariff_alt_text"].items(50)
-        if not root.remarks.is_foreign and each.has_keys(("language", "text"))
+        (alt_text["language"].required().text(8) or "", alt_text["text"].required().text(2000) or "")
+        for alt_text in root["tariff_alt_text"].items(50)
+        if not root.remarks.is_foreign and alt_text.has_keys(("language", "text"))
     )
 
 
@@ -221,17 +225,19 @@ def _element(field: Field) -> Element:
         return Element(())
     restrictions = _restrictions(field["restrictions"])
     components: dict[Dimension, Component] = {}
-    for each in field["price_components"].required().items(20, 1):
-        if not each.has_keys(("type", "price", "vat", "taxes", "step_size")):
+    for component_field in field["price_components"].required().items(20, 1):
+        if not component_field.has_keys(("type", "price", "vat", "taxes", "step_size")):
             continue
-        dimension = cast("Dimension | None", each["type"].required().choice(KINDS))
-        price = each["price"].required().number()
-        step = each["step_size"].whole()
-        taxes = _component_taxes(each)
+        dimension = cast("Dimension | None", component_field["type"].required().choice(KINDS))
+        price = component_field["price"].required().number()
+        step = component_field["step_size"].whole()
+        taxes = _component_taxes(component_field)
         if dimension in components:
-            each["type"].object_to(f"the element has a price for {dimension} already", "the first applies")
+            component_field["type"].object_to(f"the element has a price for {dimension} already", "the first applies")
         elif restrictions.reservation and dimension in ("ENERGY", "PARKING_TIME"):
-            each["type"].object_to("a reservation can only have the prices FLAT and TIME", "this one never applies")
+            component_field["type"].object_to(
+                "a reservation can only have the prices FLAT and TIME", "this one never applies"
+            )
         elif dimension is not None and price is not None:
             components[dimension] = Component(dimension, price, taxes, 1 if step is None else step)
     return Element(tuple(components.values()), restrictions)
@@ -263,7 +269,9 @@ def _restrictions(field: Field) -> Restrictions:
         if bounds.high is not None and bounds.high <= (bounds.low or 0):
             lower = low_key if bounds.low is not None else "0"
             field[high_key].object_to(f"must be above {lower}: the upper bound itself is excluded", _NEVER)
-    weekdays = {WEEKDAYS.index(day) for each in field["day_of_week"].items(50) if (day := each.choice(WEEKDAYS))}
+    weekdays = {
+        WEEKDAYS.index(day) for day_field in field["day_of_week"].items(50) if (day := day_field.choice(WEEKDAYS))
+    }
     from_s, until_s = _hours(field["start_time"], field["end_time"])
     return Restrictions(
         from_s=from_s,
@@ -283,13 +291,13 @@ def _hours(start: Field, end: Field) -> tuple[int, int]:
 
 
 def _short_elements(root: Field, currency: str) -> Iterator[tuple[Field, Element]]:
-    for each in root["times"].items(MAX_ELEMENTS - 4):
-        if each.has_keys((*_HOURS_KEYS, *_PRICE_KEYS, "idle_per_min")):
-            idle = _priced("PARKING_TIME", each["idle_per_min"], currency, 60)
-            components = _short_prices(each, currency) + idle
-            if not components and not each.remarks.problems:
-                each.refuse("expected a price for these times, such as energy: 0.19")
-            yield each, Element(components, _short_hours(each))
+    for time_field in root["times"].items(MAX_ELEMENTS - 4):
+        if time_field.has_keys((*_HOURS_KEYS, *_PRICE_KEYS, "idle_per_min")):
+            idle = _priced("PARKING_TIME", time_field["idle_per_min"], currency, 60)
+            components = _short_prices(time_field, currency) + idle
+            if not components and not time_field.remarks.problems:
+                time_field.refuse("expected a price for these times, such as energy: 0.19")
+            yield time_field, Element(components, _short_hours(time_field))
     if components := _short_prices(root, currency):
         yield root, Element(components)
     reservation = root["reservation"]
@@ -357,14 +365,14 @@ def _named_taxes(field: Field) -> Iterator[tuple[Tax, set[str | None]]]:
         return
     gross_percent = Fraction()
     for key in field.value:
-        each = field[key]
+        tax_field = field[key]
         name = Field(key, field.path, field.remarks).text(40)
-        is_detailed = isinstance(each.value, dict) and each.has_keys(("percent", "for", "basis"))
-        percent = _percent((each["percent"] if is_detailed else each).required())
-        kinds = [each["for"]] if isinstance(each["for"].value, str) else each["for"].items(10, 1)
-        is_of_gross = each["basis"].choice(("net", "gross")) == "gross"
+        is_detailed = isinstance(tax_field.value, dict) and tax_field.has_keys(("percent", "for", "basis"))
+        percent = _percent((tax_field["percent"] if is_detailed else tax_field).required())
+        kinds = [tax_field["for"]] if isinstance(tax_field["for"].value, str) else tax_field["for"].items(10, 1)
+        is_of_gross = tax_field["basis"].choice(("net", "gross")) == "gross"
         if (gross_percent := gross_percent + percent * is_of_gross) >= 100:
-            each.refuse("the taxes on the gross price must add up to less than 100 %")
+            tax_field.refuse("the taxes on the gross price must add up to less than 100 %")
             return
         yield Tax(name or "", percent, is_of_gross), {kind.choice((*KINDS.values(), "reservation")) for kind in kinds}
 
@@ -379,7 +387,7 @@ def _percent(field: Field) -> Fraction:
 
 def _taxed_like(idle: Element, others: list[Element], field: Field) -> Element:
     """Give an idle fee that is stated beside OCPI's elements the same taxes as these elements."""
-    taxes = {part.taxes for each in others for part in each.components} or {()}
+    taxes = {part.taxes for other in others for part in other.components} or {()}
     if len(taxes) > 1:
         field.refuse("the elements have several tax rates; write this price as a PARKING_TIME component with its vat")
     return idle._replace(components=(idle.components[0]._replace(taxes=taxes.pop()),))
@@ -395,6 +403,6 @@ def _with_short_taxes(root: Field, elements: list[Element]) -> list[Element]:
         return component._replace(taxes=tuple(tax for tax, kinds in taxes if not kinds or kind in kinds))
 
     return [
-        Element(tuple(taxed(each, restrictions) for each in components), restrictions)
+        Element(tuple(taxed(component, restrictions) for component in components), restrictions)
         for components, restrictions in elements
     ]

@@ -33,7 +33,7 @@ def write_tariff(tariff: Tariff, version: str = "2.3.0", **identity: str) -> dic
     elements = []
     for components, restrictions in tariff.elements:
         element = {
-            "price_components": [_component(tariff, each, version) for each in components],
+            "price_components": [_component(tariff, component, version) for component in components],
             "restrictions": restrictions_json(restrictions) or None,
         }
         elements.append(given(element))

@@ -63,15 +63,19 @@ def summary(tariff: Tariff) -> dict[str, Any]:
     (OCPI's restrictions). Of one kind and unit, the first whose ``when`` holds applies. ``is_plus_taxes``: taxes are added
     whose rates the tariff doesn't give. ``lines``: all that as one line, by language.
     """
-    prices = [_price(tariff, each, restrictions) for components, restrictions in tariff.elements for each in components]
-    rates = [each.tax_percent for each in tariff.components] or [0]
+    prices = [
+        _price(tariff, component, restrictions)
+        for components, restrictions in tariff.elements
+        for component in components
+    ]
+    rates = [component.tax_percent for component in tariff.components] or [0]
     idle_max = (
         None if tariff.idle_max is None else Limit(*tariff.net_and_gross(tariff.idle_max, tariff.idle_tax_percent))
     )
     data = {
         "currency": tariff.currency,
-        "is_plus_taxes": tariff.tax_included == "NO" and not any(each.taxes for each in tariff.components),
-        "prices": sorted(prices, key=lambda each: (_ORDER.index(each["kind"]), not each["unit"])),
+        "is_plus_taxes": tariff.tax_included == "NO" and not any(component.taxes for component in tariff.components),
+        "prices": sorted(prices, key=lambda price: (_ORDER.index(price["kind"]), not price["unit"])),
         "idle_after_min": decimal_text(Fraction(tariff.idle_grace_s, 60), 0, 2),
         "idle_max": _gross_limit(tariff, idle_max, 0),
         "min_price": _gross_limit(tariff, tariff.min_price, min(rates)),
@@ -120,11 +124,11 @@ def _line(data: dict[str, Any], sign: str, language: str) -> str:
         return _WORDS[key][language == "pt"].format(*values)
 
     parts = []
-    for (kind, is_fee), group in groupby(data["prices"], key=lambda each: (each["kind"], not each["unit"])):
+    for (kind, is_fee), group in groupby(data["prices"], key=lambda price: (price["kind"], not price["unit"])):
         prices = list(group)
-        always = next((index for index, each in enumerate(prices) if not each["when"]), len(prices))
+        always = next((index for index, price in enumerate(prices) if not price["when"]), len(prices))
         prices = prices[: always + 1]
-        if any(Fraction(each["price"]) for each in prices):
+        if any(Fraction(price["price"]) for price in prices):
             name = say("reservation_fee" if is_fee and kind == "reservation" else kind, "{}")
             if kind == "idle" and Fraction(data["idle_after_min"]):
                 name = say("after", name, data["idle_after_min"])
@@ -140,19 +144,19 @@ def _line(data: dict[str, Any], sign: str, language: str) -> str:
 def _prices_text(prices: list[dict[str, Any]], name: str, sign: str, say: _Say) -> str:
     """Return the prices of one kind as text. ``name`` describes the kind, with a placeholder for the first amount."""
 
-    def amount(each: dict[str, Any]) -> str:
-        return sign + (f"{each['price']}/{each['unit']}" if each["unit"] else each["price"])
+    def amount(price: dict[str, Any]) -> str:
+        return sign + (f"{price['price']}/{price['unit']}" if price["unit"] else price["price"])
 
     if len(prices) > _MOST_PRICES_OF_A_KIND:
-        ordered = sorted(prices, key=lambda each: Fraction(each["price"]) * (60 if each["unit"] == "min" else 1))
+        ordered = sorted(prices, key=lambda price: Fraction(price["price"]) * (60 if price["unit"] == "min" else 1))
         return say("count", name.format(say("range", amount(ordered[0]), amount(ordered[-1]))), len(prices))
     texts: list[str] = []
-    for each in prices:
-        text = amount(each) if texts else name.format(amount(each))
-        if each["unit"] and each["step"] > 1:
-            text = say("step", text, f"{each['step']} Wh" if each["unit"] == "kWh" else _minutes(each["step"]))
+    for price in prices:
+        text = amount(price) if texts else name.format(amount(price))
+        if price["unit"] and price["step"] > 1:
+            text = say("step", text, f"{price['step']} Wh" if price["unit"] == "kWh" else _minutes(price["step"]))
         texts.append(
-            f"{text} ({_when_text(each['when'], say)})" if each["when"] else say("else", text) if texts else text
+            f"{text} ({_when_text(price['when'], say)})" if price["when"] else say("else", text) if texts else text
         )
     return ", ".join(texts)
 
