@@ -168,7 +168,7 @@ def sweep(
     }
     problems = check(SweepSettings, {name: value for name, value in given.items() if value is not None})
     if isinstance(problems, list):
-        raise ScenarioError("\n".join(f"{dotted(each.path)}: {each.message}" for each in problems))
+        raise ScenarioError("\n".join(f"{dotted(problem.path)}: {problem.message}" for problem in problems))
     changes = [_change(path, values) for path, values in plain(set or {}).items()]
     changes += [] if seed is None else [f"seed={seed}"]
     temporary = TemporaryFolder() if out is None else None
@@ -235,11 +235,11 @@ def _estimates(cell: "CellRow", measures: Sequence[str]) -> dict[str, Any]:
 
     found: dict[str, Any] = {"runs": len(cell.runs)}
     for name in measures:
-        each = cell.estimates.get(name)
+        interval = cell.estimates.get(name)
         found |= {
-            name: None if each is None else each.value,
-            f"{name}_low": None if each is None else each.low,
-            f"{name}_high": None if each is None else each.high,
+            name: None if interval is None else interval.value,
+            f"{name}_low": None if interval is None else interval.low,
+            f"{name}_high": None if interval is None else interval.high,
         }
     if cell.payback is not None:
         found |= zip(

@@ -33,7 +33,7 @@ def flow_text(value: object) -> str:
         case list() | tuple():
             return f"[{', '.join(map(flow_text, value))}]"
         case dict():
-            return f"{{{', '.join(f'{name}: {flow_text(each)}' for name, each in value.items())}}}"
+            return f"{{{', '.join(f'{name}: {flow_text(member)}' for name, member in value.items())}}}"
         case _:
             return str(value)
 

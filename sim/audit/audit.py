@@ -66,7 +66,7 @@ class AuditResult:
     def verdict(self) -> Verdict:
         """``FAIL`` if any promise was broken; ``NO DATA`` if nothing could be checked; else ``PASS``."""
         verdicts = {result.verdict for result in self.promises.values()}
-        return next((each for each in (Verdict.FAIL, Verdict.PASS) if each in verdicts), Verdict.NO_DATA)
+        return next((verdict for verdict in (Verdict.FAIL, Verdict.PASS) if verdict in verdicts), Verdict.NO_DATA)
 
     def to_json(self) -> dict[str, Any]:
         """Return the result as JSON data: ``{"P1": {"verdict", "checked", "violations", …}, …}``."""

@@ -123,7 +123,7 @@ class Meter:
 def merged(intervals: Iterable[Interval]) -> list[Interval]:
     """Return the union of the intervals, as sorted, non-empty intervals that don't touch."""
     found: list[Interval] = []
-    for begin, end in sorted(each for each in intervals if each[0] < each[1]):
+    for begin, end in sorted(interval for interval in intervals if interval[0] < interval[1]):
         if found and begin <= found[-1][1]:
             found[-1] = found[-1][0], max(end, found[-1][1])
         else:
@@ -143,7 +143,8 @@ class Calculator:
         self._tariff = tariff
         self._zone = ZoneInfo(zone or "UTC")
         self._elements: list[tuple[Json, list[Json]]] = [
-            (_restrictions(each.get("restrictions") or {}), each["price_components"]) for each in tariff["elements"]
+            (_restrictions(element.get("restrictions") or {}), element["price_components"])
+            for element in tariff["elements"]
         ]
         self._grace_s = rounded(60 * exact((tariff.get("idle") or {}).get("after_min", 0)))
         self._grid_s = gcd(_GRID_S, *self._bounds("start_time", "end_time"))
@@ -165,16 +166,16 @@ class Calculator:
 
     def _cut(self, from_s: int, until_s: int, marks_s: Iterable[int]) -> list[Interval]:
         grid_s = range(from_s - from_s % self._grid_s, until_s, self._grid_s)
-        durations_s = (from_s + each for each in self._bounds("min_duration", "max_duration"))
-        inner_s = sorted({each for each in (*grid_s, *durations_s, *marks_s) if from_s < each < until_s})
+        durations_s = (from_s + duration_s for duration_s in self._bounds("min_duration", "max_duration"))
+        inner_s = sorted({cut_s for cut_s in (*grid_s, *durations_s, *marks_s) if from_s < cut_s < until_s})
         return list(pairwise([from_s, *inner_s, max(from_s, until_s)]))
 
     def _session_slices(self, usage: Usage) -> Iterator[Slice]:
         meter = Meter(usage)
         idle_since_s = None
-        idle, paused = ([(a // 1000, b // 1000) for a, b in each] for each in (usage.idle, usage.paused))
+        idle, paused = ([(a // 1000, b // 1000) for a, b in intervals] for intervals in (usage.idle, usage.paused))
         marks_s = [edge for interval in (*idle, *paused) for edge in interval]
-        marks_s += [each + self._grace_s for each in (usage.start_ms // 1000, *marks_s)]
+        marks_s += [begin_s + self._grace_s for begin_s in (usage.start_ms // 1000, *marks_s)]
         if self._bounds("min_power", "max_power", "min_current", "max_current"):
             marks_s += [at_ms // 1000 for at_ms in (*meter.times_ms, *(at_ms for at_ms, _ in usage.currents))]
         for from_s, until_s in self._cut(usage.start_ms // 1000, usage.end_ms // 1000, marks_s):
@@ -194,12 +195,12 @@ class Calculator:
         """Yield start, duration and energy of the parts of a time, each within one tier."""
         first_wh = meter.energy_wh(from_s)
         last_wh = meter.energy_wh(until_s) if until_s > from_s else meter.total_wh
-        reached_wh = [each for each in self._tiers_wh if first_wh < each <= last_wh]
+        reached_wh = [tier_wh for tier_wh in self._tiers_wh if first_wh < tier_wh <= last_wh]
         if reached_wh and until_s - from_s > 1:
             yield from self._by_tiers(meter, from_s, (from_s + until_s) // 2)
             yield from self._by_tiers(meter, (from_s + until_s) // 2, until_s)
             return
-        for low_wh, high_wh in pairwise([first_wh, *(each for each in reached_wh if each < last_wh), last_wh]):
+        for low_wh, high_wh in pairwise([first_wh, *(tier_wh for tier_wh in reached_wh if tier_wh < last_wh), last_wh]):
             yield from_s, until_s - from_s if high_wh == last_wh else 0, high_wh - low_wh
 
     def totals_minor(self, slices: Iterable[Slice]) -> tuple[int, int]:
@@ -225,7 +226,7 @@ class Calculator:
             if step := parts[-1][0].get("step_size"):
                 parts.append((parts[-1][0], -sum(volume for _, volume in parts) % step))
         net = gross = Fraction(0)
-        idle_fee = sum(exact(each["price"]) * volume / 3600 for each, volume in used[False, "PARKING_TIME"])
+        idle_fee = sum(exact(component["price"]) * volume / 3600 for component, volume in used[False, "PARKING_TIME"])
         most = exact((self._tariff.get("idle") or {}).get("max", idle_fee))
         for (_, dimension), parts in used.items():
             for component, volume in parts:
@@ -257,7 +258,7 @@ class Calculator:
     def _component(self, dimension: str, state: str, facts: Json) -> Json | None:
         for reservation in _RESERVATION_OF.get(state, (None,)):
             for restrictions, components in self._elements:
-                component = next((each for each in components if each["type"] == dimension), None)
+                component = next((component for component in components if component["type"] == dimension), None)
                 if component and restrictions.get("reservation") == reservation and _hold(restrictions, facts):
                     return component
         return None
@@ -265,8 +266,8 @@ class Calculator:
     def _factor(self, component: Json) -> Fraction:
         """Return gross divided by net."""
         taxes = (component.get("taxes") or {}).values()
-        if of_gross := sum(exact(each["percent"]) for each in taxes if isinstance(each, dict)):
-            return (100 + sum(exact(each) for each in taxes if not isinstance(each, dict))) / Fraction(100 - of_gross)
+        if of_gross := sum(exact(tax["percent"]) for tax in taxes if isinstance(tax, dict)):
+            return (100 + sum(exact(tax) for tax in taxes if not isinstance(tax, dict))) / Fraction(100 - of_gross)
         return 1 + exact(0 if self._tariff.get("tax_included") == "N/A" else component.get("vat") or 0) / 100
 
     def _limited(self, net: Fraction, gross: Fraction, name: str) -> tuple[Fraction, Fraction]:
@@ -277,7 +278,7 @@ class Calculator:
         has_gross = limit.get("after_taxes") is not None
         new_net = bound(net, exact(limit["before_taxes"])) if has_net else net
         new_gross = bound(gross, exact(limit["after_taxes"])) if has_gross else gross
-        factors = {self._factor(each) for _, components in self._elements for each in components}
+        factors = {self._factor(component) for _, components in self._elements for component in components}
         factor = gross / net if net and gross else factors.pop() if len(factors) == 1 else Fraction(1)
         if not has_gross and new_net != net:
             new_gross = new_net * factor

@@ -50,7 +50,7 @@ def substituted(whole: Any, pattern: re.Pattern[str], originals: Mapping[str, st
         if isinstance(value, str):
             return pattern.sub(lambda found: originals.get(found[0], found[0]), value)
         if isinstance(value, dict):
-            return {key: named(each) for key, each in value.items()}
+            return {key: named(member) for key, member in value.items()}
         if isinstance(value, list):
             return list(map(named, value))
         return type(value)(*map(named, value)) if hasattr(value, "_fields") else value
@@ -70,6 +70,6 @@ def _witnessed(database: Database, history: History, folder: Path) -> Iterator[t
         yield line["bill"]["id"], line["bill"]["driver_id"]
     if (stations := read_stations(folder)) is not None:
         sessions = {(row.station_id, row.transaction_id): row.id for row in database.sessions.values()}
-        for each in stations.transactions:
-            if name := stations.driver_of(each):
-                yield sessions.get((each.station, each.id)), name
+        for transaction in stations.transactions:
+            if name := stations.driver_of(transaction):
+                yield sessions.get((transaction.station, transaction.id)), name

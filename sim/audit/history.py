@@ -324,12 +324,12 @@ def _allow_for_workers(operations: list[Operation], metadata: RunMetadata) -> li
     """
     if not metadata.uncertainty_ns:
         return operations
-    kept = [each for each in operations if each.worker not in metadata.lost_workers]
-    times_ns = [each.time_ns for each in kept]
+    kept = [operation for operation in operations if operation.worker not in metadata.lost_workers]
+    times_ns = [operation.time_ns for operation in kept]
     largest_ns = max(metadata.uncertainty_ns.values())
-    for each in kept:
-        if each.end_index is not None and each.end_ns is not None:
-            latest_ns = each.end_ns + metadata.uncertainty_ns.get(each.worker, 0) + largest_ns
+    for operation in kept:
+        if operation.end_index is not None and operation.end_ns is not None:
+            latest_ns = operation.end_ns + metadata.uncertainty_ns.get(operation.worker, 0) + largest_ns
             last = kept[bisect_right(times_ns, latest_ns) - 1].index
-            each.overlaps_until = last if last > each.end_index else 0
+            operation.overlaps_until = last if last > operation.end_index else 0
     return kept

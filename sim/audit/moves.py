@@ -42,7 +42,7 @@ def check_driver_limits(audit_input: AuditInput, findings: Findings) -> None:
     """Check, in the order of each node's journal, that no driver got more than the terms of the point allowed."""
     for database in audit_input.databases.values():
         terms = (event.data["spec"]["terms"] for event in database.journal if "spec" in event.data)
-        if any(each.get(name) for each in terms for name in DRIVER_LIMITS):
+        if any(stated_terms.get(name) for stated_terms in terms for name in DRIVER_LIMITS):
             for event, message in _over_limits(database, findings):
                 asked = audit_input.askers(event.data["reservation_id"])
                 findings.violated("over-driver-limit", event.point_id, message, operations=asked, events=[event])
@@ -79,15 +79,15 @@ def _counted(event: Event, following: Event | None, others: list[ReservationRow]
         return others
     if (following.data["reservation_id"], following.at_ms) != (event.data["reservation_id"], event.at_ms):
         return others
-    running = [each for each in others if each.status == "ACTIVE"]
+    running = [other for other in others if other.status == "ACTIVE"]
     return running if running and following.data.get("station_id") is None else None
 
 
 def _excess(
     state: PointState, event: Event, before: ReservationRow | None, row: ReservationRow, others: list[ReservationRow]
 ) -> str | None:
-    def left_ms(each: ReservationRow) -> int:
-        return max(0, each.end_ms - max(each.start_ms, event.at_ms))
+    def left_ms(reservation: ReservationRow) -> int:
+        return max(0, reservation.end_ms - max(reservation.start_ms, event.at_ms))
 
     if before is None and 0 < state.max_reservations <= len(others):
         return f"{len(others) + 1} reservations at {event.node}; the terms allow {state.max_reservations}"

@@ -77,10 +77,10 @@ def check_energy(audit_input: AuditInput, findings: Findings) -> None:
             findings.violated("never-charged", row.point_id, message, rows=[row], events=_events(audit_input, row))
     if unvouched := sum(_is_unvouched(audit_input, row) for row in sessions):
         findings.notes.append(f"no partner vouched for the card of {unvouched} of the transactions")
-    forgotten = sum(each.is_forgotten for each in stations.transactions)
+    forgotten = sum(transaction.is_forgotten for transaction in stations.transactions)
     if forgotten:
         findings.notes.append(f"stations lost their memory before they had reported {forgotten} of the transactions")
-    if without_stop := sum(each.stop != "sent" for each in stations.transactions):
+    if without_stop := sum(transaction.stop != "sent" for transaction in stations.transactions):
         findings.notes.append(f"firmware withheld the stop, or may have lost it, in {without_stop} of the transactions")
 
 
@@ -125,7 +125,7 @@ def _may_be_next_car(audit_input: AuditInput, transaction: Transaction, row: Ses
     """
     began_ms = transaction.start_ms - transaction.clock_skew_ms
     starts = _called_off_starts(audit_input, transaction, row)
-    return transaction.clock_skew_ms > 0 and any(began_ms <= (each.ended_ms or 0) for each in starts)
+    return transaction.clock_skew_ms > 0 and any(began_ms <= (start.ended_ms or 0) for start in starts)
 
 
 def _has_two_claimants(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
@@ -148,12 +148,16 @@ def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: Ses
     parties = audit_input.parties
     starts = _called_off_starts(audit_input, transaction, row)
     is_by_app = row.id_tag not in parties.drivers
-    called_off_ms = [each.ended_ms or 0 for each in starts if each.driver_id in parties.passes]
+    called_off_ms = [start.ended_ms or 0 for start in starts if start.driver_id in parties.passes]
     if not is_by_app or not called_off_ms:
         return False
     # A later start at the point has an identifier of its own, and is no part of this excuse.
-    others = (each for each in audit_input.sessions.values() if each.point_id == row.point_id and each.id != row.id)
-    return not any(max(called_off_ms) < each.started_ms <= row.started_ms for each in others)
+    others = (
+        session
+        for session in audit_input.sessions.values()
+        if session.point_id == row.point_id and session.id != row.id
+    )
+    return not any(max(called_off_ms) < other.started_ms <= row.started_ms for other in others)
 
 
 def _called_off_starts(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> list[SessionRow]:
@@ -162,11 +166,12 @@ def _called_off_starts(audit_input: AuditInput, transaction: Transaction, row: S
         return []
     name_of = audit_input.parties.name_of
     return [
-        each
-        for each in audit_input.sessions.values()
-        if (each.point_id, name_of(each.driver_id), each.reason) == (row.point_id, transaction.visitor, "driver")
-        and each.station_id is None
-        and (each.ended_ms or 0) <= row.started_ms
+        session
+        for session in audit_input.sessions.values()
+        if (session.point_id, name_of(session.driver_id), session.reason)
+        == (row.point_id, transaction.visitor, "driver")
+        and session.station_id is None
+        and (session.ended_ms or 0) <= row.started_ms
     ]
 
 
@@ -185,19 +190,19 @@ def _matched(
     start must be the same. Among several such transactions, of which only one can have counted energy, the time
     decides.
     """
-    by_id = {(each.station, each.id): each for each in stations.transactions}
+    by_id = {(transaction.station, transaction.id): transaction for transaction in stations.transactions}
     by_register: dict[tuple[str, int | None], list[Transaction]] = defaultdict(list)
-    for each in stations.transactions:
-        by_register[each.point, each.start_wh].append(each)
-        if each.is_start_zero and each.start_wh:
-            by_register[each.point, 0].append(each)
+    for transaction in stations.transactions:
+        by_register[transaction.point, transaction.start_wh].append(transaction)
+        if transaction.is_start_zero and transaction.start_wh:
+            by_register[transaction.point, 0].append(transaction)
     billed: dict[Transaction, list[SessionRow]] = defaultdict(list)
     unexplained = []
     for row in sessions:
         found = by_id.get((row.station_id or "", row.transaction_id or ""))
         if found is None:
             same = by_register[row.point_id, row.meter_start_wh]
-            found = min(same, key=lambda each: abs(each.start_ms - row.started_ms), default=None)
+            found = min(same, key=lambda transaction: abs(transaction.start_ms - row.started_ms), default=None)
         if found is None:
             unexplained.append(row)
         else:

@@ -24,7 +24,7 @@ _WORD = re.compile(r"[\w@-]+")
 
 def marks_in(text: bytes) -> set[bytes]:
     """Return the marks in a message to or from a directory node, as words that no other number can be taken for."""
-    return {b"mark-" + each.strip() for marks in _MARKS.findall(text) for each in marks.split(b",")}
+    return {b"mark-" + mark.strip() for marks in _MARKS.findall(text) for mark in marks.split(b",")}
 
 
 def confined_words(audit_input: AuditInput, companies: Companies) -> Confined:
@@ -40,7 +40,7 @@ def confined_words(audit_input: AuditInput, companies: Companies) -> Confined:
         words[contract_id.partition("@")[0]] = "contract", name, homes[name] | nodes_of[nodes[partner]]
     for card, name in () if audit_input.stations is None else audit_input.stations.cards.items():
         words[card] = "card", name, homes[name] | nodes_of[nodes[companies.cards[card]]]
-    return {word.encode(): each for word, each in words.items()}
+    return {word.encode(): confinement for word, confinement in words.items()}
 
 
 def check_party_privacy(audit_input: AuditInput, findings: Findings) -> None:

@@ -87,7 +87,7 @@ def _owned(audit_input: AuditInput) -> Iterator[tuple[str, str, str]]:
         for card, driver in stations.cards.items():
             yield "card", card, driver
         # The others are identifiers of apps, or cards that nobody registered: of whoever used them, or pays.
-        shown = [(each.card, each.visitor) for each in stations.transactions]
+        shown = [(transaction.card, transaction.visitor) for transaction in stations.transactions]
         used = {card.upper() for card, _ in shown}
         billed = [(row.id_tag, row.driver_id) for row in audit_input.sessions.values() if row.id_tag in used]
         for tag, user in (*shown, *billed):
@@ -142,7 +142,7 @@ def check_privacy(audit_input: AuditInput, findings: Findings) -> None:
             _check_confined(audit_input, findings, confined, node_id, "its database", row)
     if untested := [f"{kind}s" for kind in ("card", "trip") if kind not in secrets.kinds]:
         findings.notes.append(f"not tested: {' and '.join(untested)}, because nobody had one")
-    if silent := [each.decode() for each in _CHANNELS if not searched[each]]:
+    if silent := [channel.decode() for channel in _CHANNELS if not searched[channel]]:
         findings.notes.append(f"nothing was received by these channels: {', '.join(silent)}")
 
 
@@ -222,6 +222,10 @@ def _evidence(audit_input: AuditInput, findings: Findings, driver: str) -> list[
     # Searching the history for each violation takes long, and only the first ones are listed.
     if findings.violation_count != len(findings.violations):
         return []
-    own = (each for each in audit_input.history.operations if each.asked.get("driver_id") == driver and each.is_ok)
+    own = (
+        operation
+        for operation in audit_input.history.operations
+        if operation.asked.get("driver_id") == driver and operation.is_ok
+    )
     first = next(own, None)
     return [] if first is None else [first]

@@ -75,7 +75,7 @@ def check_power(audit_input: AuditInput, findings: Findings) -> None:
 
 def check_site(site: Site, findings: Findings) -> None:
     """Check one site."""
-    wrong_clocks_s = [each["from_s"] for each in site.of("wrong_clock") if site.depends_on_clocks]
+    wrong_clocks_s = [line["from_s"] for line in site.of("wrong_clock") if site.depends_on_clocks]
     end_s = min(wrong_clocks_s, default=inf)
     if wrong_clocks_s:
         findings.notes.append(f"{site.name} is checked until {end_s:.0f} s, when its node's clock went wrong")
@@ -92,7 +92,7 @@ def check_site(site: Site, findings: Findings) -> None:
                 f". For {longest_s:.0f} s of these the node could talk to all stations; {NOTICE_S:.0f} s are allowed"
             )
             _report(site, "overload-lasts", overload, detail, findings)
-    longest_s = max((each.until_s - each.from_s for each in found["any"]), default=0)
+    longest_s = max((overload.until_s - overload.from_s for overload in found["any"]), default=0)
     if longest_s >= 1 and not findings.violation_count:
         findings.notes.append(
             f"stations that didn't obey overloaded {site.name}, for at most {longest_s:.0f} s at a time"
@@ -117,15 +117,15 @@ def _is_handed_on(site: Site, overload: _Overload) -> bool:
     def drawn_w(point: str, before_s: float) -> float:
         then_s = at_s - before_s
         return sum(
-            each.power_w(then_s) for each in site.draws if each.point == point and each.from_s <= then_s < each.until_s
+            draw.power_w(then_s) for draw in site.draws if draw.point == point and draw.from_s <= then_s < draw.until_s
         )
 
-    raised = (each for each in overload.draws if each.conduct == "obeys" and each.from_s == at_s)
+    raised = (draw for draw in overload.draws if draw.conduct == "obeys" and draw.from_s == at_s)
     disobeying = [draw for draw in overload.draws if draw.conduct == "disobeys"]
     return (
         bool(disobeying)
         and _could_talk(site, at_s)
-        and any(each.first_w > max(each.reserved_w, drawn_w(each.point, 1)) + _ROUNDING_W for each in raised)
+        and any(draw.first_w > max(draw.reserved_w, drawn_w(draw.point, 1)) + _ROUNDING_W for draw in raised)
         and all(
             drawn_w(draw.point, before_s) >= draw.power_w(at_s)
             for draw in disobeying
@@ -136,7 +136,7 @@ def _is_handed_on(site: Site, overload: _Overload) -> bool:
 
 def _check_unmanaged(site: Site, findings: Findings) -> None:
     """Check that joining a site removes no limit from a station, and limits every station that takes profiles."""
-    for draw in (each for each in site.draws if each.conduct == "unmanaged"):
+    for draw in (draw for draw in site.draws if draw.conduct == "unmanaged"):
         since = f"from {_when(site, draw.from_s)} on"
         if draw.first_w > draw.own_limit_a * draw.ampere_w + _ROUNDING_W:
             message = (
@@ -278,12 +278,12 @@ def _has_room(site: Site, point: str, least_a: int, from_s: float, until_s: floa
     """Whether the point's minimum and all reserved shares always fitted. Limits that the node was told aren't judged."""
     if site.of("grid_limit") or site.of("meter"):
         return False
-    stated_w = (each.get("min_power_w") or 0 for each in (site.definition, *site.points.values()))
+    stated_w = (definition.get("min_power_w") or 0 for definition in (site.definition, *site.points.values()))
     least_w = max(least_a * site.voltage_v * len(site.phases_of(point)), *stated_w)
     needed_w = dict.fromkeys(site.shares_of(point), 0.0)
     for taker, power_w in (
         (point, least_w),
-        *((name, each.get("reserved_w", 0)) for name, each in site.points.items()),
+        *((name, entry.get("reserved_w", 0)) for name, entry in site.points.items()),
     ):
         for fuse, share in site.shares_of(taker).items():
             if fuse in needed_w:

@@ -165,6 +165,8 @@ def _wanted(audit_input: AuditInput) -> Iterator[tuple[str, str]]:
             yield driver_id, operation.point or ""
         elif operation.f == "trip":
             for stop in operation.asked["stops"]:
-                yield from ((driver_id, each) for each in stop.get("any_of") or [stop.get("point_id", _ANYWHERE)])
+                yield from (
+                    (driver_id, point_id) for point_id in stop.get("any_of") or [stop.get("point_id", _ANYWHERE)]
+                )
     if (stations := audit_input.stations) is not None:
-        yield from ((stations.driver_of(each) or "", each.point) for each in stations.transactions)
+        yield from ((stations.driver_of(transaction) or "", transaction.point) for transaction in stations.transactions)

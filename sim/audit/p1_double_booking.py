@@ -201,7 +201,11 @@ def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
 
 def _retired_index(retirements: list[Request], granted: Witness) -> float:
     """Return the line of the first request to retire the point that isn't known to have acted before that version."""
-    later = (each for each in retirements if all((told.witness or granted) >= granted for told in each.decisions))
+    later = (
+        retirement
+        for retirement in retirements
+        if all((told.witness or granted) >= granted for told in retirement.decisions)
+    )
     return min((request.first_index for request in later), default=inf)
 
 

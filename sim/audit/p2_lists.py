@@ -20,7 +20,7 @@ Covers the owner's longest pause and the pause of its circuit breaker.
 
 def check_lists(audit_input: AuditInput, findings: Findings) -> None:
     """Check the lists that tabs have read."""
-    lists = [each for each in audit_input.acknowledged("read") if each.told.get("is_whole")]
+    lists = [operation for operation in audit_input.acknowledged("read") if operation.told.get("is_whole")]
     booked: defaultdict[tuple[str, str], dict[str, Operation]] = defaultdict(dict)
     for what, booking_id, booking in _acknowledged(audit_input) if lists else ():
         row = audit_input.reservations.get(booking_id) or audit_input.sessions.get(booking_id)
@@ -41,11 +41,13 @@ def check_lists(audit_input: AuditInput, findings: Findings) -> None:
 
 def _acknowledged(audit_input: AuditInput) -> Iterator[tuple[str, str, Operation]]:
     """Yield each acknowledged booking as the list's name, the booking's id, and the operation that made the booking."""
-    for each in audit_input.acknowledged("reserve", "start", "trip"):
-        if each.f == "trip":
-            yield from (("reservations", stop.get("reservation_id"), each) for stop in each.told.get("stops", ()))
+    for operation in audit_input.acknowledged("reserve", "start", "trip"):
+        if operation.f == "trip":
+            yield from (
+                ("reservations", stop.get("reservation_id"), operation) for stop in operation.told.get("stops", ())
+            )
         else:
-            yield "sessions" if each.f == "start" else "reservations", each.told["id"], each
+            yield "sessions" if operation.f == "start" else "reservations", operation.told["id"], operation
 
 
 def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str, read: Operation) -> bool:
@@ -56,7 +58,7 @@ def _may_be_unregistered(audit_input: AuditInput, booking: Operation, owner: str
     since_ns = read.time_ns - _RETRIED_NS
     has_seen_it = read.node == owner or (read.node == booking.node and booking.f != "trip")
     faults = audit_input.history.metadata.faults
-    begun = sum(each.state == "broken" and each.time_ns < read.time_ns for each in faults)
-    ended = sum(each.state == "mended" and each.time_ns < since_ns for each in faults)
+    begun = sum(fault.state == "broken" and fault.time_ns < read.time_ns for fault in faults)
+    ended = sum(fault.state == "mended" and fault.time_ns < since_ns for fault in faults)
     is_still_cut = acknowledged_ns > since_ns or begun > ended
     return acknowledged_ns - booking.time_ns >= _WAITED_NS and is_still_cut and not has_seen_it

@@ -121,7 +121,7 @@ def _asked(request: Request) -> _Extent | None:
     if first.f != "reserve":
         return None
     windows = [
-        (each.get("start_ms"), each.get("end_ms")) for each in (first.asked, *(d.told for d in request.decisions))
+        (times.get("start_ms"), times.get("end_ms")) for times in (first.asked, *(d.told for d in request.decisions))
     ]
     known = [(start, end) for start, end in windows if type(start) is int and type(end) is int and start < end]
     if not known:

@@ -67,21 +67,21 @@ def _check_in_the_end(audit_input: AuditInput, findings: Findings) -> None:
     if not told:
         return
     heal_ns = metadata.heal_ns
-    if heal_ns is None or len(told) > _NODES_MAX or any(each.time_ns < heal_ns + _AGREED_S * _S for each in told):
+    if heal_ns is None or len(told) > _NODES_MAX or any(members.time_ns < heal_ns + _AGREED_S * _S for members in told):
         findings.notes.append(
             f"membership was not compared: that needs {_AGREED_S:.0f} s after the last fault, and at most {_NODES_MAX} nodes"
         )
         return
-    epochs = {each.node: each.epoch for each in told}
-    for each in told:
+    epochs = {members.node: members.epoch for members in told}
+    for members in told:
         for other, epoch in epochs.items():
-            if other == each.node:
+            if other == members.node:
                 continue
             findings.checked += 1
-            believed = each.nodes.get(other)
+            believed = members.nodes.get(other)
             if believed != ("ALIVE", epoch):
                 found = "missing" if believed is None else f"{believed[0]} at epoch {believed[1]}"
-                message = f"{other} is {found} in the list of {each.node}, but is running at epoch {epoch}"
+                message = f"{other} is {found} in the list of {members.node}, but is running at epoch {epoch}"
                 findings.violated("members-differ", None, message)
 
 

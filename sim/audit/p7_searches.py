@@ -24,7 +24,7 @@ _COMPANY_SHARE = 0.25
 def check_searches(audit_input: AuditInput, findings: Findings) -> None:
     """Check the searches whose points were recorded."""
     history = audit_input.history
-    searches = [each for each in history.operations if each.is_ok and "circle" in each.asked]
+    searches = [operation for operation in history.operations if operation.is_ok and "circle" in operation.asked]
     states = {point_id: list(filter(_describes, log.events)) for point_id, log in audit_input.logs.items() if searches}
     by_lat = sorted((lat, point_id) for point_id, events in states.items() if (lat := _last_lat(events)) is not None)
     is_forged = "gossip_forge" in history.metadata.kinds()
@@ -52,9 +52,11 @@ def check_searches(audit_input: AuditInput, findings: Findings) -> None:
                 events = states[point_id]
                 # Until the end, a view may still show any earlier state, and a point that moves may be at no holder.
                 possible = events[-1:] if is_last else events
-                stays = all(each.data["spec"]["location"] == possible[0].data["spec"]["location"] for each in possible)
+                stays = all(
+                    event.data["spec"]["location"] == possible[0].data["spec"]["location"] for event in possible
+                )
                 is_due = point_id not in listed and _is_promised(audit_input, search, point_id)
-                if stays and is_due and all(_is_in(search, each) for each in possible):
+                if stays and is_due and all(_is_in(search, event) for event in possible):
                     message = f"a search at {search.node} omits {point_id}, and doesn't say that anything is missing"
                     findings.violated("point-omitted", point_id, message, operations=[search], events=events[-1:])
 

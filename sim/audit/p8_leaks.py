@@ -134,7 +134,7 @@ def check_progress(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _is_stuck(asked: list[Operation]) -> bool:
-    return len(asked) >= _TRIES_MIN and not any(is_decision(each) for each in asked)
+    return len(asked) >= _TRIES_MIN and not any(is_decision(operation) for operation in asked)
 
 
 def _undecided(asked: list[Operation]) -> str:

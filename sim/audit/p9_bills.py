@@ -76,7 +76,7 @@ def check_bills(audit_input: AuditInput, findings: Findings) -> None:
     if audit_input.companies is not None:
         log = audit_input.companies.revealed(log)
     check_tariffs(audit_input, [] if log is None else log["tariff"], findings)
-    truths = {row.id: each for each, rows in sessions_by_transaction(audit_input).items() for row in rows}
+    truths = {row.id: transaction for transaction, rows in sessions_by_transaction(audit_input).items() for row in rows}
     for database in audit_input.databases.values():
         _Node(audit_input, database, truths, findings).check(log)
     if audit_input.history.metadata.mode == "remote":
@@ -164,8 +164,8 @@ class _Node:
         for idling.
         """
         yield from _wrong_sums(bill)
-        periods = [_slice(each) for each in parsed(bill.id, bill.periods)]
-        if (energy_wh := sum(each.energy_wh for each in periods)) != bill.energy_wh:
+        periods = [_slice(period) for period in parsed(bill.id, bill.periods)]
+        if (energy_wh := sum(period.energy_wh for period in periods)) != bill.energy_wh:
             yield "periods-differ", f"has {bill.energy_wh} Wh, but its periods have {energy_wh} Wh"
         if (
             bill.tariff_id in self._books.tariffs
@@ -180,14 +180,14 @@ class _Node:
         has_fee = any(line["kind"] == "idle" and line["incl_minor"] for line in parsed(bill.id, bill.lines))
         has_right_clock = self._database.node.id not in self._audit_input.history.metadata.bent_clocks()
         if truth is not None and truth.end_ms is not None and bill.tariff_id is not None and has_right_clock:
-            billed_s = sum(each.duration_s for each in periods if each.state in ("charging", "grace", "idle"))
+            billed_s = sum(period.duration_s for period in periods if period.state in ("charging", "grace", "idle"))
             # The time of a clock that is ahead is replaced by the report's arrival, unless it has passed by then.
             # Rounded up, because a bill's periods begin and end at whole seconds.
             true_s = ceil(((truth.left_ms or truth.end_ms) - truth.start_ms + max(0, truth.clock_skew_ms)) / 1000)
             if billed_s > true_s + _AT_ONCE_S:
                 yield "time-untrue", f"counts {billed_s} s, but the vehicle was plugged in for {true_s} s"
         if truth is not None and has_fee:
-            idle = [each for each in periods if each.state in ("grace", "idle")]
+            idle = [period for period in periods if period.state in ("grace", "idle")]
             yield from _wrong_idle(bill, idle, truth, has_right_clock=has_right_clock)
 
     def _check_session(self, session: SessionRow, bills: list[BillRow]) -> None:
@@ -247,7 +247,7 @@ class _Node:
             self._findings.violated("fee-undue", held.point_id, message, operations=asked, rows=[held])
             return
         if is_priced and not is_excused and (is_billed_so or held.epoch == 1):  # a restart excuses, too
-            usage = max(usage, expired, key=lambda each: self._due(held, each, _UNCORRECTED).incl_minor)
+            usage = max(usage, expired, key=lambda candidate: self._due(held, candidate, _UNCORRECTED).incl_minor)
         if self._books.bills is not None:
             self._check_count(held, bills, int(is_priced and self._due(held, usage, _UNCORRECTED).incl_minor > 0))
         for bill in bills:
@@ -361,7 +361,7 @@ class _Node:
 
         No two bills may use the same request.
         """
-        for bill in (each for each in self._bills.values() if each.kind == "bill"):
+        for bill in (bill for bill in self._bills.values() if bill.kind == "bill"):
             former = self._bills.get(bill.replaces or "")
             if ERASED in (bill.reason or ""):  # the reason is what tells its request
                 continue
@@ -426,7 +426,7 @@ def _wrong_idle(bill: BillRow, idle: list[Slice], truth: Transaction, *, has_rig
 
     A node takes its own time in place of a station's that is ahead, so the earlier of both counts.
     """
-    idle_s = sum(each.duration_s for each in idle)
+    idle_s = sum(period.duration_s for period in idle)
     end_ms = truth.end_ms or bill.ended_ms
     since_ms = truth.full_ms or end_ms
     if truth.reason in ("Local", "Remote"):

@@ -44,17 +44,21 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings, *, is_bent:
         elif (event.type in _BOOKED or event.ver in anew) and descriptions:
             findings.checked += 1
             began_ms = began_ms_of(event, following)
-            past = (each for each in reversed(descriptions) if began_ms is not None and each.at_ms <= began_ms)
+            past = (
+                description
+                for description in reversed(descriptions)
+                if began_ms is not None and description.at_ms <= began_ms
+            )
             spec = next(past, descriptions[-1]).data["spec"]
             at_ms = event.at_ms if began_ms is None else began_ms
             booked[data["reservation_id"]] = event, spec, at_ms
             before_changes = (
-                each.created_ms for each in books.groups if is_bent and 0 <= at_ms - each.created_ms < _JUMP_MS
+                group.created_ms for group in books.groups if is_bent and 0 <= at_ms - group.created_ms < _JUMP_MS
             )
             due = [
-                each
+                version
                 for at in (at_ms, *before_changes)
-                for each in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
+                for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
             ]
             if spec.get("tariff") not in (None, "none") and f".{spec['tariff']}.v" not in (spec.get("tariff_id") or ""):
                 due = [spec["tariff"]]
@@ -71,7 +75,9 @@ def _wrong_bookings(books: Books, log: PointLog, findings: Findings, *, is_bent:
             _, spec, at_ms = booked.get(log.final.sessions[data["session_id"]].reservation_id, (event, {}, 0))
             times_ms = at_ms, data["started_ms"], event.at_ms
             due = [
-                each for at in times_ms for each in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
+                version
+                for at in times_ms
+                for version in _versions_for(books, spec.get("tariff_id"), data["driver_id"], at)
             ]
             if data["tariff_id"] not in due:
                 yield event, f"session {data['session_id']} gets the tariff {data['tariff_id']} instead of {due[0]}"

@@ -363,7 +363,7 @@ def _extended(state: PointState, event: Event) -> list[Anomaly]:
 def _moved(state: PointState, event: Event) -> list[Anomaly]:
     data = event.data
     held = state.reservations[name := data["reservation_id"]]
-    changed: dict[str, Any] = {each: data.get(each) for each in _MOVED}
+    changed: dict[str, Any] = {member: data.get(member) for member in _MOVED}
     moved = held._replace(
         **changed,
         extended=False,
@@ -443,10 +443,10 @@ def _attached(state: PointState, event: Event) -> list[Anomaly]:
     name = event.data["session_id"]
     session = state.sessions[name]
     names = ("station_id", "transaction_id", "id_tag", "meter_start_wh", "started_ms", "driver_id")
-    changed = {each: event.data[each] for each in names}
+    changed = {name: event.data[name] for name in names}
     changed["start_key"] = event.data.get("start_key")
     if event.data.get("tariff_id") is not None:
-        changed |= {each: event.data.get(each) for each in ("tariff_id", "price_per_kwh_minor")}
+        changed |= {member: event.data.get(member) for member in ("tariff_id", "price_per_kwh_minor")}
     if session.meter_stop_wh is None:
         changed["meter_stop_wh"] = event.data["meter_start_wh"]
     _change(state.sessions, name, event, **changed)
@@ -558,7 +558,7 @@ def _settled(state: PointState, event: Event) -> list[Anomaly]:
     members = ["status", "energy_wh", "implausible_wh", "cost_minor", "metered_ms"]
     if state.sessions[name].station_id is not None:  # its station reports until it has reported the end
         members += "meter_stop_wh", "meter_peak_wh", "stop_reason", "ended_ms"
-    session = _change(state.sessions, name, event, **{each: data[each] for each in members})
+    session = _change(state.sessions, name, event, **{member: data[member] for member in members})
     if session.station_id is not None:
         is_closed = session.stop_reason is not None and data["stop_reason"] != session.stop_reason
         return _anomaly(event, "over", f"session {name} ends a second time", name) if is_closed else []

@@ -139,8 +139,8 @@ class RunMetadata:
         workers = _value(line).get("workers")
         if not isinstance(workers, list) or not all(map(_is_worker, workers)):
             raise _error(path, line, f"workers: expected the number and uncertainty_ns of each; found {workers!r}")
-        self.uncertainty_ns = {each["worker"]: each["uncertainty_ns"] for each in workers}
-        self.lost_workers = [each["worker"] for each in workers if each.get("lost")]
+        self.uncertainty_ns = {worker["worker"]: worker["uncertainty_ns"] for worker in workers}
+        self.lost_workers = [worker["worker"] for worker in workers if worker.get("lost")]
 
     def _begin(self, path: Path, line: Json) -> None:
         value = _value(line)

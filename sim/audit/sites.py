@@ -92,16 +92,16 @@ class Site:
                 self.fuses.append(Fuse(circuit["name"], None, float(circuit["limit_w"])))
             if circuit.get("limit_a") is not None:
                 self.fuses += [Fuse(circuit["name"], phase, self._rating_w(circuit, phase)) for phase in _PHASES]
-        entries = [{"point_id": each} if isinstance(each, str) else each for each in definition["points"]]
-        self.points = {_slug(each["point_id"]): each for each in entries}
-        self.reachable = sorted((each["from_s"], each["until_s"]) for each in self.of("reachable"))
+        entries = [{"point_id": point} if isinstance(point, str) else point for point in definition["points"]]
+        self.points = {_slug(entry["point_id"]): entry for entry in entries}
+        self.reachable = sorted((line["from_s"], line["until_s"]) for line in self.of("reachable"))
         self.draws = [draw for charge in self.of("charge") if charge["segments"] for draw in self._draws(charge)]
         self._grid_limits = [
-            (max(each["from_s"], self._noticed_s(each["taken_s"])), each["until_s"], each["limit_w"])
-            for each in self.of("grid_limit")
+            (max(line["from_s"], self._noticed_s(line["taken_s"])), line["until_s"], line["limit_w"])
+            for line in self.of("grid_limit")
         ]
         self._meter_values = list(self._lives_of_meter_values())
-        edges = {edge for each in (*self._grid_limits, *self._meter_values) for edge in each[:2]}
+        edges = {edge for span in (*self._grid_limits, *self._meter_values) for edge in span[:2]}
         self.limit_changes_s = sorted(edges.union(self._weekly_changes_s()) - {inf})
 
     def of(self, kind: str) -> list[Json]:
@@ -125,7 +125,7 @@ class Site:
 
     def shares_of(self, point: str, pins: int | None = None) -> dict[int, float]:
         """Return the watts on each fuse per watt of a vehicle that draws on ``pins`` pins, by fuse number."""
-        parents = {each["name"]: each.get("parent") for each in self.definition.get("circuits", ())}
+        parents = {circuit["name"]: circuit.get("parent") for circuit in self.definition.get("circuits", ())}
         path = [self.points[_slug(point)].get("circuit")]
         phases = self.phases_of(point)[:pins]
         while path[-1] is not None:
@@ -177,9 +177,9 @@ class Site:
         """Return the grid connection's power that is left for the points, after lower limits and the building."""
         local = datetime.fromtimestamp(self.start_s + at_s, self._zone)
         minute = local.weekday() * 1_440 + local.hour * 60 + local.minute
-        lower = [each for each in self.definition.get("schedule", ()) if _is_in_force(each, minute)]
+        lower = [scheduled for scheduled in self.definition.get("schedule", ()) if _is_in_force(scheduled, minute)]
         lower += [{"limit_w": limit_w} for from_s, until_s, limit_w in self._grid_limits if from_s <= at_s < until_s]
-        limit_w = min([fuse.rated_w, *(self._rating_w(each, fuse.phase) for each in lower)])
+        limit_w = min([fuse.rated_w, *(self._rating_w(scheduled, fuse.phase) for scheduled in lower)])
         share = 1 if fuse.phase is None else 1 / 3
         load_w, solar_w = (_curve_w(self.definition.get(key, ()), minute) for key in ("load", "solar"))
         if (meter := self.definition.get("meter")) is None:
@@ -214,8 +214,8 @@ class Site:
 
     def _weekly_changes_s(self) -> Iterator[float]:
         """Yield the times at which schedule and curves may change while vehicles charge, also because the clocks do."""
-        entries = [each for key in ("schedule", "load", "solar") for each in self.definition.get(key, ())]
-        minutes = {_minute(each[key]) % 1_440 for each in entries for key in ("start", "end") if key in each}
+        entries = [entry for key in ("schedule", "load", "solar") for entry in self.definition.get(key, ())]
+        minutes = {_minute(entry[key]) % 1_440 for entry in entries for key in ("start", "end") if key in entry}
         if not minutes or not self.draws:
             return
         last_s = max(draw.until_s for draw in self.draws)

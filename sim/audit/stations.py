@@ -107,7 +107,7 @@ def read_stations(folder: Path) -> Stations | None:
         return Stations(
             found["cards"],
             {station["id"]: station["undelivered"] for station in stations},
-            [_transaction(station, each) for station in stations for each in station["transactions"]],
+            [_transaction(station, transaction) for station in stations for transaction in station["transactions"]],
             tuple((station["id"], text) for station in stations for text in station.get("unwarned", ())),
         )
     except (OSError, ValueError, TypeError, KeyError) as error:

@@ -29,7 +29,7 @@ class TrimmedFindings(Findings):
 
     def __init__(self, promise: str, audit_input: AuditInput) -> None:
         super().__init__(promise)
-        self._trimmed = [name for name, each in audit_input.databases.items() if each.archive.first_ver > 1]
+        self._trimmed = [name for name, database in audit_input.databases.items() if database.archive.first_ver > 1]
         self._is_blind = len(self._trimmed) == len(audit_input.databases) and _WITHOUT_REPLAY.get(promise) == ""
         if self._trimmed and promise in _REPLAYING:
             self.notes.append(

@@ -47,7 +47,7 @@ class Stage(NamedTuple):
     @property
     def bay(self) -> tuple[int, str]:
         """The bay's latest state, as the time at which the state began and the state's name."""
-        return [(0, "cleared"), *(each for each in self.states if each[1] in _TRACKS[3])][-1]
+        return [(0, "cleared"), *(state for state in self.states if state[1] in _TRACKS[3])][-1]
 
     def usage(self) -> Usage:
         """Return the usage at the time of the event."""
@@ -108,7 +108,9 @@ class Stage(NamedTuple):
             energy_wh = next((wh for at_ms, wh in curve if from_ms <= at_ms <= until_ms), None)
             energy_wh = max(wh for at_ms, wh in curve if at_ms < from_ms) if energy_wh is None else energy_wh
             base_wh = 0
-            disturbed_ms = max((each for each in disturbances_ms if each <= from_ms), default=None)
+            disturbed_ms = max(
+                (disturbance_ms for disturbance_ms in disturbances_ms if disturbance_ms <= from_ms), default=None
+            )
             if disturbed_ms is not None:
                 base_wh = next((wh for at_ms, wh in curve if at_ms >= disturbed_ms + _SHORTEST_MS), row.energy_wh)
             if energy_wh - base_wh > _CHARGED_WH or (full_wh is not None and energy_wh - full_wh <= _CHARGED_WH):
@@ -117,7 +119,7 @@ class Stage(NamedTuple):
         return idle, _without(self._quiet(curve, [*said_paused, *limited, *over, *_long(said_idle)]), idle)
 
     def _times_of(self, state: str, end_ms: int) -> list[Interval]:
-        track = next(each for each in _TRACKS if state in each)
+        track = next(track for track in _TRACKS if state in track)
         steps = [*(step for step in self.states if step[1] in track), (end_ms, "")]
         times = ((from_ms, until_ms) for (from_ms, found), (until_ms, _) in pairwise(steps) if found == state)
         return merged((max(from_ms, self.row.started_ms), min(until_ms, end_ms)) for from_ms, until_ms in times)
@@ -142,7 +144,7 @@ class Stage(NamedTuple):
 
 
 def _long(intervals: Sequence[Interval]) -> list[Interval]:
-    return [each for each in intervals if each[1] - each[0] >= _SHORTEST_MS]
+    return [interval for interval in intervals if interval[1] - interval[0] >= _SHORTEST_MS]
 
 
 def _without(intervals: list[Interval], gaps: Sequence[Interval]) -> list[Interval]:
@@ -163,7 +165,7 @@ def stages_of(log: PointLog, session_id: str) -> Iterator[Stage]:
         data = event.data
         if event.type == "session.started":
             about = log.about.get(data["reservation_id"], [])
-            moves = [each for each in about if each.type == "reservation.moved" and each.seq < event.seq]
+            moves = [earlier for earlier in about if earlier.type == "reservation.moved" and earlier.seq < event.seq]
             for made in about[:1]:
                 if made.data.get("created_ms", data["start_ms"]) < data["start_ms"]:
                     from_ms = [made, *moves][-1].data["start_ms"]
@@ -178,6 +180,6 @@ def stages_of(log: PointLog, session_id: str) -> Iterator[Stage]:
         elif event.type == "session.state":
             states = [*states, (data["at_ms"], data["state"])]
         if new := data.get("curve"):
-            points = [*(each for each in points if each[0] < new[0][0]), *map(tuple, new)]
+            points = [*(point for point in points if point[0] < new[0][0]), *map(tuple, new)]
         if session_id in state.sessions:
             yield Stage(event, state.sessions[session_id], points, states, reserved_ms, lag_ms)

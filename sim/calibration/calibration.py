@@ -97,16 +97,16 @@ async def _observe(folder: Path, seconds: float, on_progress: Callable[[float], 
         stack.callback(asyncio.create_task(_count_gossip(gossip, loads, list(urls))).cancel)
         await loads.prepare(session, urls[PEER])
         meter = _Meter(session, urls, pids, loads)
-        each = loads.all()
-        for load in each:  # the first requests of a kind import and compile
+        all_loads = loads.all()
+        for load in all_loads:  # the first requests of a kind import and compile
             await _play(load, 0)
-        turns = each * max(1, round(seconds / _TURN_S / len(each)))
+        turns = all_loads * max(1, round(seconds / _TURN_S / len(all_loads)))
         for number, load in enumerate(turns):
             on_progress(number / len(turns))
             await meter.measure(load, seconds / len(turns))
     return (
-        [meter.totals[load.name, node_id] for load in each if not load.is_mix for node_id in urls],
-        [meter.totals[load.name, node_id] for load in each if load.is_mix for node_id in urls],
+        [meter.totals[load.name, node_id] for load in all_loads if not load.is_mix for node_id in urls],
+        [meter.totals[load.name, node_id] for load in all_loads if load.is_mix for node_id in urls],
     )
 
 

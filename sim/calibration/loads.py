@@ -77,7 +77,9 @@ class Loads:
         """By node and kind."""
         self._area = city.area
         self._target = target
-        self._points = {node: [f"{node}.{each['id']}" for each in file["points"]] for node, file in city.files.items()}
+        self._points = {
+            node: [f"{node}.{point['id']}" for point in file["points"]] for node, file in city.files.items()
+        }
         self._first_ms = time.time_ns() // 1_000_000 + _DAY_MS
         self._windows: defaultdict[str, int] = defaultdict(int)
         """How many windows of each point were asked for."""

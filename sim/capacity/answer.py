@@ -72,7 +72,7 @@ def answer_of(steps: Sequence[Step], nodes: Sequence[str], cpu: str | None = Non
         explanation = audited
     else:
         # just above the knee a cause may not show yet
-        telling = next((each for each in counted(steps) if each.limited_by not in (None, Cause.UNKNOWN)), failed)
+        telling = next((step for step in counted(steps) if step.limited_by not in (None, Cause.UNKNOWN)), failed)
         cause = telling.limited_by or Cause.UNKNOWN
         what = "a node's CPU" if cause is Cause.NODE_CPU and len(nodes) > 1 else CAUSE_WORDS[cause]
         beyond = f"{'' if held is None else 'beyond that '}{what} is the limit"

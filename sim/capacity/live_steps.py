@@ -69,7 +69,11 @@ class LivePlayer:
 
     def busy(self, recording: Recording) -> Busy:
         """See ``Player.busy``."""
-        workers = [each.cpu_s / self._plan.load_s for each in recording.resources if each.name.startswith("vehicles ")]
+        workers = [
+            resource.cpu_s / self._plan.load_s
+            for resource in recording.resources
+            if resource.name.startswith("vehicles ")
+        ]
         return replace(self._busy, generator=min(1.0, max([self._busy.generator or 0.0, *workers])))
 
     def _changes(self, rate: float) -> list[str]:

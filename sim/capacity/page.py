@@ -161,7 +161,7 @@ def _draw(chart: _Chart, curves: Curves, steps: Sequence[Step], knee: Step | Non
 def _p99_bounds(step: Step) -> list[float]:
     """Return the bounds of the limits on the p99 of all requests."""
     p99 = Figure("latency_ms", function="p99")
-    return [each.bound for each in step.limits if each.bound and parse_limit(each.limit).left == p99]
+    return [limit.bound for limit in step.limits if limit.bound and parse_limit(limit.limit).left == p99]
 
 
 def _vertical(chart: _Chart, values: Sequence[float]) -> tuple[list[float], Callable[[float], float]]:

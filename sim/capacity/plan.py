@@ -136,8 +136,8 @@ def limits_of(scenario: Scenario) -> list[Limit]:
 def _is_used(limit: Limit) -> bool:
     # The search sets the rate and the times itself.
     return limit.strict and all(
-        each.name in (*COUNTS, *OF_REQUESTS) and each.function != RATE and each.window_s is None
-        for each in limit.comparison.figures
+        figure.name in (*COUNTS, *OF_REQUESTS) and figure.function != RATE and figure.window_s is None
+        for figure in limit.comparison.figures
     )
 
 

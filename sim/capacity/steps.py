@@ -51,7 +51,9 @@ class VirtualPlayer:
 
     def busy(self, recording: Recording) -> Busy:
         """See ``Player.busy``."""
-        known = {each.name: each.busy_share for each in recording.resources if each.busy_share is not None}
+        known = {
+            resource.name: resource.busy_share for resource in recording.resources if resource.busy_share is not None
+        }
         broker = known.pop(BROKER, None)
         busiest = max(known, key=known.__getitem__, default=None)
         return Busy() if busiest is None else Busy(known[busiest], busiest, broker=broker)

@@ -98,7 +98,7 @@ async def _run(plan: StationPlan, number: int, tell: Callable[[str], None]) -> N
     station.configuration["MeterValueSampleInterval"] = str(_INTERVAL_S)
     client = Client(station, plan.node_url.replace("http", "ws", 1) + "/ocpp", lambda _: None)
     connecting = asyncio.ensure_future(client.run())
-    using = asyncio.ensure_future(_drive(station, [each[1] for each in plan.cards]))
+    using = asyncio.ensure_future(_drive(station, [card[1] for card in plan.cards]))
     try:
         done, _ = await asyncio.wait((connecting, using), return_when=asyncio.FIRST_COMPLETED)  # cancels neither
         for task in done:
@@ -135,7 +135,9 @@ async def _drive_for_apps(station: Station) -> None:
         )
 
     while True:
-        await station.until(lambda: any(is_awaited(each) or is_over(each) for each in station.connectors.values()))
+        await station.until(
+            lambda: any(is_awaited(connector) or is_over(connector) for connector in station.connectors.values())
+        )
         for connector in station.connectors.values():
             if is_awaited(connector):
                 mine[connector.id] = Vehicle(power_w=station.model.power_w)

@@ -71,7 +71,7 @@ class Charging:
             connector.permit = None  # one that has waited for energy
         connector.vehicle = None
         connector.is_finishing = False
-        last = next((each for each in reversed(self.charges) if each.connector_id == connector.id), None)
+        last = next((charge for charge in reversed(self.charges) if charge.connector_id == connector.id), None)
         if last is not None and last.left_ms is None:
             last.left_ms = self._clock.now_ms()
         self._tell(f"connector {connector.id}: unplugged")
@@ -150,27 +150,31 @@ class Charging:
         reserved = self._reservation_of(connector)
         if reserved is not None:
             return None if _may_use(reserved, card, parent) else _RESERVED
-        anywhere = [each for each in self._memory.reservations.values() if each.connector_id == 0]
-        if any(_may_use(each, card, parent) for each in anywhere) or len(anywhere) < len(list(self.free())):
+        anywhere = [reservation for reservation in self._memory.reservations.values() if reservation.connector_id == 0]
+        if any(_may_use(reservation, card, parent) for reservation in anywhere) or len(anywhere) < len(
+            list(self.free())
+        ):
             return None
         return _RESERVED
 
     def free(self) -> Iterator[Connector]:
         """Yield the connectors at which anybody could start a transaction, but for reservations of any connector."""
-        for each in self._connectors.values():
-            is_used = each.transaction is not None or each.permit is not None or each.error is not None
-            if not is_used and self._statuses.is_operative(each) and self._reservation_of(each) is None:
-                yield each
+        for connector in self._connectors.values():
+            is_used = connector.transaction is not None or connector.permit is not None or connector.error is not None
+            if not is_used and self._statuses.is_operative(connector) and self._reservation_of(connector) is None:
+                yield connector
 
     def _reservation_of(self, connector: Connector) -> Reservation | None:
         found = self._memory.reservations.values()
-        return next((each for each in found if each.connector_id == connector.id), None)
+        return next((reservation for reservation in found if reservation.connector_id == connector.id), None)
 
     def _usable_reservation(self, connector: Connector, card: str, parent: str | None) -> Reservation | None:
         """Return the reservation that a card uses at a connector: the connector's own, or one for any connector."""
-        usable = [each for each in self._memory.reservations.values() if _may_use(each, card, parent)]
-        here = [each for each in usable if each.connector_id in (0, connector.id)]
-        return max(here, key=lambda each: each.connector_id, default=None)
+        usable = [
+            reservation for reservation in self._memory.reservations.values() if _may_use(reservation, card, parent)
+        ]
+        here = [reservation for reservation in usable if reservation.connector_id in (0, connector.id)]
+        return max(here, key=lambda reservation: reservation.connector_id, default=None)
 
     def _start(self, connector: Connector, permit: Permit, trigger: str) -> None:
         self._timers.cancel(("permit", connector.id))
@@ -241,9 +245,9 @@ class Charging:
         connector.usable_w = 0
         for profiles in (self._memory.profiles, self._memory.accepted_profiles):
             profiles[:] = [
-                each
-                for each in profiles
-                if each.purpose is not Purpose.TRANSACTION or each.connector_id != connector.id
+                profile
+                for profile in profiles
+                if profile.purpose is not Purpose.TRANSACTION or profile.connector_id != connector.id
             ]
         self._timers.cancel(("sample", connector.id))
         energy_wh = charge.end_wh - charge.start_wh
@@ -310,8 +314,8 @@ class Charging:
     def limited(self, connector: Connector | None) -> Limited:
         """Return what decides about a connector's limit; without a connector, about the station's."""
         if connector is None:
-            return Limited(0, None, self._clock.now_ms(), sum(each.power_w for each in self._connectors.values()))
-        sharing = sum(each.transaction is not None for each in self._connectors.values())
+            return Limited(0, None, self._clock.now_ms(), sum(other.power_w for other in self._connectors.values()))
+        sharing = sum(other.transaction is not None for other in self._connectors.values())
         if (transaction := connector.transaction) is None:
             return Limited(connector.id, None, self._clock.now_ms(), connector.power_w, sharing + 1)
         return Limited(connector.id, transaction.key, transaction.charge.start_ms, connector.power_w, sharing)
@@ -359,7 +363,7 @@ class Charging:
         if connector.transaction is not None:
             self._firmware.report(connector.transaction, reading, trigger, self._uplink.store)
         else:
-            if last := next((each for each in reversed(self.charges) if each.connector_id == connector.id), None):
+            if last := next((charge for charge in reversed(self.charges) if charge.connector_id == connector.id), None):
                 last.is_end_shown = True
             self._uplink.notify(*self._dialect.idle(connector, reading))
 

@@ -80,7 +80,7 @@ class Commands:
         station = self._station
 
         def is_idle() -> bool:
-            return all(each.transaction is None for each in station.connectors.values())
+            return all(connector.transaction is None for connector in station.connectors.values())
 
         async def wait() -> None:
             await station.until(is_idle)
@@ -120,7 +120,7 @@ class Commands:
         else:
             station.memory.inoperative |= numbers
         station.charging.refresh()
-        is_busy = any(station.connectors[each].transaction is not None for each in numbers - {0})
+        is_busy = any(station.connectors[connector_id].transaction is not None for connector_id in numbers - {0})
         return "Scheduled" if is_busy and not is_operative else "Accepted"
 
     def connector_for(self, number: int | None, card: str, parent: str | None = None) -> Connector | None:
@@ -128,8 +128,12 @@ class Commands:
         station = self._station
         asked = station.connectors.values() if number is None else [station.connectors.get(number)]
         refusal = station.charging.refusal
-        free = [each for each in asked if each is not None and refusal(each, card, parent, is_remote=True) is None]
-        return min(free, key=lambda each: each.vehicle is None, default=None)
+        free = [
+            connector
+            for connector in asked
+            if connector is not None and refusal(connector, card, parent, is_remote=True) is None
+        ]
+        return min(free, key=lambda connector: connector.vehicle is None, default=None)
 
     def remote_start(
         self,
@@ -187,8 +191,10 @@ class Commands:
     def _refuse_reservation(self, number: int) -> str | None:
         station = self._station
         if number == 0:
-            anywhere = [each for each in station.memory.reservations.values() if each.connector_id == 0]
-            free = [each for each in station.charging.free() if each.vehicle is None]
+            anywhere = [
+                reservation for reservation in station.memory.reservations.values() if reservation.connector_id == 0
+            ]
+            free = [connector for connector in station.charging.free() if connector.vehicle is None]
             return None if len(free) > len(anywhere) else "Occupied"
         connector = station.connectors[number]
         if connector.error is not None:
@@ -216,7 +222,7 @@ class Commands:
             memory.local_list.clear()
         for card, authorization in entries.items():
             if authorization is None:
-                for known in [each for each in memory.local_list if each.upper() == card.upper()]:
+                for known in [entry for entry in memory.local_list if entry.upper() == card.upper()]:
                     del memory.local_list[known]
             else:
                 memory.local_list[card] = authorization
@@ -247,7 +253,7 @@ class Commands:
             Quirk.REJECTS_PROFILES: True,
             Quirk.ONLY_RELATIVE: profile.start_ms is not None,
             Quirk.ONLY_DEFAULTS: is_of_transaction,
-            Quirk.NO_REPLACING: any(each.id == profile.id for each in self._station.memory.profiles),
+            Quirk.NO_REPLACING: any(stored.id == profile.id for stored in self._station.memory.profiles),
         }
         units = set(configuration["ChargingScheduleAllowedChargingRateUnit"].split(","))
         return (
@@ -261,8 +267,8 @@ class Commands:
         """Remove charging profiles. False: there were none."""
         profiles = self._station.memory.profiles
         accepted = self._station.memory.accepted_profiles
-        accepted[:] = [each for each in accepted if not is_meant(each)]
-        kept = [each for each in profiles if not is_meant(each)]
+        accepted[:] = [profile for profile in accepted if not is_meant(profile)]
+        kept = [profile for profile in profiles if not is_meant(profile)]
         is_changed = len(kept) < len(profiles)
         profiles[:] = kept
         self._station.charging.refresh()

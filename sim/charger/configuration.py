@@ -142,7 +142,7 @@ def _lowered(component: str, variable: str) -> tuple[str, str]:
 def _indexed_settings(connectors: int) -> tuple[dict[str, Setting], dict[tuple[str, str], Setting]]:
     """Return the settings by name and by variable. Stations share them, because a run has thousands."""
     settings = {setting.name: setting for setting in _settings(connectors)}
-    return settings, {_lowered(*each.variable): each for each in settings.values() if each.variable}
+    return settings, {_lowered(*setting.variable): setting for setting in settings.values() if setting.variable}
 
 
 class Configuration:
@@ -176,7 +176,7 @@ class Configuration:
 
     def of_key(self, key: str) -> Setting | None:
         """Return the setting with that key of 1.6; the standard compares without case."""
-        return next((each for each in self if each.key and each.key.lower() == key.lower()), None)
+        return next((setting for setting in self if setting.key and setting.key.lower() == key.lower()), None)
 
     def of_variable(self, component: str, variable: str) -> Setting | None:
         """Return the setting of that component and variable of 2.0.1; the standard compares without case."""

@@ -32,8 +32,8 @@ class Driver:
     async def charge(self) -> bool:
         """Charge once. Return whether the station has let the vehicle charge."""
         station = self._station
-        await station.until(lambda: any(each.vehicle is None for each in station.connectors.values()))
-        connector = next(each for each in station.connectors.values() if each.vehicle is None)
+        await station.until(lambda: any(connector.vehicle is None for connector in station.connectors.values()))
+        connector = next(connector for connector in station.connectors.values() if connector.vehicle is None)
         energy_wh = self._energy_wh or self._random.randint(5_000, 30_000)
         vehicle = Vehicle(capacity_wh=max(50_000, 2 * energy_wh), soc_percent=30, power_w=station.model.power_w)
         station.plug_in(connector.id, vehicle)

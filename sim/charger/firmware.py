@@ -184,7 +184,11 @@ class Firmware:
     async def _resist_stop(self, meant: int | str) -> Json | None:
         """Count a request to stop. Return the response with which the station goes on charging; None: it obeys."""
         running = [transaction for _, transaction in sorted(self._memory.transactions.items())]
-        charges = [each.charge for each in running if meant in (each.key, each.charge.remote_id, self.id_of(each))]
+        charges = [
+            transaction.charge
+            for transaction in running
+            if meant in (transaction.key, transaction.charge.remote_id, self.id_of(transaction))
+        ]
         for charge in charges:
             charge.stop_requests += 1
         if Quirk.REJECTS_STOP in self._quirks:

@@ -138,9 +138,10 @@ def add_profile(profiles: Sequence[Profile], new: Profile) -> list[Profile]:
     """Return the profiles with a new one, which replaces those with its id or its place."""
     place = new.connector_id, new.purpose, new.stack_level, new.transaction
     kept = [
-        each
-        for each in profiles
-        if each.id != new.id and (each.connector_id, each.purpose, each.stack_level, each.transaction) != place
+        profile
+        for profile in profiles
+        if profile.id != new.id
+        and (profile.connector_id, profile.purpose, profile.stack_level, profile.transaction) != place
     ]
     return [*kept, new]
 
@@ -183,7 +184,7 @@ def own_profile(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> 
 def _in_force(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> dict[Purpose, tuple[int, Profile]]:
     """Return, by purpose, the limit that counts at a time, with its profile."""
     found: dict[Purpose, tuple[int, Profile]] = {}
-    for profile in sorted(profiles, key=lambda each: (each.stack_level, each.connector_id)):
+    for profile in sorted(profiles, key=lambda profile: (profile.stack_level, profile.connector_id)):
         limit = profile.limit_w(at_ms, charging.start_ms) if _applies(profile, charging) else None
         if limit is not None:
             found[profile.purpose] = limit, profile

@@ -31,7 +31,9 @@ class Statuses:
 
     def of(self, connector: Connector) -> Status:
         """Return the present status of a connector."""
-        is_reserved = any(each.connector_id == connector.id for each in self._memory.reservations.values())
+        is_reserved = any(
+            reservation.connector_id == connector.id for reservation in self._memory.reservations.values()
+        )
         return connector.status(is_operative=self.is_operative(connector), is_reserved=is_reserved)
 
     def is_operative(self, connector: Connector) -> bool:

@@ -63,7 +63,7 @@ class Supply:
 
         if left_ms := vehicle.full_after_ms(connector.usable_w):
             times.append(now_ms + left_ms)
-        if known := [each for each in times if each is not None]:
+        if known := [time_s for time_s in times if time_s is not None]:
             self._timers.at_ms(("power", connector.id), min(known), self._on_change)
 
     def _limit_w(self, connector: Connector, transaction: Transaction, limited: Charging, *, is_early: bool) -> int:

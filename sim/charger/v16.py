@@ -111,7 +111,7 @@ class Dialect16(Dialect):
         if transaction.stop_card is not None:
             payload["idTag"] = transaction.stop_card
         if measurands := self.measurands("StopTxnSampledData"):
-            values = [self._meter_value(each, measurands) for each in transaction.readings]
+            values = [self._meter_value(reading, measurands) for reading in transaction.readings]
             for value, reading in zip(values, transaction.readings, strict=True):
                 value["sampledValue"] += self._signed(transaction, reading)
             payload["transactionData"] = values
@@ -157,9 +157,9 @@ class Dialect16(Dialect):
 
     def _meter_value(self, reading: Reading, measurands: Iterable[str]) -> Json:
         values = [
-            {"value": str(each.value), "context": reading.context, "measurand": each.measurand, "unit": each.unit}
-            | ({"phase": each.phase} if each.phase else {})
-            for each in samples(reading, measurands, self.station.model.phases)
+            {"value": str(sample.value), "context": reading.context, "measurand": sample.measurand, "unit": sample.unit}
+            | ({"phase": sample.phase} if sample.phase else {})
+            for sample in samples(reading, measurands, self.station.model.phases)
         ]
         return {"timestamp": self.station.quirks.stamp(reading.time_ms), "sampledValue": values}
 
@@ -177,10 +177,13 @@ class Dialect16(Dialect):
     def _get_configuration(self, payload: Json) -> Json:
         configuration = self.station.configuration
         if not (keys := payload.get("key")) or Quirk.ALL_KEYS in self.station.model.quirks:
-            return {"configurationKey": [self._setting(each) for each in configuration if each.key], "unknownKey": []}
+            return {
+                "configurationKey": [self._setting(setting) for setting in configuration if setting.key],
+                "unknownKey": [],
+            }
         found = {key: configuration.of_key(key) for key in keys}
         return {
-            "configurationKey": [self._setting(each) for each in found.values() if each is not None],
+            "configurationKey": [self._setting(setting) for setting in found.values() if setting is not None],
             "unknownKey": [key for key, setting in found.items() if setting is None],
         }
 
@@ -223,11 +226,11 @@ class Dialect16(Dialect):
         number = payload.get("connectorId")
         if number is not None and number not in (0, *station.connectors):
             return {"status": "Rejected"}
-        connectors = [each for each in station.connectors.values() if number in (None, 0, each.id)]
+        connectors = [connector for connector in station.connectors.values() if number in (None, 0, connector.id)]
         match payload["requestedMessage"]:
             case "StatusNotification":
-                for each in (0, *station.connectors) if number is None else [number]:
-                    station.statuses.send(each)
+                for connector_id in (0, *station.connectors) if number is None else [number]:
+                    station.statuses.send(connector_id)
             case "MeterValues":
                 for connector in connectors:
                     station.charging.send_reading(connector, "Trigger", "Trigger")
@@ -243,9 +246,16 @@ class Dialect16(Dialect):
         """Read a charging profile. One of a transaction is for that which runs now, or begins next."""
         transaction = None
         if (remote_id := content.get("transactionId")) is not None:
-            running = (each.transaction for each in self.station.connectors.values() if each.id == number)
-            started = (each for each in running if each and each.charge.remote_id is not None)
-            transaction = next((each.key for each in started if self.station.quirks.id_of(each) == remote_id), None)
+            running = (
+                connector.transaction for connector in self.station.connectors.values() if connector.id == number
+            )
+            started = (
+                transaction for transaction in running if transaction and transaction.charge.remote_id is not None
+            )
+            transaction = next(
+                (transaction.key for transaction in started if self.station.quirks.id_of(transaction) == remote_id),
+                None,
+            )
             if transaction is None:
                 raise ValueError("the transaction isn't running")
         return read_profile(content, number, transaction, self.station.model.phases, self.station.model.voltage_v)
@@ -316,8 +326,8 @@ class Dialect16(Dialect):
         if not self.station.configuration.is_on("LocalAuthListEnabled"):
             return {"status": "NotSupported"}
         entries = {
-            each["idTag"]: _authorization(each["idTagInfo"]) if "idTagInfo" in each else None
-            for each in payload.get("localAuthorizationList", [])
+            entry["idTag"]: _authorization(entry["idTagInfo"]) if "idTagInfo" in entry else None
+            for entry in payload.get("localAuthorizationList", [])
         }
         is_full = payload["updateType"] == "Full"
         return {"status": self.commands.update_list(payload["listVersion"], entries, is_full=is_full)}

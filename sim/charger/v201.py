@@ -195,13 +195,13 @@ class Dialect201(Dialect):
                 "timestamp": self.station.quirks.stamp(reading.time_ms),
                 "sampledValue": [
                     {
-                        "value": each.value,
+                        "value": sample.value,
                         "context": reading.context,
-                        "measurand": each.measurand,
-                        "unitOfMeasure": {"unit": each.unit},
+                        "measurand": sample.measurand,
+                        "unitOfMeasure": {"unit": sample.unit},
                     }
-                    | ({"phase": each.phase} if each.phase else {})
-                    for each in samples(reading, measurands, self.station.model.phases)
+                    | ({"phase": sample.phase} if sample.phase else {})
+                    for sample in samples(reading, measurands, self.station.model.phases)
                 ],
             }
             for reading in readings

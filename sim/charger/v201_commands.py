@@ -95,7 +95,9 @@ class Answers:
         return {"status": self.commands.change_availability(evse["id"], is_operative=is_operative)}
 
     def _get_variables(self, payload: Json) -> Json:
-        return {"getVariableResult": [self._get_variable(each) for each in payload["getVariableData"]]}
+        return {
+            "getVariableResult": [self._get_variable(variable_data) for variable_data in payload["getVariableData"]]
+        }
 
     def _get_variable(self, asked: Json) -> Json:
         setting, refusal = self._find(asked)
@@ -113,7 +115,9 @@ class Answers:
         )
 
     def _set_variables(self, payload: Json) -> Json:
-        return {"setVariableResult": [self._set_variable(each) for each in payload["setVariableData"]]}
+        return {
+            "setVariableResult": [self._set_variable(variable_data) for variable_data in payload["setVariableData"]]
+        }
 
     def _set_variable(self, asked: Json) -> Json:
         setting, status = self._find(asked)
@@ -144,7 +148,8 @@ class Answers:
         wanted = [
             setting
             for setting in self._station.configuration
-            if setting.variable is not None and (asked is None or any(_is_asked(setting, each) for each in asked))
+            if setting.variable is not None
+            and (asked is None or any(_is_asked(setting, criterion) for criterion in asked))
         ]
         if not wanted:
             return {"status": "EmptyResultSet"}
@@ -152,7 +157,7 @@ class Answers:
         return {"status": "Accepted"}
 
     def _send_report(self, request_id: int, settings: Iterable[Setting]) -> None:
-        variables = [self._describe(each, *each.variable) for each in settings if each.variable is not None]
+        variables = [self._describe(setting, *setting.variable) for setting in settings if setting.variable is not None]
         parts = [variables[first : first + _REPORT_SIZE] for first in range(0, len(variables), _REPORT_SIZE)]
         now = to_text(self._station.clock.now_ms())
         for number, part in enumerate(parts):
@@ -200,17 +205,19 @@ class Answers:
 
     def _stop(self, payload: Json) -> Json:
         meant = payload["transactionId"]
-        return accepted_if(self.commands.remote_stop(lambda each: each.key == meant))
+        return accepted_if(self.commands.remote_stop(lambda transaction: transaction.key == meant))
 
     def _transaction_status(self, payload: Json) -> Json:
         meant = payload.get("transactionId")
         messages = self._station.memory.messages
         if meant is None:
             return {"messagesInQueue": bool(messages)}
-        running = (each.transaction for each in self._station.connectors.values())
+        running = (connector.transaction for connector in self._station.connectors.values())
         return {
-            "ongoingIndicator": any(each is not None and each.key == meant for each in running),
-            "messagesInQueue": any(each.transaction is not None and each.transaction.key == meant for each in messages),
+            "ongoingIndicator": any(transaction is not None and transaction.key == meant for transaction in running),
+            "messagesInQueue": any(
+                message.transaction is not None and message.transaction.key == meant for message in messages
+            ),
         }
 
     def _trigger(self, payload: Json) -> Json:
@@ -218,7 +225,7 @@ class Answers:
         number = payload.get("evse", {"id": None})["id"]
         if number is not None and number not in station.connectors:
             return {"status": "Rejected"}
-        connectors = [each for each in station.connectors.values() if number in (None, each.id)]
+        connectors = [connector for connector in station.connectors.values() if number in (None, connector.id)]
         match payload["requestedMessage"]:
             case "StatusNotification":
                 for connector in connectors:
@@ -228,7 +235,7 @@ class Answers:
                     reading = connector.read(station.clock.now_ms(), "Trigger")
                     station.uplink.notify(*station.dialect.idle(connector, reading))
             case "TransactionEvent":
-                running = [each for each in connectors if each.transaction is not None]
+                running = [connector for connector in connectors if connector.transaction is not None]
                 for connector in running:
                     station.charging.send_reading(connector, "Trigger", "Trigger")
                 return accepted_if(bool(running))
@@ -268,7 +275,7 @@ class Answers:
         place = profile.connector_id, profile.purpose, profile.stack_level
         for other in self._station.memory.profiles:
             is_rival = other.id != profile.id and (other.connector_id, other.purpose, other.stack_level) == place
-            ends_ms = [each.valid_to_ms for each in (other, profile) if each.valid_to_ms is not None]
+            ends_ms = [checked.valid_to_ms for checked in (other, profile) if checked.valid_to_ms is not None]
             if is_rival and all(max(other.valid_from_ms, profile.valid_from_ms) < end_ms for end_ms in ends_ms):
                 raise ValueError(f"profile {other.id} has the same purpose and stack level")
 
@@ -287,7 +294,7 @@ class Answers:
                 profile, None, evse_id, purpose and PURPOSES[purpose], criteria.get("stackLevel")
             )
 
-        found = [each for each in self._station.memory.profiles if is_asked(each)]
+        found = [profile for profile in self._station.memory.profiles if is_asked(profile)]
         for number, profile in enumerate(found, 1):
             report = {
                 "requestId": payload["requestId"],
@@ -327,10 +334,10 @@ class Answers:
         if not self._station.configuration.is_on("LocalAuthListEnabled"):
             return {"status": "Failed", "statusInfo": {"reasonCode": "NotEnabled"}}
         entries = {
-            self._to_card(each["idToken"]): self._to_authorization(each["idTokenInfo"])
-            if "idTokenInfo" in each
+            self._to_card(entry["idToken"]): self._to_authorization(entry["idTokenInfo"])
+            if "idTokenInfo" in entry
             else None
-            for each in payload.get("localAuthorizationList", [])
+            for entry in payload.get("localAuthorizationList", [])
         }
         is_full = payload["updateType"] == "Full"
         return {"status": self.commands.update_list(payload["versionNumber"], entries, is_full=is_full)}

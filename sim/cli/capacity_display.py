@@ -47,7 +47,10 @@ class CapacityDisplay(ProgressDisplay, Listener):
             say(event="step", **asdict(step))
             return
         rates = map(figure, (step.vehicles_per_s, step.offered_per_s, step.goodput_per_s))
-        busy = (NOTHING if each is None else percent(round(each, 2)) for each in (step.busy.node, step.busy.generator))
+        busy = (
+            NOTHING if busy_share is None else percent(round(busy_share, 2))
+            for busy_share in (step.busy.node, step.busy.generator)
+        )
         cells = (*rates, milliseconds(step.p99_ms), share(step.error_share, 1), *busy)
         row = Text(" ".join(cell.rjust(len(title)) for cell, title in zip(cells, _COLUMNS, strict=True)))
         outcome = "BROKEN PROMISE" if step.audit == "FAIL" else "held" if step.held else "failed"

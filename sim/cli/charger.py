@@ -75,7 +75,7 @@ def charger(
             raise BadOption("--id: expected 1 to 48 characters without a colon")
         cards = card or ["RECARGA1"]
         length_max = 20 if protocol is Protocol.V1_6 else 36
-        if any(not 0 < len(each) <= length_max for each in cards):
+        if any(not 0 < len(id_tag) <= length_max for id_tag in cards):
             raise BadOption(f"--card: expected 1 to {length_max} characters")
         tls = _tls_context(url, tls_cert, tls_key)
         quirks = _quirks(quirk or [], protocol)
@@ -160,7 +160,7 @@ async def _run(
     station = Station(model, clock, Dialect16 if protocol is Protocol.V1_6 else Dialect201, tell)
     station.configuration["MeterValueSampleInterval"] = str(interval_s)
     random = Random()  # noqa: S311 - a simulation
-    drivers = [Driver(station, each, energy_wh, random) for each in cards]
+    drivers = [Driver(station, card, energy_wh, random) for card in cards]
     with stop_signals() as stop, _typed_commands(Console(station, stop.set)):
         client = Client(station, url, tell, tls)
         connecting = asyncio.ensure_future(client.run())

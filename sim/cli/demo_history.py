@@ -80,15 +80,15 @@ def write_history(city: City, folder: Path, stations: Sequence[StationPlan] = ()
     powers_w: dict[str, int] = {}
     for node_id, file in city.files.items():
         share = _POINTS_MAX // len(city.files)
-        points = [each for at, each in enumerate(file["points"]) if at < share or f"{node_id}.{each['id']}" in wired]
+        points = [point for at, point in enumerate(file["points"]) if at < share or f"{node_id}.{point['id']}" in wired]
         files[node_id] = file | {"points": points}
-        powers_w |= {f"{node_id}.{each['id']}": each["max_power_w"] for each in points}
+        powers_w |= {f"{node_id}.{point['id']}": point["max_power_w"] for point in points}
     powers_w |= {point_id: plan.power_w for plan in stations for point_id in plan.point_ids}
     charges = _plan_charges(powers_w, end_ms)
     station_of = {owner_of(plan.point_ids[0]): (plan, number) for number, plan in enumerate(stations)}
     with TemporaryDirectory(prefix="recarga-history-") as name:  # an interruption leaves the data folder new
         for node_id, file in files.items():
-            own = [each for each in charges if owner_of(each.point_id) == node_id]
+            own = [charge for charge in charges if owner_of(charge.point_id) == node_id]
             station = station_of.get(node_id)
             loop = VirtualLoop(Environment())  # type: ignore[abstract] # the forbidden methods are added dynamically
             loop.run_until_complete(_live_week(loop, node_id, file, Path(name), own, station, end_ms))
@@ -109,7 +109,7 @@ def _plan_charges(powers_w: dict[str, int], end_ms: int) -> list[_Charge]:
     free_ms = dict.fromkeys([*powers_w, *_CARDS], 0)
     charges = []
     for start_ms in starts_ms:
-        points, drivers = ([each for each in names if free_ms[each] <= start_ms] for names in (powers_w, _CARDS))
+        points, drivers = ([name for name in names if free_ms[name] <= start_ms] for names in (powers_w, _CARDS))
         if not points or not drivers:
             continue
         point_id = random.choice(points)
@@ -146,9 +146,9 @@ async def _live_week(
     node.stations.history.save_s = 86_400  # ten thousand writes would take most of the time
     await node.start()
     wired = () if station is None else station[0].point_ids
-    acts = [_charge_by_app(node, each) for each in charges if each.point_id not in wired]
+    acts = [_charge_by_app(node, charge) for charge in charges if charge.point_id not in wired]
     if station is not None:
-        acts.append(_run_station(node, *station, [each for each in charges if each.point_id in wired], end_ms))
+        acts.append(_run_station(node, *station, [charge for charge in charges if charge.point_id in wired], end_ms))
     await asyncio.gather(*acts)
     await node.stop()
     others = asyncio.all_tasks() - {asyncio.current_task()}
@@ -183,7 +183,7 @@ async def _run_station(node: Node, plan: StationPlan, number: int, charges: Sequ
     for driver_id, id_tag in _CARDS.items():
         await operator.put_card(Card(id_tag=id_tag, driver_id=driver_id, created_ms=now_ms))
     await operator.put_card(Card(id_tag=_LOST_CARD, driver_id="João", status=CardStatus.BLOCKED, created_ms=now_ms))
-    await operator.put(plan.id, None, {str(at): each for at, each in enumerate(plan.point_ids, 1)}, None)
+    await operator.put(plan.id, None, {str(at): point_id for at, point_id in enumerate(plan.point_ids, 1)}, None)
     station = Station(Model(plan.id, len(plan.point_ids), plan.power_w), node.clock, dialect(number))
     station.configuration["MeterValueSampleInterval"] = "600"
 
@@ -233,7 +233,9 @@ async def _run_station(node: Node, plan: StationPlan, number: int, charges: Sequ
 def _pauses_ms(charges: Sequence[_Charge], from_ms: int, until_ms: int) -> Iterator[int]:
     """Yield moments at which nobody charges for half an hour."""
     for at_ms in range(from_ms + 7 * _MINUTE_MS, until_ms - _HOUR_MS, _HOUR_MS):
-        if not any(each.start_ms < at_ms + 30 * _MINUTE_MS and at_ms < each.end_ms + _MINUTE_MS for each in charges):
+        if not any(
+            charge.start_ms < at_ms + 30 * _MINUTE_MS and at_ms < charge.end_ms + _MINUTE_MS for charge in charges
+        ):
             yield at_ms
 
 

@@ -312,4 +312,4 @@ def _table(rows: Sequence[BugResult]) -> Table:
 
 
 def _makes_trips(scenario: Scenario) -> bool:
-    return any(each.trip_share > 0 for each in scenario.fleet.classes)
+    return any(vehicle_class.trip_share > 0 for vehicle_class in scenario.fleet.classes)

@@ -67,10 +67,10 @@ def init(
         text = re.sub(r"(?m)^name: .*", f"name: {scenario_name}", copied.read_text(encoding="utf-8"), count=1)
         # Its tables get the new name too, so that two scenarios in a folder don't share them.
         tables = {
-            each: file.with_name(each.name.replace(source, scenario_name, 1))
-            for each in copied.parent.glob(f"{source}.*.csv")
+            table: file.with_name(table.name.replace(source, scenario_name, 1))
+            for table in copied.parent.glob(f"{source}.*.csv")
         }
-        if taken := next((each for each in (file, *tables.values()) if each.exists()), None):
+        if taken := next((path for path in (file, *tables.values()) if path.exists()), None):
             raise CommandError(f"{taken} exists already; write another one with: recarga init NAME")
         for table, renamed in tables.items():
             text = text.replace(table.name, renamed.name)
@@ -103,9 +103,9 @@ def init(
 def _write_adapter(file: Path, name: str, target: str | None, *, json: bool) -> None:
     """Write an adapter, and the scenario that names it."""
     adapter = file.with_name(f"{name}_adapter.py")
-    for each in (file, adapter):
-        if each.exists():
-            raise CommandError(f"{each} exists already; write another one with: recarga init NAME --from adapter")
+    for path in (file, adapter):
+        if path.exists():
+            raise CommandError(f"{path} exists already; write another one with: recarga init NAME --from adapter")
     template = (files("sim.outside") / "assets" / "adapter.py.txt").read_text(encoding="utf-8")
     _write(adapter, template + ("" if target is None else _routes_as_comments(target, json=json)))
     _write(file, _ADAPTER_SCENARIO.format(name=name))

@@ -44,7 +44,7 @@ def price(
     from sim.cli import price_call
 
     simple = price_call.SimpleCharge(start, charge, idle, kwh, reserved, amperes)
-    has_charge = any(each is not None for each in simple)
+    has_charge = any(option is not None for option in simple)
     with errors(json):
         if sum((cdr is not None, has_charge, ocpi is not None)) > 1:
             raise ConfigError(

@@ -94,7 +94,7 @@ def check_cdrs(tariff_path: Path | None, path: Path, zone: str | None, is_foreig
     for place, cdr in cdrs:
         # OCPI's CDR has no time zone, but some companies add it.
         own_zones = (_member(cdr, "time_zone"), _member(cdr, "cdr_location", "time_zone"))
-        cdr_zone = zone or next((each for each in own_zones if each and is_time_zone(each)), None)
+        cdr_zone = zone or next((own_zone for own_zone in own_zones if own_zone and is_time_zone(own_zone)), None)
         check = pricing.price_cdr(cdr, by_id, cdr_zone)
         problems += document.problems(place, check.problems)
         if (priced := check.priced) is None:
@@ -107,7 +107,10 @@ def check_cdrs(tariff_path: Path | None, path: Path, zone: str | None, is_foreig
         if check.stated_minor != (None, None):
             totals = zip(check.stated_minor, (priced.excl_minor, priced.incl_minor), strict=True)
             agrees = all(stated in (None, found) for stated, found in totals)
-            net, gross = (None if each is None else money_text(each, priced.currency) for each in check.stated_minor)
+            net, gross = (
+                None if amount_minor is None else money_text(amount_minor, priced.currency)
+                for amount_minor in check.stated_minor
+            )
             members.update(cdr_total={"excl_vat": net, "incl_vat": gross}, agrees=agrees)
             stated = " and ".join(f"{amount} {words}" for amount, words in ((net, "net"), (gross, "gross")) if amount)
             text += "\nThe CDR's total agrees." if agrees else f"\nThe CDR's total DIFFERS: it says {stated}."
@@ -127,7 +130,7 @@ def _objects(document: Document, key: str) -> list[tuple[_Place, Any]]:
         place = ("data",)
     if data == []:
         raise document.error(place, "the list is empty")
-    return [((*place, index), each) for index, each in enumerate(data)] if isinstance(data, list) else [(place, data)]
+    return [((*place, index), item) for index, item in enumerate(data)] if isinstance(data, list) else [(place, data)]
 
 
 def _member(data: Any, *keys: str) -> str | None:
@@ -164,7 +167,7 @@ def _read_tariffs(
 
 
 def _warned(warnings: Iterable[object]) -> list[str]:
-    texts = [str(each) for each in warnings]
+    texts = [str(warning) for warning in warnings]
     for text in texts:
         typer.echo(f"recarga: warning: {text}", err=True)
     return texts
@@ -174,7 +177,7 @@ def _usage(charge: SimpleCharge, tariff: Tariff, zone: str | None) -> pricing.Us
     """Return the usage that the options describe. One is required only where the cost depends on it."""
     is_no_show = charge.reserved is not None and (charge.charge, charge.idle, charge.kwh) == (None, None, None)
     dimensions = {
-        each.dimension for parts, restrictions in tariff.elements if not restrictions.reservation for each in parts
+        part.dimension for parts, restrictions in tariff.elements if not restrictions.reservation for part in parts
     }
     has_duration = "TIME" in dimensions or tariff.needs_curve
     required = (
@@ -246,11 +249,11 @@ def _explained(priced: Priced, tariffs: Sequence[Tariff], zone: str | None, has_
     currency = priced.currency
 
     def span(from_s: int, until_s: int, form: str) -> str:
-        begin, end = (datetime.fromtimestamp(each, ZoneInfo(zone) if zone else UTC) for each in (from_s, until_s))
+        begin, end = (datetime.fromtimestamp(time_s, ZoneInfo(zone) if zone else UTC) for time_s in (from_s, until_s))
         end_form = "%H:%M" if until_s - from_s < 86_400 else "%a %Y-%m-%d %H:%M"
         return f"{begin:{form}}" + (f" to {end:{end_form}}" if until_s > from_s else "")
 
-    head = [f"Tariff: {pricing.summary_line(each)}" for each in tariffs]
+    head = [f"Tariff: {pricing.summary_line(tariff)}" for tariff in tariffs]
     if has_times:
         last = priced.periods[-1]
         whole = span(priced.periods[0].start_s, last.start_s + last.duration_s, "%a %Y-%m-%d %H:%M")
@@ -258,7 +261,9 @@ def _explained(priced: Priced, tariffs: Sequence[Tariff], zone: str | None, has_
     rows = [("", "net", "tax", "gross")]
     for line in priced.lines:
         is_timed = (
-            has_times and line.unit and sum(each.kind == line.kind and bool(each.unit) for each in priced.lines) > 1
+            has_times
+            and line.unit
+            and sum(other_line.kind == line.kind and bool(other_line.unit) for other_line in priced.lines) > 1
         )
         text = pricing.line_text(line, currency) + (
             f" ({span(line.from_s, line.until_s, '%H:%M')})" if is_timed else ""
@@ -275,6 +280,6 @@ def _explained(priced: Priced, tariffs: Sequence[Tariff], zone: str | None, has_
         f"{money_text(tax.amount_minor, currency)}"
         for tax in priced.taxes
     ]
-    if grace_s := sum(each.duration_s for each in priced.periods if each.state == "grace"):
+    if grace_s := sum(period.duration_s for period in priced.periods if period.state == "grace"):
         notes.append(f"Idle time within the grace period is free: {grace_s // 60}:{grace_s % 60:02} min.")
     return "\n".join([*head, "", *table, "", *notes]).rstrip()

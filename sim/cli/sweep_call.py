@@ -89,7 +89,7 @@ class Sweeping(SweepPlan):
                 report=str(page),
             )
             return
-        is_nonzero = {name for cell in report.cells for name, each in cell.estimates.items() if each.value}
+        is_nonzero = {name for cell in report.cells for name, estimate in cell.estimates.items() if estimate.value}
         of_balance = [name for name in _OF_BALANCE if name in is_nonzero]
         for names in (_OF_DRIVERS, _OF_SITES, of_balance, OF_BOOKINGS):
             if shown := report.measured(names):
@@ -136,7 +136,7 @@ def _ranking_table(report: SweepReport, ranked: Ranking) -> Table:
     for cell, figures, keeps_limits in ranked.rows:
         settings = (Text(value_words(axis.path, cell.settings[axis.path])) for axis in report.axes)
         limits = "missed" if not keeps_limits else "kept" if cell.margins else ""
-        table.add_row(*settings, *("\n".join(filter(None, each)) for each in figures), limits)
+        table.add_row(*settings, *("\n".join(filter(None, figure)) for figure in figures), limits)
     return table
 
 

@@ -174,7 +174,7 @@ async def _make_partners(urls: dict[str, str]) -> None:
     async with aiohttp.ClientSession(raise_for_status=True) as session:
         for node_id, url in urls.items():
             async with session.get(f"{url}/v1/partners") as response:
-                stated = {each["node"] for each in (await response.json())["items"] if each["own"]}
+                stated = {item["node"] for item in (await response.json())["items"] if item["own"]}
             for other in sorted(urls.keys() - {node_id, *stated}):
                 terms = {"accept_drivers": True, "send_drivers": True}
                 (await session.put(f"{url}/v1/partners/{other}", json=terms)).release()

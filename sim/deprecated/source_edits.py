@@ -46,7 +46,7 @@ class EditMissed(PlantingError):
 
 
 def _has_edits(bug: PlantedBug) -> bool:
-    return all(isinstance(each, Edit) for each in cast("Sequence[object]", bug.changes))
+    return all(isinstance(change, Edit) for change in cast("Sequence[object]", bug.changes))
 
 
 def edits(bug: PlantedBug) -> tuple[Edit, ...]:

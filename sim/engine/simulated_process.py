@@ -43,7 +43,7 @@ class SimulatedProcess:
         """Register a task, so that ``die`` can close it."""
         self.tasks.append(task)
         if len(self.tasks) >= self._prune_at:
-            self.tasks = [each for each in self.tasks if not each.done()]
+            self.tasks = [other for other in self.tasks if not other.done()]
             self._prune_at = max(_PRUNE_MIN, 2 * len(self.tasks))
 
     def die(self) -> None:

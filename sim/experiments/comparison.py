@@ -117,7 +117,7 @@ def sides(folder: Path) -> dict[str, Side]:
 
 
 def _cell_side(cell: CellRow, folder: Path, *, has_nodes: bool) -> Side:
-    pooled = {name: each.value for name, each in cell.estimates.items()}
+    pooled = {name: estimate.value for name, estimate in cell.estimates.items()}
     return Side(cell.label, cell.runs, pooled, folder=folder, has_nodes=has_nodes)
 
 
@@ -147,8 +147,8 @@ def _run_side(folder: Path) -> Side:
 def _flat(path: str, value: Any) -> Iterator[tuple[str, str]]:
     """Yield every value of a scenario with its path."""
     if isinstance(value, dict):
-        for name, each in value.items():
-            yield from _flat(f"{path}.{name}" if path else str(name), each)
+        for name, member in value.items():
+            yield from _flat(f"{path}.{name}" if path else str(name), member)
     else:
         yield path, yaml_text(value)
 
@@ -240,9 +240,9 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
     if not common:
         raise ExperimentError(f"{before} and {after} have no setting in common")
     matched = [_matched(one[key], other[key]) for key in common]
-    pairs = [(*both, each) for both in matched for each in _comparable(*both)]
+    pairs = [(*both, compared) for both in matched for compared in _comparable(*both)]
     confidence = 1 - (1 - CONFIDENCE) / max(1, len(pairs))  # Bonferroni correction
-    found = (_change(first, second, each, tolerance, confidence) for first, second, each in pairs)
+    found = (_change(first, second, compared, tolerance, confidence) for first, second, compared in pairs)
     failed = ((second.label, second.newly_failed(first)) for first, second in matched)
     everything = [side[key] for key in common for side in (one, other)]
     compared = [side for both in matched for side in both]
@@ -259,7 +259,7 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
         without_nodes=[
             name
             for name, side in (("before", one), ("after", other))
-            if not all(each.has_nodes for each in side.values())
+            if not all(cell.has_nodes for cell in side.values())
         ],
         settings={
             path: (first.scenario.get(path), second.scenario.get(path))
@@ -270,8 +270,8 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
             dict.fromkeys(note for both in matched for note in (_revenue_note(*both), _undecided_note(*both)) if note)
         ),
         warnings=[
-            *_warnings("before", [each for each, _ in matched]),
-            *_warnings("after", [each for _, each in matched]),
+            *_warnings("before", [cell for cell, _ in matched]),
+            *_warnings("after", [cell for _, cell in matched]),
         ],
     )
 
@@ -288,7 +288,11 @@ def _warnings(name: str, settings: Sequence[Side]) -> Iterator[str]:
 def _comparable(before: Side, after: Side) -> list[Measure]:
     """Return the measures to compare: revenue only within one currency."""
     currency = before.currency if before.currency == after.currency else None
-    return [each.in_currency(currency) for each in MEASURES.values() if currency is not None or not each.is_money]
+    return [
+        compared.in_currency(currency)
+        for compared in MEASURES.values()
+        if currency is not None or not compared.is_money
+    ]
 
 
 def _revenue_note(before: Side, after: Side) -> str:
@@ -356,7 +360,9 @@ def _change(before: Side, after: Side, what: Measure, tolerance: float, confiden
         return None
     seeds = _shared(one, other)
     if seeds is not None:  # one side may lack the figure in some replications
-        one, other = ({seed: value for seed, value in each.items() if seed in seeds} for each in (one, other))
+        one, other = (
+            {seed: value for seed, value in values_by_seed.items() if seed in seeds} for values_by_seed in (one, other)
+        )
     paired = seeds is not None and len(seeds) > 1
     early = list(one.values())
     late = list(other.values())

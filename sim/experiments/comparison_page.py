@@ -193,7 +193,7 @@ def _chart(change: Change, x: Scale, tolerance: float) -> Markup:
     middle = _HEIGHT / 2
     if relative is None:
         return Markup("")
-    low, high, value = (x(min(x.high, max(x.low, each))) for each in (*_edges(change), relative))
+    low, high, value = (x(min(x.high, max(x.low, value))) for value in (*_edges(change), relative))
     band = min(tolerance, x.high)
     parts = [
         element("rect", x=x(-band), y=0.0, width=x(band) - x(-band), height=float(_HEIGHT), class_="tolerance"),

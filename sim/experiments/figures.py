@@ -112,7 +112,7 @@ def format_value(measure: Measure, value: float | None) -> str:
 def _amounts(measure: Measure, *values: float) -> str:
     """Return ``12.3 kW``; with a second value, ``12.3 ± 0.4 kW``."""
     size, unit = _unit(measure, values[0])
-    return f"{' ± '.join(_plain(each / size) for each in values)} {unit}".rstrip()
+    return f"{' ± '.join(_plain(value / size) for value in values)} {unit}".rstrip()
 
 
 def _money(measure: Measure, *amounts_minor: float) -> str:
@@ -120,7 +120,7 @@ def _money(measure: Measure, *amounts_minor: float) -> str:
     size, currency = _major_unit(measure)
     digits = 0 if measure.unit == ESTIMATED_MINOR else len(str(size)) - 1
     per = " per h" if measure.unit == MINOR_PER_HOUR else ""
-    return f"{currency} {' ± '.join(f'{each / size:,.{digits}f}' for each in amounts_minor)}{per}"
+    return f"{currency} {' ± '.join(f'{amount_minor / size:,.{digits}f}' for amount_minor in amounts_minor)}{per}"
 
 
 def _major_unit(measure: Measure) -> tuple[int, str]:
@@ -179,15 +179,15 @@ def format_difference(measure: Measure, found: Interval) -> str:
 
 def _time_unit(seconds: float) -> tuple[float, str]:
     """Return the length in seconds and the name of a suitable unit for a time."""
-    return next(each for each in _TIME_UNITS if abs(seconds) >= 2 * each[0] or each[0] == 1)
+    return next(unit for unit in _TIME_UNITS if abs(seconds) >= 2 * unit[0] or unit[0] == 1)
 
 
 def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: str, title: str = "") -> Markup:
     """Draw one chart. ``axis`` is the path of the first setting that varies, ``title`` its readable name."""
     places = _axis_places(axis, series)
-    intervals = [each.estimates[measure.name] for one in series for each in one.cells if measure.name in each.estimates]
+    intervals = [cell.estimates[measure.name] for one in series for cell in one.cells if measure.name in cell.estimates]
     y_top = max(0, *map(_top, intervals))
-    y_bottom = min(0, *(each.value for each in intervals)) if measure.is_money else 0  # a margin may be a loss
+    y_bottom = min(0, *(interval.value for interval in intervals)) if measure.is_money else 0  # a margin may be a loss
     size, unit = _unit(measure, y_top - y_bottom)
     ticks = [
         size * tick for tick in round_ticks((min(y_top, 1.0) if measure.unit == SHARE else y_top - y_bottom) / size, 4)
@@ -227,12 +227,13 @@ def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
     x = Scale(0, highest, _NAMES_WIDTH, PANEL.width - _VALUES_WIDTH)
     parts: list[str] = [line(x.at_low, 0, x.at_low, len(rows) * _ROW_HEIGHT, "axis")]
     for row, (at, cell) in enumerate(rows):
-        each = cell.estimates[measure.name]
+        interval = cell.estimates[measure.name]
         middle = (row + 0.5) * _ROW_HEIGHT
         low, end, high = (
-            x(_within(each.value if value is None else value, x)) for value in (each.low, each.value, each.high)
+            x(_within(interval.value if value is None else value, x))
+            for value in (interval.low, interval.value, interval.high)
         )
-        tooltip = element("title", f"{cell.label}: {format_interval(measure, each)}")
+        tooltip = element("title", f"{cell.label}: {format_interval(measure, interval)}")
         place = {"x": x.at_low, "y": middle - _BAR_HEIGHT / 2, "width": end - x.at_low, "height": _BAR_HEIGHT}
         if row == 0 or _key(rows[row - 1][1], axis) != _key(cell, axis):
             parts.append(text(_key(cell, axis)[-_NAME_LETTERS_MAX:], x.at_low - 10, middle + 4, "tick", "end"))
@@ -240,7 +241,7 @@ def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
             element("rect", tooltip, **place, class_=f"row-bar series-{at}"),
             line(low, middle, high, middle, f"whisker series-{at}"),
             marker(at, end, middle),
-            text(format_value(measure, each.value), PANEL.width, middle + 4, "tick", "end"),
+            text(format_value(measure, interval.value), PANEL.width, middle + 4, "tick", "end"),
         ]
     return figure_svg(PANEL, len(rows) * _ROW_HEIGHT, label, parts)
 
@@ -305,17 +306,17 @@ def _curve(
 ) -> Markup:
     """Draw the confidence band, the line, and a dot per cell with its figures as a tooltip."""
     intervals = [cell.estimates[measure.name] for cell in cells]
-    lows = [y(_within(each.value if each.low is None else each.low, y)) for each in intervals]
-    highs = [y(_within(each.value if each.high is None else each.high, y)) for each in intervals]
+    lows = [y(_within(interval.value if interval.low is None else interval.low, y)) for interval in intervals]
+    highs = [y(_within(interval.value if interval.high is None else interval.high, y)) for interval in intervals]
     outline = list(zip(spots, highs, strict=True)) + list(zip(reversed(spots), reversed(lows), strict=True))
-    values = [(spot, y(_within(each.value, y))) for spot, each in zip(spots, intervals, strict=True)]
+    values = [(spot, y(_within(interval.value, y))) for spot, interval in zip(spots, intervals, strict=True)]
     parts = [
         element("path", d=f"{_path(outline)}Z", class_=f"band series-{at}"),
         element("path", d=_path(values), class_=f"curve series-{at}"),
     ]
-    for cell, each, (left, top), high, low in zip(cells, intervals, values, highs, lows, strict=True):
+    for cell, interval, (left, top), high, low in zip(cells, intervals, values, highs, lows, strict=True):
         named = f"{one.name}, " if one.name else ""
-        tooltip = f"{named}{cell.label}: {format_interval(measure, each)} ({count(each.count, 'replication')})"
+        tooltip = f"{named}{cell.label}: {format_interval(measure, interval)} ({count(interval.count, 'replication')})"
         parts.append(line(left, high, left, low, f"whisker series-{at}"))
         parts.append(marker(at, left, top))
         parts.append(element("circle", element("title", tooltip), cx=left, cy=top, r=10.0, class_="point-at"))

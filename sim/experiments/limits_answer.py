@@ -100,7 +100,7 @@ def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: S
 def hold_all(cell: CellRow, limits: Sequence[str], *, is_whole: bool = False) -> bool:
     """Whether all limits hold in a cell on average, or in the whole interval."""
     margins = [(limit, cell.margins.get(limit)) for limit in limits]
-    ends = [(limit, None if each is None else each.low if is_whole else each.value) for limit, each in margins]
+    ends = [(limit, None if margin is None else margin.low if is_whole else margin.value) for limit, margin in margins]
     return all(end is not None and _holds(limit, end) for limit, end in ends)
 
 
@@ -116,7 +116,7 @@ def _ranking(path: str, cells: Sequence[CellRow], words: str) -> str:
     which = f"{listed(best)}, down to {others[-1][0]} with {listed(others[-1][1])}" if others else "each scheduler"
     # A scheduler may satisfy many by giving nothing to a few.
     empty = {cell.settings[path]: cell.estimates.get("vehicles_without_energy") for cell in cells}
-    spare_all = [name for name, each in empty.items() if each is not None and each.value == 0]
+    spare_all = [name for name, estimate in empty.items() if estimate is not None and estimate.value == 0]
     nobody = f"; only with {listed(spare_all)} everybody gets some" if 0 < len(spare_all) < len(cells) else ""
     return f"{most}{words} with {which}{nobody}.{_costs(path, cells)}"
 
@@ -201,7 +201,8 @@ def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], s
     ordered = sorted(cells, key=lambda cell: cell.settings[path])
     numbers = [cell.settings[path] for cell in ordered]
     values = [
-        value_words(path, each, scenario) if ".power." in path or has_unit(path) else numeral(each) for each in numbers
+        value_words(path, number, scenario) if ".power." in path or has_unit(path) else numeral(number)
+        for number in numbers
     ]
     on_average = [hold_all(cell, limits) for cell in ordered]
     at_worst = [hold_all(cell, limits, is_whole=True) for cell in ordered]
@@ -214,14 +215,16 @@ def _of_values(axis: AxisRow, cells: Sequence[CellRow], limits: Sequence[str], s
     if average is None:
         every = _named(_span(values), title)
         return f"None of the tested settings ({every}) is enough: {what} with none of them on average."
-    first = f"{average} {what}{' on average' * any(each not in IMPLIED for each in limits)}"
-    if all(each is None or each.low is None for cell in cells for each in cell.margins.values()):
+    first = f"{average} {what}{' on average' * any(limit not in IMPLIED for limit in limits)}"
+    if all(margin is None or margin.low is None for cell in cells for margin in cell.margins.values()):
         return f"{first}.{untried}"
     end = "at the worse end of the 95 % interval"
     # Where every run meets a limit just so, as 100 % do, the interval has no width and says nothing about rare shortfalls.
     is_border = [holds and not all(on_average[max(0, at - 1) : at + 2]) for at, holds in enumerate(on_average)]
     border = [cell for cell, holds in zip(ordered, is_border if any(is_border) else on_average, strict=True) if holds]
-    if whole == average and all(each and not each.half_width for cell in border for each in cell.margins.values()):
+    if whole == average and all(
+        margin and not margin.half_width for cell in border for margin in cell.margins.values()
+    ):
         runs = min(len(cell.runs) for cell in border)
         if all(run.figures == cell.runs[0].figures for cell in border for run in cell.runs):
             return f"{first}. All runs are alike, as nothing in them is random.{untried}"
@@ -240,7 +243,7 @@ def _untried(numbers: Sequence[float], values: Sequence[str], *held: Sequence[bo
     gaps = [
         f"between {values[at]} and {values[at + 1]}"
         for at, (low, high) in enumerate(pairwise(numbers))
-        if any(each[at] != each[at + 1] for each in held) and not (isinstance(low, int) and high == low + 1)
+        if any(verdicts[at] != verdicts[at + 1] for verdicts in held) and not (isinstance(low, int) and high == low + 1)
     ]
     return f" Values {listed(gaps)} were not tried." if gaps else ""
 
@@ -250,8 +253,8 @@ def _holds(limit: str, margin: float) -> bool:
 
 
 def _what(limits: Sequence[str]) -> str:
-    if implied := [IMPLIED[each] for each in limits if each in IMPLIED]:
-        others = [each for each in limits if each not in IMPLIED]
+    if implied := [IMPLIED[limit] for limit in limits if limit in IMPLIED]:
+        others = [limit for limit in limits if limit not in IMPLIED]
         return listed([*implied, _what(others) if others else ""])
     least = _SHARE.fullmatch(limits[0].strip())
     if len(limits) > 1:

@@ -314,7 +314,9 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     counts, latency = _requests(records, from_s, until_s)
     asked = sum(counts)
     unanswered = counts[Outcome.UNAVAILABLE] + counts[Outcome.UNKNOWN]
-    satisfied = sum(each.waited_s is not None and is_satisfied(each.energy_wh, each.wanted_wh) for each in vehicles)
+    satisfied = sum(
+        vehicle.waited_s is not None and is_satisfied(vehicle.energy_wh, vehicle.wanted_wh) for vehicle in vehicles
+    )
     wanted_wh = sum(vehicle.wanted_wh for vehicle in vehicles)
     span = measured_span(records, from_s)
     busy, charging, idle = _point_use(records, span)
@@ -403,7 +405,8 @@ def _point_use(records: Records, span: Interval) -> Sequence[float | None]:
     if whole_ms <= 0:
         return None, None, None
     return [
-        sum(getattr(each, name) for each in use.values()) / whole_ms for name in ("busy_ms", "charging_ms", "idle_ms")
+        sum(getattr(point_use, name) for point_use in use.values()) / whole_ms
+        for name in ("busy_ms", "charging_ms", "idle_ms")
     ]
 
 

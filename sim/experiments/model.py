@@ -151,7 +151,7 @@ class SweepReport:
     @property
     def scope(self) -> str:
         """What to show instead of a verdict that is ``FAIL`` only because settings that aren't enough were tried, too; else empty."""
-        is_enough = any(all(each and each.value >= 0 for each in cell.margins.values()) for cell in self.cells)
+        is_enough = any(all(margin and margin.value >= 0 for margin in cell.margins.values()) for cell in self.cells)
         if not self.answer or not is_enough or self.has_nodes or self.verdict != FAIL:
             return ""
         missed = sum(cell.verdicts.get(FAIL, 0) for cell in self.cells)

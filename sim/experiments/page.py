@@ -152,7 +152,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
             for subject, names in (("drivers", _TABLE), ("power", tuple(OF_POWER)), ("requests", OF_BOOKINGS))
             if (measures := report.measured(names)) or subject == "drivers"
         ],
-        "all_measures": [each for each in MEASURES.values() if each.name not in without],
+        "all_measures": [measure for measure in MEASURES.values() if measure.name not in without],
         "value_words": value_words,
         "are_bars": bool(report.axes) and is_scheduler(report.axes[0].path),
         "formatted": format_estimate,
@@ -295,8 +295,8 @@ def _table(report: SweepReport) -> str:
         values = [cell.settings[path] for path in paths]
         # As text, a negative number would be guarded like a formula.
         settings = [value if type(value) in (int, float) else yaml_text(value) for value in values]
-        for name, each in cell.estimates.items():
-            figures = [each.value, each.low, each.high, each.half_width, each.count]
+        for name, estimate in cell.estimates.items():
+            figures = [estimate.value, estimate.low, estimate.high, estimate.half_width, estimate.count]
             rows.append([cell.number, *settings, name, *figures, cell.currency if MEASURES[name].is_money else None])
         if cell.payback is not None:
             rows.append(

@@ -40,7 +40,9 @@ def _after_interest(cell: CellRow) -> float:
 
 def payback_columns(payback: Payback) -> list[float | None]:
     """Return value, low and high for a table: infinity is never, None is no interval."""
-    value, low, high = (inf if each is None else each for each in (payback.years, payback.low, payback.high))
+    value, low, high = (
+        inf if payback_years is None else payback_years for payback_years in (payback.years, payback.low, payback.high)
+    )
     return [value, low, high] if payback.has_interval else [value, None, None]
 
 
@@ -62,7 +64,7 @@ def _weights(cells: Sequence[CellRow]) -> dict[int, float]:
     """
     invested = {cell.number: cell.estimates[INVESTMENT].value if cell.payback else 0.0 for cell in cells}
     by_payback = all(invested.values()) and any(cell.estimates[MARGIN].value > 0 for cell in cells)
-    return {number: 1 / each if by_payback else 1.0 for number, each in invested.items()}
+    return {number: 1 / investment if by_payback else 1.0 for number, investment in invested.items()}
 
 
 def _comparable(cells: Sequence[CellRow]) -> list[CellRow]:

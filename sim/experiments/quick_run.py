@@ -52,7 +52,7 @@ def play_quickly(loaded: LoadedScenario, command: str) -> QuickRun | None:
 def _may_be_quick(scenario: Scenario) -> bool:
     """Whether visits are plain, and no limit needs the history."""
     for limit in scenario.slo:
-        counts_requests = any(each.name in COUNTS and not each.needs_nodes for each in limit.comparison.figures)
+        counts_requests = any(figure.name in COUNTS and not figure.needs_nodes for figure in limit.comparison.figures)
         if counts_requests or limit.abort_after_s is not None:
             return False
     return has_plain_visits(scenario) and not scenario.network.companies and not scenario.asking_classes

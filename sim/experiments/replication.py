@@ -129,7 +129,7 @@ class Result:
     def to_json(self) -> dict[str, Any]:
         """Return the result as JSON data, without the HTML report."""
         members = {name: getattr(self, name) for name in _PLAIN}
-        histograms = {name: each.to_json() for name, each in self.histograms.items()}
+        histograms = {name: histogram.to_json() for name, histogram in self.histograms.items()}
         members |= {"histograms": histograms, "margins": self.margins, "currency": self.currency}
         return members | {
             "later_energy_share": self.later_energy_share,
@@ -139,7 +139,7 @@ class Result:
     @classmethod
     def from_json(cls, data: dict[str, Any]) -> "Result":
         """Return the result of ``to_json``. Raises ``KeyError``, ``TypeError`` or ``ValueError`` for other data."""
-        histograms = {str(name): Histogram.from_json(each) for name, each in data["histograms"].items()}
+        histograms = {str(name): Histogram.from_json(histogram) for name, histogram in data["histograms"].items()}
         plain = {name: data[name] for name in _PLAIN}
         if not isinstance(plain["figures"], dict) or not isinstance(plain["seed"], int):
             raise TypeError("expected figures and a seed")

@@ -19,7 +19,7 @@ from sim.statistics.samples import Histogram
 def estimates_of(results: Sequence[Result]) -> dict[str, Estimate]:
     """Estimate every measure from the replications that have a value for it."""
     found = {name: _estimate(measure, results) for name, measure in measures_of(results).items()}
-    return {name: each for name, each in found.items() if each is not None}
+    return {name: estimated for name, estimated in found.items() if estimated is not None}
 
 
 def measures_of(results: Sequence[Result]) -> dict[str, Measure]:
@@ -35,18 +35,18 @@ def currency_of(results: Sequence[Result]) -> str | None:
 
 
 def _estimate(measure: Measure, results: Sequence[Result]) -> Estimate | None:
-    pairs = [(each, value) for each in results if (value := each.figures.get(measure.name)) is not None]
+    pairs = [(result, value) for result in results if (value := result.figures.get(measure.name)) is not None]
     values = [value for _, value in pairs]
     if measure.percentile is None:
         return estimate(values)
-    value = pooled_percentile(measure.percentile, [each for each, _ in pairs])
+    value = pooled_percentile(measure.percentile, [result for result, _ in pairs])
     return None if value is None else pooled(value, values)
 
 
 def pooled_percentile(percentile: tuple[str, float], results: Sequence[Result]) -> float | None:
     """Return a percentile (name of the histogram, quantile) over the values of all these replications together."""
     histogram, share = percentile
-    return Histogram.merged(each.histograms[histogram] for each in results).percentile(share)
+    return Histogram.merged(result.histograms[histogram] for result in results).percentile(share)
 
 
 REPLICATIONS_MIN = 5
@@ -139,7 +139,7 @@ class Schedule:
             open_cells = [state for state in self.cells if state.begun < state.wanted]
             if not open_cells:
                 return None
-            state = min(open_cells, key=lambda each: each.begun)
+            state = min(open_cells, key=lambda cell_state: cell_state.begun)
             task = self._make_task(state.cell, state.begun)
             number = state.begun
             state.begun = state.begun + 1

@@ -130,7 +130,7 @@ def _notes(schedule: Schedule, *, is_warning: bool) -> list[str]:
     runs = sum(len(state.results) for state in schedule.cells)
     texts = []
     for found in by_key.values():
-        note, result, label = max(found, key=lambda each: each[0].vehicles or 0)
+        note, result, label = max(found, key=lambda candidate: candidate[0].vehicles or 0)
         text = note.text.removesuffix(".")
         if note.vehicles is not None or len(found) < runs:
             text = f"In {len(found):,} of {count(runs, 'run')}, such as that with {_run_label(label, result)}: {text}"
@@ -142,7 +142,7 @@ def _by_name(notes: Sequence[Note], *, is_warning: bool) -> dict[str, Note]:
     """Return a run's notes by their keys. Further notes with the same key get a number."""
     seen: Counter[str] = Counter()
     found = {}
-    for note in (each for each in notes if each.is_warning == is_warning):
+    for note in (note for note in notes if note.is_warning == is_warning):
         seen[note.key] += 1
         found[note.key if seen[note.key] == 1 else f"{note.key} ({seen[note.key]})"] = note
     return found
@@ -190,7 +190,7 @@ def _untested(schedule: Schedule) -> list[str]:
     scenarios = [state.cell.loaded.scenario for state in schedule.cells]
     fixed = [scenario for scenario in scenarios if has_fixed_latency(scenario)]
     limits = dict.fromkeys(
-        each.limit for scenario in fixed for each in scenario.slo if is_about_latency(each.comparison)
+        limit.limit for scenario in fixed for limit in scenario.slo if is_about_latency(limit.comparison)
     )
     message = (
         f"not tested in {len(fixed):,} of {count(len(scenarios), 'setting')}, where load can't slow requests in virtual "
@@ -223,7 +223,7 @@ def _row(
     cell = state.cell
     results = state.in_order
     before = _previous_cell(schedule, state, varied)
-    estimates = {name: interval_of(each) for name, each in estimates_of(results).items()}
+    estimates = {name: interval_of(estimated) for name, estimated in estimates_of(results).items()}
     return CellRow(
         number=cell.number,
         settings=dict(cell.settings),
@@ -237,7 +237,7 @@ def _row(
         against=None if before is None else before.cell.number,
         differences={} if before is None else differences(before.in_order, results),
         runs=[_run(result, options.command_of(state, result.seed), report_of(result)) for result in results],
-        margins=_margins(results, [each for other in schedule.cells for each in other.in_order]),
+        margins=_margins(results, [result for other in schedule.cells for result in other.in_order]),
         currency=currency_of(results),
         payback=payback_of(estimates),
     )
@@ -285,7 +285,7 @@ def differences(before: Sequence[Result], after: Sequence[Result]) -> dict[str, 
     earlier = {result.seed: result for result in before}
     pairs = [(earlier[result.seed], result) for result in after if result.seed in earlier]
     found = {measure.name: _difference(measure, pairs) for measure in measures_of([*before, *after]).values()}
-    return {name: interval_of(each) for name, each in found.items() if each is not None}
+    return {name: interval_of(estimated) for name, estimated in found.items() if estimated is not None}
 
 
 def _difference(measure: Measure, pairs: Sequence[tuple[Result, Result]]) -> Estimate | None:
@@ -325,7 +325,7 @@ def _previous_cell(schedule: Schedule, state: CellState, varied: Sequence[Axis])
     if at == 0:
         return None
     wanted = settings | {axis.path: axis.values[at - 1]}
-    return next(each for each in schedule.cells if each.cell.settings == wanted)
+    return next(cell_state for cell_state in schedule.cells if cell_state.cell.settings == wanted)
 
 
 def _judge(schedule: Schedule, *, has_nodes: bool) -> tuple[str, str]:
@@ -336,7 +336,9 @@ def _judge(schedule: Schedule, *, has_nodes: bool) -> tuple[str, str]:
     failed = verdicts["FAIL"] + verdicts["MISTAKE"]
     played = count(len(results), "replication")
     if failed:
-        cell, first = next((state.cell, each) for state in schedule.cells for each in state.in_order if each.failed)
+        cell, first = next(
+            (state.cell, result) for state in schedule.cells for result in state.in_order if result.failed
+        )
         what = "failed" if has_nodes else "did not keep the limits"
         return (
             "FAIL",

@@ -151,7 +151,7 @@ class SweepPlan:
         scenarios = [cell.loaded.scenario for cell in cells]
         for path in varied:
             found = overriding(scenarios[0], path, has_nodes=self.has_nodes)
-            if found is None or not all(overriding(each, path, has_nodes=self.has_nodes) for each in scenarios):
+            if found is None or not all(overriding(scenario, path, has_nodes=self.has_nodes) for scenario in scenarios):
                 continue
             message = f"{path}: has no effect in this scenario, because {found.reason}; {found.advice}"
             if not self.has_nodes or not all(map(_is_released, scenarios)):
@@ -252,7 +252,7 @@ def _is_released(scenario: Scenario) -> bool:
 def _usual_warm_up(cells: Sequence[Cell]) -> WarmUp:
     """Return the warm-up rule for all cells, so that they are comparable: MSER-5, if all can have a steady state."""
     scenarios = [cell.loaded.scenario for cell in cells]
-    found = {"none" if is_terminating(each) else usual_warm_up(each) for each in scenarios}
+    found = {"none" if is_terminating(scenario) else usual_warm_up(scenario) for scenario in scenarios}
     return found.pop() if len(found) == 1 else "none"
 
 
@@ -261,7 +261,7 @@ def _without_value(data: Plain, keys: Sequence[str]) -> Plain:
     if not keys:
         return None
     if isinstance(data, list):
-        return [_without_value(each, keys[1:]) if str(at) == keys[0] else each for at, each in enumerate(data)]
+        return [_without_value(item, keys[1:]) if str(at) == keys[0] else item for at, item in enumerate(data)]
     assert isinstance(data, dict)
     return data | {keys[0]: _without_value(data[keys[0]], keys[1:])}
 

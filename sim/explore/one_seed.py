@@ -123,8 +123,15 @@ def _history_hash(path: Path) -> str:
 def violations_in(found: AuditResult) -> Iterator[ReportedViolation]:
     """Yield the audit's violations, in order of promises."""
     for name, promise in found.to_json().items():
-        for each in promise["violations"]:
-            yield ReportedViolation(name, each["check"], each["point"], each["message"], each["history"], each["story"])
+        for violation in promise["violations"]:
+            yield ReportedViolation(
+                name,
+                violation["check"],
+                violation["point"],
+                violation["message"],
+                violation["history"],
+                violation["story"],
+            )
 
 
 _LAST_LINES = 60
@@ -138,7 +145,7 @@ def with_suspects(violations: list[ReportedViolation], history: Path) -> list[Re
     They spare the shrinker most of its tries.
     """
     lines = readable_lines(history) if violations else []
-    return [replace(each, suspects=_groups(each, lines)) for each in violations]
+    return [replace(violation, suspects=_groups(violation, lines)) for violation in violations]
 
 
 def mistake_with_suspects(mistake: Mistake, history: Path) -> Mistake:
@@ -154,7 +161,7 @@ def _groups(broken: ReportedViolation, lines: list[Json]) -> list[list[int]]:
         _vehicles(line for line in lines if line.get("point") == point),
         _vehicles(line for line in lines if line.get("point", "").partition(".")[0] == owner),
     ]
-    return [list(each) for each in dict.fromkeys(tuple(group) for group in groups if group)]
+    return [list(vehicles) for vehicles in dict.fromkeys(tuple(group) for group in groups if group)]
 
 
 def _vehicles(lines: Iterable[Json]) -> list[int]:

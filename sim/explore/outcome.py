@@ -85,7 +85,7 @@ class SeedOutcome:
     def signatures(self) -> list[Signature]:
         """Signatures of all failures: that of an exception first, then by promise."""
         found = [] if self.mistake is None else [(self.mistake.kind, self.mistake.place)]
-        return list(dict.fromkeys([*found, *((each.promise, each.check) for each in self.violations)]))
+        return list(dict.fromkeys([*found, *((violation.promise, violation.check) for violation in self.violations)]))
 
     @property
     def first_failure(self) -> str:
@@ -101,7 +101,9 @@ class SeedOutcome:
         """Return groups of vehicles that may suffice to reproduce the failure with this signature, likely ones
         first.
         """
-        found = [each.suspects for each in self.violations if (each.promise, each.check) == signature]
+        found = [
+            violation.suspects for violation in self.violations if (violation.promise, violation.check) == signature
+        ]
         if self.mistake is not None and (self.mistake.kind, self.mistake.place) == signature:
             found.append(self.mistake.suspects)
         return [group for groups in found[:_SUSPECTED_MAX] for group in groups]
@@ -122,7 +124,7 @@ class SeedOutcome:
         return cls(
             **members,
             mistake=None if mistake is None else Mistake(**mistake),
-            violations=[ReportedViolation(**each) for each in violations],
+            violations=[ReportedViolation(**violation) for violation in violations],
         )
 
     def to_line(self) -> bytes:
@@ -136,7 +138,7 @@ def _without_cpu_time(outcome: SeedOutcome) -> SeedOutcome:
 
 def select_violations(violations: list[ReportedViolation]) -> list[ReportedViolation]:
     """Return the violations to report: the first of every check, then others up to ``VIOLATIONS_MAX``."""
-    firsts = {(each.promise, each.check): at for at, each in reversed(list(enumerate(violations)))}
+    firsts = {(violation.promise, violation.check): at for at, violation in reversed(list(enumerate(violations)))}
     places = sorted(firsts.values())
     others = (at for at in range(len(violations)) if at not in firsts.values())
     for at in others:

@@ -97,7 +97,7 @@ class BugSearch:
                 for outcome in explore_seeds(plan, workers):
                     played = played + 1
                     cpu_s = cpu_s + outcome.cpu_s
-                    if any(each.promise == bug.promise for each in outcome.violations) or self._stopped:
+                    if any(violation.promise == bug.promise for violation in outcome.violations) or self._stopped:
                         return _result(bug, played, cpu_s, outcome, None)
         except ExploreError as error:
             return _result(bug, played, cpu_s, None, str(error))

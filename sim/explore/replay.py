@@ -171,7 +171,7 @@ def _comparable(line: bytes | None) -> Json | None:
     if line is None:
         return None
     found: Json = orjson.loads(line)
-    value = {name: each for name, each in found["value"].items() if name not in _MAY_DIFFER}
+    value = {name: member for name, member in found["value"].items() if name not in _MAY_DIFFER}
     return found | {"value": value}
 
 

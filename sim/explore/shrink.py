@@ -108,7 +108,9 @@ class Shrinker:
         fewer = [sorted(group) for group in groups if len(group) < len(simplify.vehicles_of(self.smallest))]
         if self._first_that_fails([simplify.with_vehicles(self.smallest, group) for group in fewer]) is None:
             raised = simplify.provoked_more(self.smallest)
-            self._first_that_fails([simplify.with_vehicles(each, group) for group in fewer for each in raised])
+            self._first_that_fails(
+                [simplify.with_vehicles(candidate, group) for group in fewer for candidate in raised]
+            )
 
     def _minimise(self, items: list[T], with_items: Callable[[Json, list[T]], Json]) -> None:
         """Reduce ``items`` with ddmin. ``with_items`` returns the scenario with a part of them."""
@@ -126,21 +128,27 @@ class Shrinker:
         """Try shorter durations, as long as one still fails."""
         while (now_s := time_of(self.smallest)) > _SHORTEST_S:
             times_s = [float(round(now_s * share)) for share in _SHARES]
-            shorter = [with_time(self.smallest, each) for each in times_s if _SHORTEST_S <= each < now_s - _SHORTEST_S]
+            shorter = [
+                with_time(self.smallest, time_s) for time_s in times_s if _SHORTEST_S <= time_s < now_s - _SHORTEST_S
+            ]
             if self._first_that_fails(shorter) is None:
                 return
 
     def _first_that_fails(self, candidates: Sequence[Json]) -> int | None:
         """Test the candidates that are new; the first that fails becomes the smallest scenario. Return its index."""
         # The lists above repeat themselves between rounds: a scenario that was tested is not run again.
-        fresh = [(place, each) for place, each in enumerate(candidates) if _fingerprint(each) not in self._seen]
+        fresh = [
+            (place, candidate)
+            for place, candidate in enumerate(candidates)
+            if _fingerprint(candidate) not in self._seen
+        ]
         left = self._tries_max - self.tries
         asked = fresh[:left]
-        found = self._oracle([each for _, each in asked]) if asked else None
+        found = self._oracle([candidate for _, candidate in asked]) if asked else None
         # Only candidates up to the first that fails count, so that the number of tries does not depend on the workers.
         tried = asked if found is None else asked[: found + 1]
         self.tries += len(tried)
-        self._seen.update(_fingerprint(each) for _, each in tried)
+        self._seen.update(_fingerprint(candidate) for _, candidate in tried)
         if found is not None:
             place, self.smallest = asked[found]
             return place

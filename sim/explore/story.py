@@ -55,7 +55,9 @@ _FAULT_TEXTS = {
 def failure_story(outcome: SeedOutcome, signature: Signature, history: Path) -> list[str]:
     """Return the timeline of one failure: what is wrong, what happened in order, what the disk holds."""
     lines = readable_lines(history)
-    broken = next((each for each in outcome.violations if (each.promise, each.check) == signature), None)
+    broken = next(
+        (violation for violation in outcome.violations if (violation.promise, violation.check) == signature), None
+    )
     if broken is not None:
         return list(_violation(broken, lines))
     assert outcome.mistake is not None

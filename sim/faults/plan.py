@@ -97,7 +97,7 @@ def draw_faults(scenario: Scenario) -> list[Fault]:
         all_faults += [(fault, True) for fault in _draw_kind(kind, rate, scenario)]
     kept: list[Fault] = []
     broken_until_s: dict[str, float] = {}
-    for fault, is_drawn in sorted(all_faults, key=lambda each: _sort_key(each[0])):
+    for fault, is_drawn in sorted(all_faults, key=lambda drawn: _sort_key(drawn[0])):
         target = _target_of(fault)
         if is_drawn:
             if fault.at_s < broken_until_s.get(target, 0.0):

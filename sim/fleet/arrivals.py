@@ -74,7 +74,7 @@ def times_by_rate(
         parts = []
         for start in range(0, len(vehicles), _SORTED_IN_MEMORY):
             numbers = vehicles[start : start + _SORTED_IN_MEMORY]
-            part = sorted((rates.time_s(stream(each).random()), each) for each in numbers)
+            part = sorted((rates.time_s(stream(number).random()), number) for number in numbers)
             if len(vehicles) <= _SORTED_IN_MEMORY:
                 yield from part
                 return

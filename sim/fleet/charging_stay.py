@@ -89,8 +89,8 @@ def _whole_wh(intake: Intake, now_s: float) -> int:
 
 def _pauses(segments: list[Segment], from_s: float, until_s: float) -> list[tuple[float, float]]:
     """Return the intervals between ``from_s`` and ``until_s`` in which no power flowed."""
-    begins = (from_s, *(each[1] for each in segments))
-    ends = (*(each[0] for each in segments), until_s)
+    begins = (from_s, *(segment[1] for segment in segments))
+    ends = (*(segment[0] for segment in segments), until_s)
     return [(begin_s, end_s) for begin_s, end_s in zip(begins, ends, strict=True) if end_s - begin_s >= _IDLE_MIN_S]
 
 
@@ -336,7 +336,9 @@ class Stay:
         if supply is None or tariff.needs_curve:
             return tariff.needs_curve
         may_stand = not plan.leaves_when_full or bool(plan.overstay_s)
-        return (may_stand and tariff.has_idle_fee) or any(each.dimension == "TIME" for each in tariff.components)
+        return (may_stand and tariff.has_idle_fee) or any(
+            component.dimension == "TIME" for component in tariff.components
+        )
 
     def _send_reading(self, session: Json, intake: Intake, state: str | None = None) -> Generator[Event, Any, bool]:
         """Send the energy so far, and the vehicle's state if it has changed. Return whether the session goes on."""

@@ -139,7 +139,11 @@ class City:
         key = owner, None if site is None else site.slug, connectors
         if (group := self._groups.get(key)) is None:
             ids = site.points if site is not None else self.by_id if owner is None else self.by_owner[owner]
-            fitting = [each for each in ids if connectors is None or self.by_id[each].connector in connectors]
+            fitting = [
+                candidate_id
+                for candidate_id in ids
+                if connectors is None or self.by_id[candidate_id].connector in connectors
+            ]
             group = self._groups[key] = PointGroup(self.weights, fitting)
         return group
 
@@ -189,7 +193,9 @@ def build_city(
     if network.companies:
         city.companies = Companies(network.companies, randomness)
     if any(kind.ocpp is not None for _, kind in network.charger_kinds()):
-        chargers = [(city.by_id[each], kind.ocpp) for each, kind in kinds_of(network, city, randomness) if kind.ocpp]
+        chargers = [
+            (city.by_id[identifier], kind.ocpp) for identifier, kind in kinds_of(network, city, randomness) if kind.ocpp
+        ]
         city.stations += (
             CityStation(f"{owner_of(point.id)}-charger{number}", owner_of(point.id), (point,), ocpp)
             for number, (point, ocpp) in enumerate(chargers, 1)
@@ -202,7 +208,7 @@ def _without_sites(read: "PointsFile") -> Json:
     from nodes.responses.record_json import spec_json
 
     zones = {
-        each.point_id.rpartition(".")[2]: entry.site.time_zone for entry in read.sites for each in entry.site.points
+        point.point_id.rpartition(".")[2]: entry.site.time_zone for entry in read.sites for point in entry.site.points
     }
     points = []
     for entry in read.entries:

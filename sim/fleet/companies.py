@@ -17,7 +17,7 @@ class Companies:
     """Assigns each driver a home company on first appearance, drawn from a random stream for that driver alone."""
 
     def __init__(self, companies: Sequence[Company], randomness: Randomness) -> None:
-        self.of_node = {node_id: each for each in companies for node_id in each.nodes}
+        self.of_node = {node_id: company for company in companies for node_id in company.nodes}
         self.homes: dict[str, Company] = {}
         """The home company of each driver, by driver id."""
         self.keys: dict[str, str] = {}
@@ -35,9 +35,9 @@ class Companies:
         there.
         """
         if driver_id not in self.homes:
-            fitting = [each for each in self._companies if point_id is None or self.may_use(each, point_id)]
+            fitting = [company for company in self._companies if point_id is None or self.may_use(company, point_id)]
             rng = self._randomness.stream("home", driver_id)
-            self.homes[driver_id] = rng.choices(fitting, [each.share for each in fitting])[0]
+            self.homes[driver_id] = rng.choices(fitting, [company.share for company in fitting])[0]
         return self.homes[driver_id]
 
     def through_home(self, node_id: str, request: "Request") -> "tuple[str, Request]":

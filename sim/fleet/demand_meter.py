@@ -14,7 +14,7 @@ _QUARTER_S = 900
 def billing_periods_of(scenario: Scenario, site: PowerSite) -> list[BillingPeriod]:
     """Return the periods of a site's demand charge."""
     assert site.power is not None
-    economics = next((each.economics for each in scenario.network.sites if each.name == site.name), None)
+    economics = next((site_spec.economics for site_spec in scenario.network.sites if site_spec.name == site.name), None)
     length = site.power.demand_charge_period or (economics.demand_charge_period if economics else "month")
     return billing_periods(scenario.time, length)
 

@@ -82,7 +82,10 @@ class Driver:
     def kind(self) -> VehicleClass:
         """The settings of the driver's vehicle class; the defaults for a recorded session."""
         classes = self.client.scenario.fleet.classes
-        return next((each for each in classes if each.name == self.plan.class_name), None) or VehicleClass()
+        return (
+            next((vehicle_class for vehicle_class in classes if vehicle_class.name == self.plan.class_name), None)
+            or VehicleClass()
+        )
 
     @property
     def now_s(self) -> float:
@@ -145,7 +148,7 @@ class Driver:
         companies = self.client.city.companies
         if companies is None or self._home is None:
             return ids
-        return [each for each in ids if companies.may_use(self._home, each)]
+        return [point_id for point_id in ids if companies.may_use(self._home, point_id)]
 
     def affordable(self, ids: list[str]) -> list[str]:
         """Return the points whose price the driver accepts."""
@@ -154,12 +157,12 @@ class Driver:
         city = self.client.city
         accepts = self._accepts
         found = []
-        for each in ids:
-            offer = city.prices.get(each, city.by_id[each].price_per_kwh), city.first_alike[each]
+        for point_id in ids:
+            offer = city.prices.get(point_id, city.by_id[point_id].price_per_kwh), city.first_alike[point_id]
             if offer not in accepts:
-                accepts[offer] = self.judge_price(each)
+                accepts[offer] = self.judge_price(point_id)
             if accepts[offer]:
-                found.append(each)
+                found.append(point_id)
         return found
 
     def _fitting_points(self) -> list[str]:
@@ -168,7 +171,9 @@ class Driver:
         site = self.plan.site
         connectors = self.plan.connectors
         ids: Iterable[str] = by_id if site is None else site.points
-        return self.permitted([each for each in ids if connectors is None or by_id[each].connector in connectors])
+        return self.permitted(
+            [point_id for point_id in ids if connectors is None or by_id[point_id].connector in connectors]
+        )
 
     def _finds_too_expensive(self) -> bool:
         """Whether the driver refuses the price at all points of the site or, without a site, at all points
@@ -231,15 +236,15 @@ class Driver:
             self.tab.show(ids)
         if client.city.stations:
             others = {point.id for point in client.city.station_points}
-            ids = [each for each in ids if each not in others]
+            ids = [point_id for point_id in ids if point_id not in others]
         # Nodes that are shared may have points that are not the scenario's, and a company may invent some.
         if client.driver_suffix or client.city.companies is not None:
-            ids = [each for each in ids if each in client.city.by_id]
+            ids = [point_id for point_id in ids if point_id in client.city.by_id]
         if plan.connectors is not None:
             by_id = client.city.by_id
-            ids = [each for each in ids if each in by_id and by_id[each].connector in plan.connectors]
+            ids = [point_id for point_id in ids if point_id in by_id and by_id[point_id].connector in plan.connectors]
         if plan.site is not None and (elsewhere or not plan.site.point_set.issuperset(ids)):
-            ids = [each for each in ids if (each in plan.site.point_set) != elsewhere]
+            ids = [point_id for point_id in ids if (point_id in plan.site.point_set) != elsewhere]
         ids = self.affordable(self.permitted(ids))
         if client.has_nodes:
             now_ms = client.civil_ms()

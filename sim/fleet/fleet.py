@@ -74,7 +74,7 @@ class Fleet:
         duration_s = scenario.time.duration_s
         count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)
-        drawn = count + sum(len(each.vehicles) for each in self._visitors)
+        drawn = count + sum(len(visitors.vehicles) for visitors in self._visitors)
         self._own = own_plans(scenario, self.city, self._randomness, drawn, timetables)
         self._count: int = drawn + len(self._own)
         add_groups(self.city, scenario, self._plans())
@@ -93,8 +93,8 @@ class Fleet:
         time = self._scenario.time
         if fleet.replay is None:
             return VisitBounds.of(fleet.classes)
-        stays_s = [(each.departure - each.arrival).total_seconds() for each in self._sessions]
-        last_s = max((each.departure - time.start).total_seconds() for each in self._sessions)
+        stays_s = [(session.departure - session.arrival).total_seconds() for session in self._sessions]
+        last_s = max((session.departure - time.start).total_seconds() for session in self._sessions)
         return VisitBounds(min(stays_s), max(stays_s), fleet.replay.reserve_ahead_s, last_s - time.duration_s)
 
     @property
@@ -149,7 +149,7 @@ class Fleet:
         duration_s = scenario.time.duration_s
         randomness = self._randomness
         anywhere = arrival_times(scenario.fleet, duration_s, randomness, scenario.arrival_steps)
-        at_sites = (each.arrivals(duration_s, randomness) for each in self._visitors)
+        at_sites = (visitors.arrivals(duration_s, randomness) for visitors in self._visitors)
         for arrival_s, vehicle in merge(anywhere, *at_sites):
             if only is None or vehicle in only:
                 visitors = self._visitors_with(vehicle)
@@ -157,7 +157,7 @@ class Fleet:
 
     def _visitors_with(self, vehicle: int) -> SiteVisitors | None:
         """Return the ``SiteVisitors`` that include a vehicle, or None if the vehicle is no site's visitor."""
-        at = bisect_right(self._visitors, vehicle, key=lambda each: each.vehicles.start)
+        at = bisect_right(self._visitors, vehicle, key=lambda visitors: visitors.vehicles.start)
         return self._visitors[at - 1] if at else None
 
     def _send_off(self, client: "FleetClient", kind: "type[Vehicle]") -> Generator[Event, Any, None]:

@@ -76,7 +76,7 @@ def place_of(entry: Json, area: Area) -> Place:
 
 def scattered_kind(network: Network, rng: Random) -> PointKind:
     """Draw the kind of a scattered point: the first number of its stream."""
-    return rng.choices(network.kinds, [each.share for each in network.kinds])[0]
+    return rng.choices(network.kinds, [kind.share for kind in network.kinds])[0]
 
 
 def scattered_points(

@@ -77,7 +77,7 @@ class Intake:
 
 def ended_at(segments: list[Segment], end_s: float) -> list[Segment]:
     """Return the segments cut off at ``end_s``."""
-    kept = [each for each in segments if each[0] < end_s]
+    kept = [segment for segment in segments if segment[0] < end_s]
     if kept and kept[-1][1] > end_s:
         from_s, until_s, first_w, last_w, energy_wh = kept[-1]
         share = (end_s - from_s) / (until_s - from_s)

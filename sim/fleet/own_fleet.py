@@ -180,7 +180,7 @@ def _as_own(plan: Plan, kind: VehicleClass, name: str, leaves_s: float) -> Plan:
 
 
 def _classes_at(site: Site, scenario: Scenario) -> list[VehicleClass]:
-    return [each for each in scenario.fleet.classes if site.owns(each.name)]
+    return [vehicle_class for vehicle_class in scenario.fleet.classes if site.owns(vehicle_class.name)]
 
 
 def _full_wh(plan: Plan, kind: VehicleClass, rng: Random) -> float:
@@ -191,7 +191,7 @@ def _apportioned(classes: Sequence[VehicleClass], vehicles: int) -> Iterator[Veh
     """Yield the class of each vehicle, by their shares (Sainte-Laguë): shares of 20 and 5 make 20 and 5 of 25."""
     given: Counter[str] = Counter()
     for _ in range(vehicles):
-        kind = max(classes, key=lambda each: each.share / (2 * given[each.name] + 1))
+        kind = max(classes, key=lambda vehicle_class: vehicle_class.share / (2 * given[vehicle_class.name] + 1))
         given[kind.name] += 1
         yield kind
 

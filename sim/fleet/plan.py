@@ -251,7 +251,7 @@ def _choose_class(classes: Sequence[VehicleClass], rng: Random) -> VehicleClass:
     drawn = rng.random()
     if len(classes) == 1:
         return classes[0]
-    ends = list(accumulate([each.share for each in classes]))
+    ends = list(accumulate([vehicle_class.share for vehicle_class in classes]))
     return classes[bisect_right(ends, drawn * ends[-1], 0, len(ends) - 1)]
 
 

@@ -164,9 +164,9 @@ def _rank(position: QueuePosition) -> tuple[int, int]:
 
 def _front(lane: _Lane) -> QueuePosition | None:
     """Return the first driver who hasn't been called."""
-    for each in lane:
-        if not each.turn.triggered:
-            return each
+    for position in lane:
+        if not position.turn.triggered:
+            return position
     return None
 
 

@@ -49,7 +49,7 @@ class PointGroup:
                 drawn = ids[bisect_right(ends, rng.random() * ends[-1], 0, len(ends) - 1)]
                 if drawn not in chosen:
                     chosen.append(drawn)
-        left = [each for each in ids if each not in chosen]
+        left = [point_id for point_id in ids if point_id not in chosen]
         return chosen[len(without) :] + _by_keys(self._weights, left, wanted - len(chosen), rng)
 
 

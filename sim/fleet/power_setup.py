@@ -71,7 +71,7 @@ def _add_to_file(city: City, site: PowerSite, definition: Json | None) -> None:
 
 
 def _slugs(site: PowerSite) -> list[str]:
-    return [each.partition(".")[2] for each in site.points]
+    return [point.partition(".")[2] for point in site.points]
 
 
 def _printable(name: str) -> str:
@@ -82,7 +82,7 @@ def _check_economics(city: City, site: PowerSite, scenario: Scenario, path: Path
     """Return whether the site has ``economics``. Raises ``DocumentError`` if the section doesn't fit the
     site's points.
     """
-    economics = next(each.economics for each in scenario.network.sites if each.name == site.name)
+    economics = next(site_spec.economics for site_spec in scenario.network.sites if site_spec.name == site.name)
     if economics is None or site.node_id is None:
         return False
     path = (*path, "economics")
@@ -133,7 +133,7 @@ def _sites_of(city: City, scenario: Scenario, locate: Locate) -> Iterator[tuple[
         for node_id, file in city.files.items()
     }
     for number, (site, described) in enumerate(zip(city.sites, network.sites, strict=True)):
-        points = {each: left[site.node_id].pop(each) for each in site.points if each in left[site.node_id]}
+        points = {point: left[site.node_id].pop(point) for point in site.points if point in left[site.node_id]}
         path: Path = ("network", "sites", number, "power")
         surcharge = (described.economics and described.economics.energy_price_per_kwh) or 0.0
         yield (
@@ -145,8 +145,10 @@ def _sites_of(city: City, scenario: Scenario, locate: Locate) -> Iterator[tuple[
     left = {node_id: points for node_id, points in left.items() if points}
     path = ("network", "power")
     power = network.power
-    taken = {each for site in city.sites for each in (site.slug, site.name)}
-    slug = next(each for each in (_NETWORK + "-other" * n for n in range(len(taken) + 1)) if each not in taken)
+    taken = {name for site in city.sites for name in (site.slug, site.name)}
+    slug = next(
+        candidate for candidate in (_NETWORK + "-other" * n for n in range(len(taken) + 1)) if candidate not in taken
+    )
     if power is not None and not left:
         raise DocumentError([locate(path, "all points are in sites; move this section into a site")])
     if power is not None and power.per_node and len(left) > 1:
@@ -159,7 +161,7 @@ def _sites_of(city: City, scenario: Scenario, locate: Locate) -> Iterator[tuple[
         )
         raise DocumentError([locate(path, message)])
     elif left:
-        points = {each: max_w for of_node in left.values() for each, max_w in of_node.items()}
+        points = {identifier: max_w for of_node in left.values() for identifier, max_w in of_node.items()}
         yield path, PowerSite(slug, slug, next(iter(left)) if len(left) == 1 else None, points, power, start_s)
 
 
@@ -244,14 +246,15 @@ def _define(site: PowerSite, scheduler: str, time: Time, end_s: float, locate: L
     record = site_from(definition, point_id(site.node_id, site.slug))
     if isinstance(record, list):
         problems = (
-            locate(("reserved_w",) if each.path[:1] == ("points",) else each.path, each.message) for each in record
+            locate(("reserved_w",) if finding.path[:1] == ("points",) else finding.path, finding.message)
+            for finding in record
         )
         raise DocumentError(dict.fromkeys(problems))
     if site.prices:
         definition["prices"] = [{"start_ms": round(from_s * 1000), "price": price} for from_s, price in site.prices]
     site.definition = definition
     site.min_w = {
-        each.point_id: float(min(record.min_power_of(each), site.points[each.point_id])) for each in record.points
+        point.point_id: float(min(record.min_power_of(point), site.points[point.point_id])) for point in record.points
     }
     _take_limits(site, record, end_s)
 
@@ -286,7 +289,7 @@ def _take_limits(site: PowerSite, record: "Site", end_s: float) -> None:
     start_s = site.start_s
     curves = site.curves
     shares = site.connection_shares
-    site.loads = {each: limits.loads(each) for each in site.points}
+    site.loads = {point: limits.loads(point) for point in site.points}
     times_s = {from_s - start_s for from_s, _ in limits.ahead(start_s, start_s + end_s)}
     times_s |= {from_s for steps in curves.values() for from_s, _ in steps if 0 < from_s < end_s}
     for at_s in sorted({0.0, *times_s}):

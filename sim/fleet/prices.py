@@ -48,7 +48,7 @@ class PointPrices:
         self, price_per_kwh: float, group: str | None, start_ms: int, times_s: tuple[float, float], energy_wh: int
     ) -> bool:
         """Whether a charge costs no more than this per kWh, rounding aside. ``times_s``: charging, and idle after it."""
-        charging_ms, idle_ms = (round(each * 1000) for each in times_s)
+        charging_ms, idle_ms = (round(time_s * 1000) for time_s in times_s)
         tariff = self.tariff_of(group)
         cost_minor = price_usage(tariff, simple_usage(start_ms, charging_ms, idle_ms, energy_wh), self.zone).incl_minor
         return bool(cost_minor - 1 < price_per_kwh * energy_wh / 1000 * 10 ** minor_digits(tariff.currency))

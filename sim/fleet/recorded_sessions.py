@@ -127,7 +127,9 @@ def network_for(sessions: list[RecordedSession], replay: Replay, network: Networ
     if not all("max_power_w" in kind.model_fields_set for kind in network.kinds):
         both = zip(sessions, stays_s, strict=True)
         most_w = max(session.energy_wh * 3_600 / (session.charging_s or stay_s) for session, stay_s in both)
-        power = {"max_power_w": next((each for each in _USUAL_POWERS_W if each >= most_w), _USUAL_POWERS_W[-1])}
+        power = {
+            "max_power_w": next((power_w for power_w in _USUAL_POWERS_W if power_w >= most_w), _USUAL_POWERS_W[-1])
+        }
         changes["kinds"] = [
             kind if "max_power_w" in kind.model_fields_set else kind.model_copy(update=power) for kind in network.kinds
         ]
@@ -155,7 +157,7 @@ def _without_default_prices(network: Network) -> Network:
 
 def idle_warnings(sessions: list[RecordedSession], replay: Replay) -> list[str]:
     """Return a warning if sessions have no end of charging, so that a tariff bills their whole stay as charging."""
-    if not (unknown := sum(each.charging_s is None for each in sessions)):
+    if not (unknown := sum(session.charging_s is None for session in sessions)):
         return []
     key = "columns.done_charging or columns.charging_duration" if replay.uses_done_charging else "uses_done_charging"
     return [
@@ -193,8 +195,8 @@ def replay_plans(sessions: list[RecordedSession], replay: Replay, city: City, st
     it comes to a site.
     """
     points = {point.id.partition(".")[2]: point for point in city.points}
-    site = next((each for each in city.sites if each.name == replay.site), None)
-    strongest = site and max((city.by_id[each] for each in site.points), key=lambda point: point.max_power_w)
+    site = next((site for site in city.sites if site.name == replay.site), None)
+    strongest = site and max((city.by_id[point] for point in site.points), key=lambda point: point.max_power_w)
     plans: list[Plan] = []
     for vehicle, row in enumerate(sessions):
         point = strongest or points[_slug_of(row, points)]

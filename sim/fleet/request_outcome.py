@@ -112,8 +112,8 @@ def recorded_answer(f: str, kind: str, body: Any, asked: Json) -> Json | None:
         return shown | {name: body[name] for name in ("as_of_ms", "stale") if name in body}
     items = body["items"]
     if asked.get("what") in ("reservations", "sessions"):
-        ids = [each["id"] for each in items]
-        missing = [each["node"] for each in body["missing"]]
+        ids = [item["id"] for item in items]
+        missing = [missing_node["node"] for missing_node in body["missing"]]
         return {"ids": ids, "missing": missing, "is_whole": body["next_cursor"] is None}
     if "circle" in asked:
         return {"count": len(items), "points": [item["id"] for item in items], "missing": len(body.get("missing", ()))}

@@ -308,10 +308,12 @@ def take_columns(table: Table, given: ReplayColumns, formats: tuple[SessionForma
     Raises ``DocumentError`` if a necessary column is missing, or if no column has a given name.
     """
     named: dict[Meaning, tuple[int, ...]] = {}
-    for each in get_args(Meaning):
-        if (names := getattr(given, each, None)) is not None:
+    for any_meaning in get_args(Meaning):
+        if (names := getattr(given, any_meaning, None)) is not None:
             listed = [names] if isinstance(names, str) else names
-            named[each] = tuple(named_column(table, name, f"fleet.replay.columns.{each}") for name in listed)
+            named[any_meaning] = tuple(
+                named_column(table, name, f"fleet.replay.columns.{any_meaning}") for name in listed
+            )
     if not _missing(named):
         formats = formats[-1:]
     incomplete: list[TakenColumns] = []

@@ -212,7 +212,7 @@ class _RowReader:
         for station, site in dict.fromkeys(pairs):
             if station and site:
                 sites.setdefault(station, {}).setdefault(simplified(site), site)
-        shared = {station: each for station, each in sites.items() if len(each) > 1}
+        shared = {station: station_sites for station, station_sites in sites.items() if len(station_sites) > 1}
         if shared:
             note = f"several sites have a station of the same name; these are kept apart by the column {cells.name('site')}"
             self._notes.add(note, named(map(found, shared)))

@@ -258,7 +258,7 @@ class SessionTimes:
         text = self._cells.text(row, meaning)
         parts = _HOURS_MINUTES.fullmatch(text) or _WITH_UNITS.fullmatch(text)
         if parts is not None and any(parts.groups()):
-            amounts = (float((each or "0").replace(",", ".")) for each in parts.groups())
+            amounts = (float((part or "0").replace(",", ".")) for part in parts.groups())
             seconds = sum(amount * unit_s for amount, unit_s in zip(amounts, _SECONDS, strict=True))
         else:
             seconds = self._seconds(text, meaning)

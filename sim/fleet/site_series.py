@@ -68,7 +68,7 @@ def run_curve(power: Power, key: str, time: Time, end_s: float) -> RunSeries:
     if repeats:
         return RunSeries(_repeated(series, until_s, time, end_s, is_solar=key == "solar"), inf, warnings)
     return RunSeries(
-        _within([(each.from_s, each.value) for each in entries], start_s, end_s), until_s - start_s, warnings
+        _within([(entry.from_s, entry.value) for entry in entries], start_s, end_s), until_s - start_s, warnings
     )
 
 
@@ -118,7 +118,7 @@ def _repeated(series: Series, until_s: float, time: Time, end_s: float, *, is_so
 
     Solar power doesn't depend on weekdays or summer time, so a year of it is divided into days of UTC.
     """
-    steps = [(each.from_s, each.value) for each in series.entries]
+    steps = [(entry.from_s, entry.value) for entry in series.entries]
     start_s = time.start.timestamp()
     if until_s == inf:  # a tariff that lists its changes
         until_s = steps[-1][0] + _DAY_S
@@ -158,8 +158,8 @@ def _like(day: date, days: list[date], *, by_weekday: bool) -> date:
     if len(days) < _YEAR_DAYS:
         period = len(days) - len(days) % 7 if by_weekday and len(days) >= 7 else len(days)
         return days[(day - days[0]).days % period]
-    fitting = (each for each in days[-366:] if not by_weekday or each.weekday() == day.weekday())
-    return min(fitting, key=lambda each: abs(((each - day).days + 182) % 365.2425 - 182))
+    fitting = (candidate for candidate in days[-366:] if not by_weekday or candidate.weekday() == day.weekday())
+    return min(fitting, key=lambda candidate: abs(((candidate - day).days + 182) % 365.2425 - 182))
 
 
 def _days(from_s: float, until_s: float, zone: tzinfo) -> list[date]:

@@ -52,7 +52,9 @@ def visitors_of(
         if spec.has_visitors:
             rates = spec.arrival_rates(time.start, time.duration_s, time.zone)
             count = draw_poisson(mean_arrivals(rates, time.duration_s), randomness.stream("vehicles", site.slug))
-            coming = [each for each in classes if spec.classes is None or each.name in spec.classes]
+            coming = [
+                vehicle_class for vehicle_class in classes if spec.classes is None or vehicle_class.name in spec.classes
+            ]
             found.append(SiteVisitors(site, range(first, first + count), rates, coming))
             first += count
     return found

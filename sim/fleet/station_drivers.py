@@ -125,8 +125,10 @@ class StationDrivers:
         station = self._station
         if Quirk.REFUSED_WITHOUT_ID not in station.model.quirks:
             return False
-        in_use = [each.transaction.charge.card for each in station.connectors.values() if each.transaction is not None]
-        owner = next((each for each in self._drivers if each.card in in_use), None)
+        in_use = [
+            other.transaction.charge.card for other in station.connectors.values() if other.transaction is not None
+        ]
+        owner = next((driver for driver in self._drivers if driver.card in in_use), None)
         if owner is None or self._rng.random() >= _SECOND_CAR_SHARE:
             return False
         station.plug_in(connector.id)

@@ -21,7 +21,7 @@ def add_tariffs(city: City, scenario: Scenario, locate: Locate) -> None:
     read = tariffs_of(scenario)
     network = scenario.network
     if read.problems:
-        raise DocumentError(locate(each.path, each.message) for each in read.problems)
+        raise DocumentError(locate(problem.path, problem.message) for problem in read.problems)
     of_sites: dict[str, tuple[Path, TariffRef]] = {}
     for number, (site, described) in enumerate(zip(city.sites, network.sites, strict=True)):
         if described.tariff is not None:
@@ -92,7 +92,9 @@ def add_groups(city: City, scenario: Scenario, plans: Iterable[Plan]) -> None:
     if (settings := scenario.network.stations).group is not None:
         own = (station for station in city.stations if station.ocpp is None)
         numbers = settings.driver_numbers
-        groups[settings.group] += ((each.driver_id(number), each.node_id) for each in own for number in numbers)
+        groups[settings.group] += (
+            (station.driver_id(number), station.node_id) for station in own for number in numbers
+        )
     for node_id, file in files.items():
         known = file["groups"] = dict(file.get("groups", {}))
         for group, drivers in groups.items():

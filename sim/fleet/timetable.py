@@ -90,7 +90,7 @@ class Timetable:
         self._time = time
         self._columns = {key: at for key, names in _NAMES.items() if (at := table.find(*names)) is not None}
         needed = "vehicle", "out", "back", "kwh or km"
-        if missing := [each for each in needed if self._columns.keys().isdisjoint(each.split(" or "))]:
+        if missing := [names for names in needed if self._columns.keys().isdisjoint(names.split(" or "))]:
             message = f"no column is named {'; '.join(missing)}. There are {', '.join(table.header)}"
             raise table.error(table.header_line, None, message)
         self._find_by_cells(classes)
@@ -168,7 +168,7 @@ class Timetable:
         if not vehicle:
             raise ValueError("expected the name or number of a vehicle")
         if name := self._cell(row, "class"):
-            by_name = {each.name.casefold(): each for each in classes}
+            by_name = {vehicle_class.name.casefold(): vehicle_class for vehicle_class in classes}
             if name.casefold() not in by_name:
                 raise ValueError(f"the site's vehicles have no class {found(name)}{suggestion(name, by_name)}")
             if self.classes.setdefault(vehicle, by_name[name.casefold()]) is not by_name[name.casefold()]:
@@ -178,7 +178,9 @@ class Timetable:
         if not 0 <= amount <= _AMOUNT_MAX:
             raise ValueError(f"expected 0 to {_AMOUNT_MAX:,} {'kWh' if key == 'kwh' else key}, found {numeral(amount)}")
         possible = [self.classes[vehicle]] if vehicle in self.classes else classes
-        if key == "km" and (without := next((each for each in possible if each.wh_per_km is None), None)):
+        if key == "km" and (
+            without := next((vehicle_class for vehicle_class in possible if vehicle_class.wh_per_km is None), None)
+        ):
             raise ValueError(f"kilometres need wh_per_km in the class {without.name} of fleet.classes")
         start_s = self._time.start.timestamp()
         amounts = (1000 * amount, 0.0) if key == "kwh" else (0.0, amount)

@@ -58,9 +58,9 @@ class WalkIn:
         alike = city.first_alike
         if driver.plan.site is None or len(kinds := set(map(alike.__getitem__, free))) < 2:
             return city.choose(free, driver.plan.attempts_max, driver.rng)
-        ranks = {each: (-self._stay.charge_of(each).power_w, city.by_id[each].max_power_w) for each in kinds}
+        ranks = {kind: (-self._stay.charge_of(kind).power_w, city.by_id[kind].max_power_w) for kind in kinds}
         shuffled = city.choose(free, len(free), driver.rng)
-        return sorted(shuffled, key=lambda each: ranks[alike[each]])[: driver.plan.attempts_max]
+        return sorted(shuffled, key=lambda point_id: ranks[alike[point_id]])[: driver.plan.attempts_max]
 
     def _plug_in_elsewhere(self, until_s: float) -> Generator[Event, Any, RequestOutcome | None]:
         """Drive to the nearest free point outside of the site. None: there is none in time, or it was taken meanwhile."""
@@ -68,7 +68,7 @@ class WalkIn:
         city = self._driver.client.city
         free = yield from driver.find_points(driver.now_s, elsewhere=True)
         queue = driver.client.queue
-        nearest = next((each for each in free if not queue.is_claimed_before(each)), None)
+        nearest = next((point_id for point_id in free if not queue.is_claimed_before(point_id)), None)
         if nearest is None:
             return None
         drive_s = driver.plan.place.distance_m(city.by_id[nearest].place) / _DRIVE_M_PER_S
@@ -93,7 +93,7 @@ class WalkIn:
         queue = self._driver.client.queue
         if start_s is None or queue.is_empty:
             return seen
-        return [each for each in seen if not queue.is_claimed_before(each, position)]
+        return [point_id for point_id in seen if not queue.is_claimed_before(point_id, position)]
 
     def _plug_in_at(self, point_id: str) -> Generator[Event, Any, RequestOutcome]:
         driver = self._driver
@@ -120,7 +120,7 @@ class WalkIn:
         if wanted and site is not None and len(site.points) > len(wanted):  # a search returns 1,000 at most
             by_id = driver.client.city.by_id
             connectors = driver.plan.connectors
-            fitting = [each for each in site.points if connectors is None or by_id[each].connector in connectors]
+            fitting = [point for point in site.points if connectors is None or by_id[point].connector in connectors]
             return driver.affordable(fitting)
         return wanted
 
@@ -171,7 +171,7 @@ class WalkIn:
             yield environment.any_of((position.turn, environment.timeout(wait_s), driver.client.closing))
         if position.called_to is None and driver.now_s < until_s and not driver.client.closing.triggered:
             seen = yield from self._visible_points(driver.now_s, position)
-            free = [each for each in seen if each in position.wanted]
+            free = [point_id for point_id in seen if point_id in position.wanted]
             if position.called_to is None:
                 return free[0] if free else None
         return position.called_to

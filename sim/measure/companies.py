@@ -27,7 +27,7 @@ class CompanyCharges:
 
 def company_charges(companies: Sequence[Company], folder: Path) -> list[CompanyCharges]:
     """Return the pairs of companies that have bills, in the scenario's order. ``folder`` has the nodes' databases."""
-    names = {node_id: each.name for each in companies for node_id in each.nodes}
+    names = {node_id: company.name for company in companies for node_id in company.nodes}
     pairs = {
         (home.name, owner.name): CompanyCharges(home.name, owner.name) for home in companies for owner in companies
     }

@@ -52,8 +52,8 @@ def concentration(points: Sequence[PointFigures]) -> Concentration:
     cumulated = 0
     curve = [(0.0, 0.0)]
     every = max(1, len(offered) // _PLACES_MAX)
-    for number, each in enumerate(offered, 1):
-        cumulated += each
+    for number, demand in enumerate(offered, 1):
+        cumulated += demand
         if number % every == 0 or number == len(offered):
             curve.append((round(number / len(offered), 4), round(cumulated / total, 5)))
     top = max(1, round(len(offered) / 10))
@@ -70,8 +70,12 @@ def gini(ordered: Sequence[int]) -> float:
 
 def fairness(fates: Sequence[ClassOutcomes]) -> Fairness:
     """Return the fairness between classes."""
-    classes = [ClassShare(each.name, each.vehicles, each.got_one) for each in fates if each.vehicles]
-    return Fairness(jain([each.got_one / each.vehicles for each in classes]), classes)
+    classes = [
+        ClassShare(class_fates.name, class_fates.vehicles, class_fates.got_one)
+        for class_fates in fates
+        if class_fates.vehicles
+    ]
+    return Fairness(jain([vehicle_class.got_one / vehicle_class.vehicles for vehicle_class in classes]), classes)
 
 
 def jain(shares: Sequence[float]) -> float | None:

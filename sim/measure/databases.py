@@ -164,7 +164,7 @@ def _bills(connection: sqlite3.Connection, drivers: str) -> Iterator[Sale]:
         " WHERE driver_id LIKE ? ORDER BY number"
     )
     for *columns, lines in connection.execute(query, (drivers,)):
-        kinds = by_kind((each["kind"], each["excl_minor"], each["incl_minor"]) for each in orjson.loads(lines))
+        kinds = by_kind((line["kind"], line["excl_minor"], line["incl_minor"]) for line in orjson.loads(lines))
         yield Sale._make((*columns, kinds))
 
 

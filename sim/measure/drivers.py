@@ -131,8 +131,8 @@ def drivers(
 ) -> Drivers:
     """Return the figures. ``planned`` is the number of vehicles of the scenario, ``places`` the result of ``places_of``."""
     totals: Counter[str] = Counter()
-    for each in outcomes.by_class():
-        totals.update(each.fates)
+    for class_fates in outcomes.by_class():
+        totals.update(class_fates.fates)
     unfinished = max(0, planned - totals.total())
     totals.update({UNFINISHED: unfinished} if unfinished else {})
     times = outcomes.times()
@@ -141,11 +141,11 @@ def drivers(
         vehicles=totals.total(),
         outcomes=dict(sorted(totals.items(), key=lambda item: (-item[1], item[0]))),
         waiting=waiting_times(outcomes.waited_s()),
-        shortest=_shortest([each for each in times if not each.is_barred], zone),
+        shortest=_shortest([vehicle for vehicle in times if not vehicle.is_barred], zone),
         days=_days(times, zone),
         sites=_visits(times, places),
         full=_full_times(places, use),
-        under_way=mean_number(((each.decided_ms, each.ended_ms) for each in times), *buckets),
+        under_way=mean_number(((vehicle.decided_ms, vehicle.ended_ms) for vehicle in times), *buckets),
         charging=mean_number((session for point in use.values() for session in point.charging), *buckets),
         idle=mean_number((interval for point in use.values() for interval in point.idle), *buckets),
         start_refusals=dict(outcomes.start_refusals.most_common()),
@@ -192,12 +192,12 @@ def mean_number(intervals: Iterable[Interval], start: int, width: int, buckets: 
 def _shortest(times: Sequence[VehicleTimes], zone: tzinfo) -> Slot | None:
     if not times:
         return None
-    span_s = (max(each.decided_ms for each in times) - min(each.decided_ms for each in times)) / 1000
+    span_s = (max(vehicle.decided_ms for vehicle in times) - min(vehicle.decided_ms for vehicle in times)) / 1000
     width_ms = 1000 * next((slot for longest, slot in _SLOTS_S if span_s <= longest), 3_600)
     offset_ms = _offset_ms(times[0].decided_ms, zone)
     slots: defaultdict[int, list[VehicleTimes]] = defaultdict(list)
-    for each in times:
-        slots[(each.decided_ms + offset_ms) // width_ms].append(each)
+    for vehicle in times:
+        slots[(vehicle.decided_ms + offset_ms) // width_ms].append(vehicle)
     found = [_slot(at * width_ms - offset_ms, width_ms, vehicles) for at, vehicles in sorted(slots.items())]
     short = [slot for slot in found if slot.unserved]
     if short:
@@ -211,8 +211,8 @@ def _shortest(times: Sequence[VehicleTimes], zone: tzinfo) -> Slot | None:
 
 
 def _slot(from_ms: int, width_ms: int, vehicles: Sequence[VehicleTimes]) -> Slot:
-    waited = sorted(each.waited_s for each in vehicles if not isnan(each.waited_s))
-    unserved = sum(each.is_unserved for each in vehicles)
+    waited = sorted(vehicle.waited_s for vehicle in vehicles if not isnan(vehicle.waited_s))
+    unserved = sum(vehicle.is_unserved for vehicle in vehicles)
     p95_s = max(0.0, percentile(waited, 0.95)) if waited else None
     return Slot(from_ms, from_ms + width_ms, len(vehicles), len(waited), unserved, p95_s)
 
@@ -220,11 +220,11 @@ def _slot(from_ms: int, width_ms: int, vehicles: Sequence[VehicleTimes]) -> Slot
 def _days(times: Sequence[VehicleTimes], zone: tzinfo) -> list[Day]:
     waits: defaultdict[date, list[float]] = defaultdict(list)
     vehicles: Counter[date] = Counter()
-    for each in times:
-        day = _moment(each.decided_ms, zone).date()
+    for vehicle in times:
+        day = _moment(vehicle.decided_ms, zone).date()
         vehicles[day] += 1
-        if not isnan(each.waited_s):
-            waits[day].append(max(0.0, each.waited_s))
+        if not isnan(vehicle.waited_s):
+            waits[day].append(max(0.0, vehicle.waited_s))
     if len(vehicles) < 2:
         return []
     return [_day(day, vehicles[day], sorted(waits[day])) for day in sorted(vehicles)]
@@ -263,19 +263,19 @@ def places_of(network: Network, databases: Sequence[NodeDatabase]) -> dict[str, 
 
 def _visits(times: Sequence[VehicleTimes], places: Mapping[str, Sequence[str]]) -> list[Visits]:
     by_site: defaultdict[str, list[VehicleTimes]] = defaultdict(list)
-    for each in times:
-        if each.site:
-            by_site[each.site].append(each)
+    for vehicle in times:
+        if vehicle.site:
+            by_site[vehicle.site].append(vehicle)
     found: list[Visits] = []
     for site, vehicles in by_site.items():
-        waited = sorted(max(0.0, each.waited_s) for each in vehicles if not isnan(each.waited_s))
+        waited = sorted(max(0.0, vehicle.waited_s) for vehicle in vehicles if not isnan(vehicle.waited_s))
         p50_s, p95_s = (percentile(waited, part) if waited else None for part in (0.5, 0.95))
-        unserved = sum(each.is_unserved for each in vehicles)
+        unserved = sum(vehicle.is_unserved for vehicle in vehicles)
         chargers = len(places.get(site, ()))
-        satisfied = sum(each.is_satisfied for each in vehicles)
-        barred = sum(each.is_barred for each in vehicles)
+        satisfied = sum(vehicle.is_satisfied for vehicle in vehicles)
+        barred = sum(vehicle.is_barred for vehicle in vehicles)
         found.append(Visits(site, chargers, len(vehicles), len(waited), unserved, p50_s, p95_s, satisfied, barred))
-    return sorted(found, key=lambda each: (each.barred - each.unserved, each.site))
+    return sorted(found, key=lambda site: (site.barred - site.unserved, site.site))
 
 
 def _full_times(places: Mapping[str, Sequence[str]], use: Mapping[str, PointUse]) -> list[FullTime]:
@@ -287,7 +287,7 @@ def _full_times(places: Mapping[str, Sequence[str]], use: Mapping[str, PointUse]
             longest = max(full, key=lambda interval: interval[1] - interval[0])
             full_s = sum(until - begin for begin, until in full) / 1000
             found.append(FullTime(place, len(taken), full_s, *longest))
-    return sorted(found, key=lambda each: (-each.full_s, each.place))
+    return sorted(found, key=lambda full_time: (-full_time.full_s, full_time.place))
 
 
 def _without_gaps(intervals: Sequence[Interval]) -> list[Interval]:

@@ -128,17 +128,19 @@ def _year_of(
     # A charge counts whole, with its revenue and its energy. After a warm-up, those that came in it and plugged in later
     # stand for those that still wait at the end.
     first_s, last_s = (from_s, until_s) if from_s else (-inf, inf)
-    visits = [each for each in log.visits if each["plugged_s"] is not None and first_s <= each["plugged_s"] < last_s]
-    segments = [each for visit in visits for each in visit["segments"] if each[1] > each[0]]
+    visits = [
+        visit for visit in log.visits if visit["plugged_s"] is not None and first_s <= visit["plugged_s"] < last_s
+    ]
+    segments = [segment for visit in visits for segment in visit["segments"] if segment[1] > segment[0]]
     own = [
-        each for each in sales if each.point_id in points and first_s <= (each.from_ms - log.start_ms) / 1000 < last_s
+        sale for sale in sales if sale.point_id in points and first_s <= (sale.from_ms - log.start_ms) / 1000 < last_s
     ]
     net_minor: Counter[str] = Counter()
     for sale in own:
         net_minor.update({kind: net for kind, (net, _) in sale.kinds.items()})
     by_kind = {kind: round(factor * net_minor[kind]) for kind in KINDS}
     revenue = sum(by_kind.values())
-    sold_wh = fsum(each[4] for each in segments)
+    sold_wh = fsum(segment[4] for segment in segments)
 
     meter = Meter(log, log.segments, from_s)
     connection_w = _connection_w(site, points)

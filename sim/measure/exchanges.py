@@ -159,7 +159,9 @@ def lines_between(history: Path, member: str, first: int, last: int, containing:
     """
     with history.open("rb") as file:
         offsets = range(history.stat().st_size)
-        begin, end = (bisect_left(offsets, at, key=lambda each: _next(file, each, member)) for at in (first, last + 1))
+        begin, end = (
+            bisect_left(offsets, at, key=lambda offset: _next(file, offset, member)) for at in (first, last + 1)
+        )
         _seek_line(file, begin)
         offset = file.tell()
         wanted = containing.encode()
@@ -193,50 +195,56 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
     before the first was committed.
     """
     has_lock = strategy == "row_lock"
-    for point in {each.point for each in exchanges}:
-        versioned = [each for each in exchanges if each.point == point and each.version and each.has_timing]
+    for point in {exchange.point for exchange in exchanges}:
+        versioned = [
+            exchange for exchange in exchanges if exchange.point == point and exchange.version and exchange.has_timing
+        ]
         # A version is made by one request, and then seen by those that change nothing.
-        versioned.sort(key=lambda each: (each.version, not _is_change(each), each.arrived_ns + each.queue_ns))
+        versioned.sort(
+            key=lambda exchange: (exchange.version, not _is_change(exchange), exchange.arrived_ns + exchange.queue_ns)
+        )
         gaps_ns = [_gap_ns(before, after, has_lock) for before, after in pairwise(versioned)]
-        latest_ns = [each.latest_arrival_ns for each in versioned]
+        latest_ns = [exchange.latest_arrival_ns for exchange in versioned]
         for at in reversed(range(len(gaps_ns))):
             latest_ns[at] = min(latest_ns[at], latest_ns[at + 1] - gaps_ns[at])
-        for at, each in enumerate(versioned):
-            wanted_ns = max(each.arrived_ns, versioned[at - 1].arrived_ns + gaps_ns[at - 1]) if at else each.arrived_ns
-            each.arrived_ns = max(each.sent_ns, min(wanted_ns, latest_ns[at]))
+        for at, exchange in enumerate(versioned):
+            wanted_ns = (
+                max(exchange.arrived_ns, versioned[at - 1].arrived_ns + gaps_ns[at - 1]) if at else exchange.arrived_ns
+            )
+            exchange.arrived_ns = max(exchange.sent_ns, min(wanted_ns, latest_ns[at]))
         if strategy == "none":
-            for before, after in pairwise(each for each in versioned if each.is_accepted):
+            for before, after in pairwise(exchange for exchange in versioned if exchange.is_accepted):
                 if before.overlaps(after) and after.sent_ns < before.done_ns:
                     _overlap(before, after)
-    for each in exchanges:
-        if has_lock and each.error == BUSY and (holder := lock_holder(each, exchanges)) is not None:
+    for exchange in exchanges:
+        if has_lock and exchange.error == BUSY and (holder := lock_holder(exchange, exchanges)) is not None:
             margin_ns = holder.stay_ns // 10
-            locked_ns = max(holder.arrived_ns + margin_ns, min(each.arrived_ns, holder.left_ns - margin_ns))
-            each.arrived_ns = max(each.sent_ns, min(locked_ns, each.done_ns))
-    return sorted(exchanges, key=lambda each: each.arrived_ns + each.queue_ns)
+            locked_ns = max(holder.arrived_ns + margin_ns, min(exchange.arrived_ns, holder.left_ns - margin_ns))
+            exchange.arrived_ns = max(exchange.sent_ns, min(locked_ns, exchange.done_ns))
+    return sorted(exchanges, key=lambda exchange: exchange.arrived_ns + exchange.queue_ns)
 
 
 def lock_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:
     """Return the reservation that probably held the row lock when another one was refused as busy."""
     holders = (
-        each
-        for each in exchanges
-        if each.stay_ns and each.invoke["f"] == "reserve" and each.point == refused.point
-        if each.arrived_ns <= refused.done_ns and refused.sent_ns <= each.left_ns
+        exchange
+        for exchange in exchanges
+        if exchange.stay_ns and exchange.invoke["f"] == "reserve" and exchange.point == refused.point
+        if exchange.arrived_ns <= refused.done_ns and refused.sent_ns <= exchange.left_ns
     )
     at_ns = refused.arrived_ns
-    return min(holders, key=lambda each: max(each.arrived_ns - at_ns, at_ns - each.left_ns), default=None)
+    return min(holders, key=lambda holder: max(holder.arrived_ns - at_ns, at_ns - holder.left_ns), default=None)
 
 
 def window_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:
     """Return the latest reservation that was granted before a refusal, for a window that overlaps the refused one."""
     holders = (
-        each
-        for each in exchanges
-        if each.is_accepted and each.point == refused.point and each.version <= refused.version
-        if each.overlaps(refused)
+        exchange
+        for exchange in exchanges
+        if exchange.is_accepted and exchange.point == refused.point and exchange.version <= refused.version
+        if exchange.overlaps(refused)
     )
-    return max(holders, key=lambda each: each.version, default=None)
+    return max(holders, key=lambda holder: holder.version, default=None)
 
 
 def _overlap(before: Exchange, after: Exchange) -> None:

@@ -185,7 +185,7 @@ class Fault:
         if self.node is not None:
             return self.node == node_id
         lists = [self.parameters.get(name) for name in ("hosts", "from", "to")]
-        hosts = [host for each in lists if isinstance(each, list) for host in each]
+        hosts = [host for group in lists if isinstance(group, list) for host in group]
         return not hosts or node_id in hosts
 
 
@@ -199,7 +199,7 @@ class Faults:
         """Process a ``nemesis`` line. Raises ``ValueError`` if it ends a fault that hasn't begun."""
         state = value["state"]
         moment = Moment(at_ns / 1e9, civil_ms)
-        parameters = {name: each for name, each in value.items() if name != "state"}
+        parameters = {name: member for name, member in value.items() if name != "state"}
         if state == "broken":
             fault = {"kind": kind, "node": node, "for_s": value.get("for_s"), "mending": None, "mended": None}
             self._found.append(fault | {"broken": moment, "parameters": parameters})
@@ -240,7 +240,7 @@ class Faults:
 
 def _more(fault: Mapping[str, Any]) -> dict[str, Any]:
     """Return the parameters without a member of their own."""
-    return {name: each for name, each in fault["parameters"].items() if name not in _MEMBERS}
+    return {name: parameter for name, parameter in fault["parameters"].items() if name not in _MEMBERS}
 
 
 def _reasons(fault: Mapping[str, Any], operations: Operations) -> dict[str, int]:

@@ -184,7 +184,7 @@ def queues(operations: Operations, gauges: Sequence[Gauge], duration_s: float, b
             waiting[bucket] += queue_us / 1e6 / bucket_s
     depths = {gauge.node: gauge for gauge in gauges if gauge.name == _DEPTH}
     nodes = [_queue(node, *both, duration_s, depths.get(node)) for node, both in sorted(waited.items())]
-    return Queues(nodes, [round(each, 5) for each in waiting])
+    return Queues(nodes, [round(length, 5) for length in waiting])
 
 
 def _queue(node: str, queue: "array[int]", service: "array[int]", duration_s: float, depth: Gauge | None) -> Queue:

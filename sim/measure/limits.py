@@ -92,26 +92,33 @@ class Measured:
         if figure.name in OF_POWER:
             return over_sites(figure.name, self._sites(figure))
         if figure.name in OF_ECONOMICS:
-            names = [each.site for each in self.economics]
-            return total_of(figure.name, [each for each in self.economics if is_named(each.site, figure.site, names)])
+            names = [site_economics.site for site_economics in self.economics]
+            return total_of(
+                figure.name,
+                [
+                    site_economics
+                    for site_economics in self.economics
+                    if is_named(site_economics.site, figure.site, names)
+                ],
+            )
         if figure.site is not None or figure.vehicle_class is not None:
             return self._of_group(figure)
         return _SCALARS[figure.name](self)
 
     def _sites(self, figure: Figure) -> list[SitePower]:
-        names = [each.site for each in self.power]
-        return [each for each in self.power if is_named(each.site, figure.site, names)]
+        names = [site.site for site in self.power]
+        return [site for site in self.power if is_named(site.site, figure.site, names)]
 
     def _of_group(self, figure: Figure) -> float | None:
         """Return a share of the vehicles of a site, of a class, or of both."""
         groups: Sequence[ClassEnergy]
         if figure.site is None:
-            groups = [ClassEnergy.of_outcomes(each) for each in self.fates]
+            groups = [ClassEnergy.of_outcomes(class_fates) for class_fates in self.fates]
         else:
-            groups = [each for site in self._sites(figure) for each in site.classes]
-        names = [each.name for each in groups]
-        groups = [each for each in groups if is_named(each.name, figure.vehicle_class, names)]
-        part, whole = (sum(getattr(each, name) for each in groups) for name in _SHARES[figure.name])
+            groups = [vehicle_class for site in self._sites(figure) for vehicle_class in site.classes]
+        names = [group.name for group in groups]
+        groups = [group for group in groups if is_named(group.name, figure.vehicle_class, names)]
+        part, whole = (sum(getattr(group, name) for group in groups) for name in _SHARES[figure.name])
         return part / whole if whole else None
 
     def _of_count(self, figure: Figure) -> float | None:
@@ -216,14 +223,14 @@ class Measured:
 
     def attempts(self) -> float | None:
         """See ``sim.scenario.limits``."""
-        counts = [(number, count) for each in self.fates for number, count in each.attempts.items()]
+        counts = [(number, count) for class_fates in self.fates for number, count in class_fates.attempts.items()]
         vehicles = sum(count for _, count in counts)
         return sum(number * count for number, count in counts) / vehicles if vehicles else None
 
     def share_of(self, fate: str) -> float | None:
         """Return the share of vehicles with that outcome."""
-        vehicles = sum(each.vehicles for each in self.fates)
-        return sum(each.fates.get(fate, 0) for each in self.fates) / vehicles if vehicles else None
+        vehicles = sum(class_fates.vehicles for class_fates in self.fates)
+        return sum(class_fates.fates.get(fate, 0) for class_fates in self.fates) / vehicles if vehicles else None
 
     def energy(self) -> float | None:
         """See ``sim.scenario.limits``."""

@@ -110,17 +110,17 @@ class StationLoad:
     @property
     def calls(self) -> int:
         """Calls of all actions, with handshakes."""
-        return sum(each.calls for each in self.actions)
+        return sum(action.calls for action in self.actions)
 
     @property
     def errors(self) -> int:
         """Failed calls and handshakes."""
-        return sum(each.errors for each in self.actions)
+        return sum(action.errors for action in self.actions)
 
     @property
     def energy_wh(self) -> int:
         """Energy of all transactions that have ended."""
-        return sum(each.energy_wh or 0 for each in self.transactions)
+        return sum(transaction.energy_wh or 0 for transaction in self.transactions)
 
 
 @dataclass(frozen=True, slots=True)
@@ -134,7 +134,7 @@ class OcppMeasures:
         """Return a figure of ``sim.scenario.limits.OF_STATIONS``; its ``kind`` is an action. None: no data."""
         load = self.load
         name = figure.name.removeprefix("ocpp.")
-        chosen = [each for each in load.actions if figure.kind in (None, each.action)]
+        chosen = [action for action in load.actions if figure.kind in (None, action.action)]
         if name == "accepted_stations":
             return load.accepted
         if name == "lost_connections":
@@ -144,8 +144,8 @@ class OcppMeasures:
             times = [storm.recovery_s for storm in storms if storm.recovery_s is not None]
             return max(times) if times and len(times) == len(storms) else None
         if figure.function is None:
-            return sum(getattr(each, name) for each in chosen) if chosen else None
-        ordered = sorted(ms for each in chosen for ms in self.latencies_ms[each.action])
+            return sum(getattr(action, name) for action in chosen) if chosen else None
+        ordered = sorted(ms for action in chosen for ms in self.latencies_ms[action.action])
         if not ordered:
             return None
         share = quantile_of(figure.function)
@@ -251,9 +251,9 @@ class _Reader:
             self.bucket_s,
             [connected for connected, _ in self.levels],
             [accepted for _, accepted in self.levels],
-            [each.outcomes.total() for each in self.buckets],
-            [each.outcomes["error"] for each in self.buckets],
-            [percentile(sorted(each.times_ms), 0.99) if each.times_ms else None for each in self.buckets],
+            [bucket.outcomes.total() for bucket in self.buckets],
+            [bucket.outcomes["error"] for bucket in self.buckets],
+            [percentile(sorted(bucket.times_ms), 0.99) if bucket.times_ms else None for bucket in self.buckets],
         )
 
 
@@ -273,7 +273,7 @@ def measure_stations(log: Path, record: Path) -> OcppMeasures | None:
     place = str(record)
     try:
         stations = orjson.loads(record.read_bytes())["stations"]
-        transactions = sorted(_transactions(stations), key=lambda each: each.started)
+        transactions = sorted(_transactions(stations), key=lambda transaction: transaction.started)
         undelivered = sum(station["undelivered"] for station in stations)
         place = str(log)
         with log.open("rb") as file:
@@ -302,19 +302,19 @@ def measure_stations(log: Path, record: Path) -> OcppMeasures | None:
 
 def _transactions(stations: list[Json]) -> Iterator[OcppTransaction]:
     for station in stations:
-        for each in station["transactions"]:
-            has_id = station["protocol"] != "ocpp1.6" or each["id"].removeprefix("-").isdecimal()
-            has_ended = each["end_ms"] is not None
+        for transaction in station["transactions"]:
+            has_id = station["protocol"] != "ocpp1.6" or transaction["id"].removeprefix("-").isdecimal()
+            has_ended = transaction["end_ms"] is not None
             yield OcppTransaction(
                 station["id"],
                 station["protocol"],
-                each["connector"],
-                each["id"] if has_id else None,
-                to_text(each["start_ms"]),
-                to_text(each["end_ms"]) if has_ended else None,
-                each["start_wh"],
-                each["end_wh"],
-                each["end_wh"] - each["start_wh"] if has_ended else None,
-                each["reason"],
-                each["is_confirmed"],
+                transaction["connector"],
+                transaction["id"] if has_id else None,
+                to_text(transaction["start_ms"]),
+                to_text(transaction["end_ms"]) if has_ended else None,
+                transaction["start_wh"],
+                transaction["end_wh"],
+                transaction["end_wh"] - transaction["start_wh"] if has_ended else None,
+                transaction["reason"],
+                transaction["is_confirmed"],
             )

@@ -42,7 +42,7 @@ class OwnVehicles:
 def own_vehicles(log: SiteLog) -> OwnVehicles | None:
     """Return the figures; None if the site has no vehicles of its own."""
     stays: defaultdict[str, list[Json]] = defaultdict(list)
-    for visit in sorted((each for each in log.visits if each.get("own")), key=itemgetter("arrival_s")):
+    for visit in sorted((visit for visit in log.visits if visit.get("own")), key=itemgetter("arrival_s")):
         stays[visit["own"]["name"].removeprefix(f"{log.name} ")].append(visit)
     if not stays:
         return None

@@ -61,7 +61,7 @@ def use_by_point(
             if full_ms and (idle_ms := full_ms.get((session.point_id, session.started_ms))) is not None:
                 idle[session.point_id].append((idle_ms, ended_ms))
     points = (point.id for database in databases for point in database.points)
-    return {point: PointUse(*(clipped(each[point], run) for each in (windows, sessions, idle))) for point in points}
+    return {point: PointUse(*(clipped(spans[point], run) for spans in (windows, sessions, idle))) for point in points}
 
 
 _FATES = ELSEWHERE + 1

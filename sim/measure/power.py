@@ -169,8 +169,8 @@ def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
     """Return the scenario's sites. The points in no site are one only with ``network.power``."""
     names = {site.name for site in scenario.network.sites}
     logs = [
-        SiteLog(scenario, each)
-        for name, each in by_site(records).items()
+        SiteLog(scenario, site_records)
+        for name, site_records in by_site(records).items()
         if name in names or scenario.network.power is not None
     ]
     for log in logs:
@@ -185,8 +185,10 @@ def limits_of_run(scenario: Scenario, records: Sequence[Json]) -> list[Limit]:
     """
     implied = {
         "missed_duties": any(site.duties for site in scenario.network.sites)
-        or any(each["type"] == "duty" for each in records),
-        "overload_w": any(each["type"] == "site" and _is_overloaded(SiteLog(scenario, [each])) for each in records),
+        or any(record["type"] == "duty" for record in records),
+        "overload_w": any(
+            record["type"] == "site" and _is_overloaded(SiteLog(scenario, [record])) for record in records
+        ),
     }
     named = {figure.name for limit in scenario.slo for figure in limit.comparison.figures}
     return [
@@ -232,11 +234,11 @@ def by_interest(sites: Iterable[SitePower]) -> list[SitePower]:
     """Return the sites with those first that have a limit, then by missed duties and the vehicles that left without their energy."""
     return sorted(
         sites,
-        key=lambda each: (
-            each.limit_w is None,
-            -(each.missed_duties or 0),
-            each.satisfied - each.vehicles,
-            -each.peak_w,
+        key=lambda site: (
+            site.limit_w is None,
+            -(site.missed_duties or 0),
+            site.satisfied - site.vehicles,
+            -site.peak_w,
         ),
     )
 
@@ -277,18 +279,18 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
 
     installed_w = round(sum(log.site["points"].values()))
     delays_s = [_delay_s(visit) for visit in visits if visit["segments"]] if limits else []
-    missed = sorted((each for each in log.missed_duties if each["at_s"] >= from_s), key=itemgetter("at_s"))
+    missed = sorted((duty for duty in log.missed_duties if duty["at_s"] >= from_s), key=itemgetter("at_s"))
     site = SitePower(
         site=log.name,
         limit_w=max(limits, default=None),
         peak_w=round(peak_w),
         peak_15min_w=peak_15min_w,
-        energy_wh=sum(each.energy_wh for each in classes),
-        wanted_wh=sum(each.wanted_wh for each in classes),
+        energy_wh=sum(vehicle_class.energy_wh for vehicle_class in classes),
+        wanted_wh=sum(vehicle_class.wanted_wh for vehicle_class in classes),
         energy_cost_minor=None,
-        vehicles_without_energy=sum(each.vehicles_without_energy for each in classes),
+        vehicles_without_energy=sum(vehicle_class.vehicles_without_energy for vehicle_class in classes),
         vehicles=len(visits),
-        satisfied=sum(each.satisfied for each in classes),
+        satisfied=sum(vehicle_class.satisfied for vehicle_class in classes),
         classes=classes,
         scheduler=(log.site.get("definition") or {}).get("scheduler", "fair") if limits else None,
         lowest_limit_w=min(limits, default=None),
@@ -311,7 +313,7 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
         delay_max_s=round(max(delays_s), 1) if delays_s else None,
         missed_duties=None if log.described is None or log.described.own_vehicles is None else len(missed),
         first_missed_duty=next(
-            (MissedDuty(each["vehicle"], log.civil_ms(each["at_s"]), round(each["missing_wh"])) for each in missed),
+            (MissedDuty(duty["vehicle"], log.civil_ms(duty["at_s"]), round(duty["missing_wh"])) for duty in missed),
             None,
         ),
     )
@@ -406,7 +408,7 @@ def _classes(visits: Iterable[Json]) -> list[ClassEnergy]:
         )
         for name, rows in by_class.items()
     ]
-    return sorted(found, key=lambda each: (-each.vehicles, each.name))
+    return sorted(found, key=lambda vehicle_class: (-vehicle_class.vehicles, vehicle_class.name))
 
 
 def _longest_queue(visits: Iterable[Json]) -> int:

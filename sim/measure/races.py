@@ -57,10 +57,10 @@ def fiercest_races(operations: Operations, history: Path) -> Iterator[Race]:
     sent_ns = operations.sent_ns
     done_ns = operations.done_ns
     points = list(operations.points)
-    candidates = sorted(each for rows in rows_by_point.values() for each in _candidates(operations, rows))
+    candidates = sorted(candidate for rows in rows_by_point.values() for candidate in _candidates(operations, rows))
     longest_ns = max((done_ns[row] - sent_ns[row] for rows in rows_by_point.values() for row in rows), default=0)
     used: set[int] = set()
-    for _, gap_ns, won in islice((each for each in candidates if each[2] not in used), _TRIES_MAX):
+    for _, gap_ns, won in islice((candidate for candidate in candidates if candidate[2] not in used), _TRIES_MAX):
         point = operations.point[won]
         until_ns = done_ns[won] + gap_ns
         of_point = rows_by_point[point]
@@ -74,18 +74,23 @@ def fiercest_races(operations: Operations, history: Path) -> Iterator[Race]:
         first_ns = sent_ns[rows[0]]
         last_ns = max(done_ns[row] for row in rows)
         found = [
-            each
-            for each in exchanges_of(lines_between(history, "time_ns", first_ns, last_ns, '"reserve"'))
-            if each.point == points[point] and each.sent_ns <= until_ns and each.done_ns > sent_ns[won]
+            exchange
+            for exchange in exchanges_of(lines_between(history, "time_ns", first_ns, last_ns, '"reserve"'))
+            if exchange.point == points[point] and exchange.sent_ns <= until_ns and exchange.done_ns > sent_ns[won]
         ]
         times = (sent_ns[won], done_ns[won])
-        winner = next((each for each in found if each.is_accepted and (each.sent_ns, each.done_ns) == times), None)
+        winner = next(
+            (exchange for exchange in found if exchange.is_accepted and (exchange.sent_ns, exchange.done_ns) == times),
+            None,
+        )
         if winner is None:
             continue
         losers = (
-            each for each in found if each.error == BUSY or (each.error == TAKEN and window_holder(each, [winner]))
+            exchange
+            for exchange in found
+            if exchange.error == BUSY or (exchange.error == TAKEN and window_holder(exchange, [winner]))
         )
-        if (loser := min(losers, key=lambda each: each.arrived_ns, default=None)) is not None:
+        if (loser := min(losers, key=lambda loser: loser.arrived_ns, default=None)) is not None:
             yield Race(winner, loser, found)
 
 
@@ -115,12 +120,14 @@ def typical_trip(operations: Operations, history: Path) -> Exchange | None:
     ]
     decided.sort(key=lambda row: operations.outcome[row])
     trips = [
-        each
+        exchange
         for row in decided[:_TRIPS_READ]
-        for each in exchanges_of(
+        for exchange in exchanges_of(
             lines_between(history, "time_ns", operations.sent_ns[row], operations.done_ns[row], '"trip"')
         )
-        if each.invoke["f"] == "trip" and "trip" in each.completion and each.sent_ns == operations.sent_ns[row]
+        if exchange.invoke["f"] == "trip"
+        and "trip" in exchange.completion
+        and exchange.sent_ns == operations.sent_ns[row]
     ]
     return max(trips, key=_trip_rank, default=None)
 

@@ -135,9 +135,9 @@ class Gauges:
 
     def add(self, node: str, told: Sequence[Mapping[str, Any]]) -> None:
         """Add the gauges of one process of a node."""
-        for each in told:
-            highest, _ = self._found.get((node, each["name"]), (0, 0))
-            self._found[node, each["name"]] = max(highest, int(each["value"])), int(each["bound"])
+        for gauge in told:
+            highest, _ = self._found.get((node, gauge["name"]), (0, 0))
+            self._found[node, gauge["name"]] = max(highest, int(gauge["value"])), int(gauge["bound"])
 
     def all(self) -> list[Gauge]:
         """Return all gauges by node."""

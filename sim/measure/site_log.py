@@ -53,7 +53,7 @@ class SiteLog:
         self._clock_s = self.start_ms / 1000 + (0 if offset is None else offset.total_seconds())
         self.visits = [record for record in records if record["type"] == "charge"]
         self.segments: list[Segment] = [
-            each for visit in self.visits for each in visit["segments"] if each[1] > each[0]
+            segment for visit in self.visits for segment in visit["segments"] if segment[1] > segment[0]
         ]
         self.until_s: float = max((visit["unplugged_s"] for visit in self.visits), default=scenario.time.duration_s)
         # of several limits at one time, the last holds
@@ -62,7 +62,7 @@ class SiteLog:
         self.limits = [(record["from_s"], max(0, record["limit_w"])) for record in self.limit_records]
         self.prices = [(from_s, price) for from_s, price in self.site.get("prices") or ()]
         self.scenario = scenario
-        self.described = next((each for each in scenario.network.sites if each.name == self.name), None)
+        self.described = next((site for site in scenario.network.sites if site.name == self.name), None)
         self.power: Power = (scenario.network.power if self.described is None else self.described.power) or Power()
         self.economics = None if self.described is None else self.described.economics
         self.curves: dict[str, Steps] = self.site.setdefault("curves", {})
@@ -71,7 +71,7 @@ class SiteLog:
         self.rated_w: float = self.site.get("rated_w") or inf
         self.demand_charge_per_kw: float | None = self.site.get("demand_charge_per_kw")
         self.missed_duties = [record for record in records if record["type"] == "duty"]
-        self.end_s: float = max(scenario.time.duration_s, max((each[1] for each in self.segments), default=0))
+        self.end_s: float = max(scenario.time.duration_s, max((segment[1] for segment in self.segments), default=0))
         """Until when its meter counts: the end of arrivals, or of the last charge."""
 
     @property
@@ -109,10 +109,10 @@ class SiteLog:
 
     def profile(self, from_s: float, until_s: float, step_s: int | None = None) -> LoadProfile:
         """Return the load over time; without ``step_s``, in steps that suit a chart."""
-        step_s = step_s or next(each for each, most in _STEPS_MAX.items() if until_s - from_s <= each * most)
+        step_s = step_s or next(step_s for step_s, most in _STEPS_MAX.items() if until_s - from_s <= step_s * most)
         edges = self.edges(from_s, until_s, step_s)
         peaks = [round(peak_w) for peak_w, _ in peaks_w(self.segments, edges)]
-        means = (round(each * 3600 / step_s) for each in energies_wh(self.segments, edges))
+        means = (round(energy_wh * 3600 / step_s) for energy_wh in energies_wh(self.segments, edges))
         played = [from_s, *edges[1:]]  # limits and prices aren't known before the run
         limits = levels(self.limits, played) if self.limits else []
         profile = LoadProfile(

@@ -293,7 +293,7 @@ class VehicleOutcomes:
     def by_class(self) -> list[ClassOutcomes]:
         """Return the outcomes of each class, largest class first."""
         found = [_class_fates(name, sums) for name, sums in self._classes.items()]
-        return sorted(found, key=lambda each: (-each.vehicles, each.name))
+        return sorted(found, key=lambda class_fates: (-class_fates.vehicles, class_fates.name))
 
 
 def _hourly(hour: int, vehicles: int, waited_s: Sequence[float]) -> HourlyService:

@@ -62,7 +62,7 @@ def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin
 
     needing = [row for row in rows if node in (None, receiver(row), decider(row), *operations.trip_nodes.get(row, ()))]
     first_failed = {node or decider(row): row for row in reversed(needing) if not is_decided(row)}
-    served_ns = [found for each in first_failed.items() if (found := served_after_ns(*each)) is not None]
+    served_ns = [found for failure in first_failed.items() if (found := served_after_ns(*failure)) is not None]
     if served_ns and len(served_ns) == len(first_failed):  # what fails later has another cause
         needing = [row for row in needing if operations.sent_ns[row] < begin_ns + max(served_ns)]
     failed = [row for row in needing if not is_decided(row)]

@@ -36,7 +36,7 @@ def fee_twice(
 def rounding_per_period(original: Callable[..., Amount], item: Item) -> Amount:
     """What each price comes to is rounded to cents before it is added to the total. Reported as ``bill-differs``."""
     amount = original(item)
-    return type(amount)(*(Fraction(round(each * 100), 100) for each in amount))
+    return type(amount)(*(Fraction(round(value * 100), 100) for value in amount))
 
 
 @planted_bug(f"{_CALCULATOR}:price_usage", "P9", budget_seeds=5, needs_tariffs=True)

@@ -115,7 +115,7 @@ def planted_bug(
             promise=promise,
             budget_seeds=budget_seeds,
             description=" ".join((function.__doc__ or "").split()),
-            changes=tuple(Change(each, replacement) for each, replacement in changes.items()),
+            changes=tuple(Change(target, replacement) for target, replacement in changes.items()),
             scenario=scenario,
             needs_trips=needs_trips,
             needs_stations=needs_stations,
@@ -173,8 +173,8 @@ def find_target(change: Change) -> Target:
     *classes, name = qualified_name.split(".")
     try:
         owner: Any = import_module(module)
-        for each in classes:
-            owner = getattr(owner, each)
+        for cls in classes:
+            owner = getattr(owner, cls)
         if classes:
             name = getattr(getattr_static(owner, name), "successor", name)  # a program's bug may use released names
         found = getattr_static(owner, name) if classes else getattr(owner, name)
@@ -185,7 +185,7 @@ def find_target(change: Change) -> Target:
         raise PlantingError(f"{change.address} is not a function or method")
     renamed = getattr(function, "released_arguments", {})
     expected = _parameters(function)
-    accepted = [renamed.get(each, each) for each in _parameters(change.replacement)[1:]]
+    accepted = [renamed.get(parameter, parameter) for parameter in _parameters(change.replacement)[1:]]
     if classes:  # the replacement may use another name for ``self``
         expected = expected[1:]
         accepted = accepted[1:]
@@ -198,4 +198,6 @@ def find_target(change: Change) -> Target:
 def _parameters(function: Callable[..., Any]) -> list[str]:
     """Return the parameters' names; ``*`` for ``*args`` and ``**kwargs``."""
     variadic = (Parameter.VAR_POSITIONAL, Parameter.VAR_KEYWORD)
-    return ["*" if each.kind in variadic else each.name for each in signature(function).parameters.values()]
+    return [
+        "*" if parameter.kind in variadic else parameter.name for parameter in signature(function).parameters.values()
+    ]

@@ -40,7 +40,7 @@ def events_blanked_not_listed(
     blanked = {"trip_id", "trip_stop", "trip_points", "stops", "fingerprint"}
     if event.type.startswith(("reservation.", "trip.", "session.started")):
         blanked.add("driver_id")
-    shown = [each.name for each in fields(event) if each.name not in blanked]
+    shown = [field.name for field in fields(event) if field.name not in blanked]
     return _with_members(original(node_id, journal_event), journal_event, shown)
 
 

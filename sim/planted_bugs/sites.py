@@ -50,7 +50,12 @@ def _plan_without_idle_points(
 ) -> None:
     reserved_w = {point.reserved_w for point in limits.site.points}
     original(
-        plan, limits, meter, now_ms, slots, [each for each in fixed if each.lent or each.lasting_w not in reserved_w]
+        plan,
+        limits,
+        meter,
+        now_ms,
+        slots,
+        [counted for counted in fixed if counted.lent or counted.lasting_w not in reserved_w],
     )
 
 

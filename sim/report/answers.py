@@ -130,13 +130,20 @@ def _where(report: Report) -> str:
         return _full(report, found.full[0].place)
     contended = most_contended(report.points)[:1]
     return "".join(
-        f"The most wanted charger was {each.id}, with {count(each.demand.refused, 'refusal')}." for each in contended
+        f"The most wanted charger was {point.id}, with {count(point.demand.refused, 'refusal')}." for point in contended
     )
 
 
 def _full(report: Report, place: str) -> str:
     """Return how long all chargers of a place were taken; empty if that was short."""
-    full = next((each for each in report.drivers.full if each.place == place and each.full_s >= _FULL_MIN_S), None)
+    full = next(
+        (
+            full_time
+            for full_time in report.drivers.full
+            if full_time.place == place and full_time.full_s >= _FULL_MIN_S
+        ),
+        None,
+    )
     if full is None:
         return ""
     has_others = max(report.run.nodes, len(report.drivers.sites)) > 1

@@ -190,7 +190,7 @@ def _run(scenario: Scenario, recording: Recording, played: Interval, nodes: int,
     epoch = datetime.fromtimestamp(0, UTC)
     # With plain offsets, because times in one zone are subtracted by the clock.
     local = ((epoch + timedelta(milliseconds=ms)).astimezone(scenario.time.zone) for ms in played)
-    civil_start, civil_end = (each.astimezone(timezone(each.utcoffset() or timedelta())) for each in local)
+    civil_start, civil_end = (moment.astimezone(timezone(moment.utcoffset() or timedelta())) for moment in local)
     return Run(
         name=begin.name,
         description=scenario.description,

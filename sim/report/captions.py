@@ -49,8 +49,8 @@ def reasons_caption(report: Report, kind: str = "reserve") -> str:
 
 def fates_caption(report: Report) -> str:
     """Title the outcomes of vehicles."""
-    vehicles = sum(each.vehicles for each in report.fates)
-    served = sum(each.served for each in report.fates)
+    vehicles = sum(class_fates.vehicles for class_fates in report.fates)
+    served = sum(class_fates.served for class_fates in report.fates)
     figures = [f"{served:,} of {vehicles:,} charged"] if vehicles else []
     return _title("Outcomes by vehicle class", *figures)
 
@@ -68,7 +68,11 @@ def latency_caption(report: Report) -> str:
     name = report.main_booking if report.main_booking in report.latency_ms else next(iter(report.latency_ms))
     pair = report.latency_ms[name][ALL]
     taken = {"p50": pair.from_intended.p50, "p99": pair.from_intended.p99, "max": pair.from_intended.max}
-    figures = [f"{each} {milliseconds(ms)} ms" for each, ms in taken.items() if each != "p99" or pair.count >= 100]
+    figures = [
+        f"{percentile} {milliseconds(ms)} ms"
+        for percentile, ms in taken.items()
+        if percentile != "p99" or pair.count >= 100
+    ]
     return _title("Latency by operation", request_name(name), *figures)
 
 
@@ -100,7 +104,7 @@ def longest_fault(report: Report) -> str:
     """Return the longest fault in a sentence, with its duration beside its recovery; empty if there was none."""
     if not report.faults:
         return ""
-    fault = max(report.faults, key=lambda each: inf if each.lasted_s is None else each.lasted_s)
+    fault = max(report.faults, key=lambda fault: inf if fault.lasted_s is None else fault.lasted_s)
     which = f"Longest of {len(report.faults):,} faults" if report.faults[1:] else "Fault"
     cut = f", {count(fault.interrupted, 'request')} cut off" if fault.interrupted else ""
     begun = f"{which}: {fault.words} at {report.run.clock(fault.broken.civil_ms)}{cut}"
@@ -164,20 +168,24 @@ def sites_caption(report: Report) -> str:
 
 def days_caption(days: Sequence[DayRow]) -> str:
     """Title the figures by day, with the one on which most vehicles could not charge."""
-    worst = max(days, key=lambda each: each.vehicles - each.served)
+    worst = max(days, key=lambda day: day.vehicles - day.served)
     return _title("Charging by day", f"{worst.served:,} of {worst.vehicles:,} charged on {worst.name}")
 
 
 def charging_caption(report: Report) -> str:
     """Title the waiting times and energy by class."""
-    served = sum(each.served for each in report.fates)
-    figures = [count(served, "vehicle"), energy(sum(each.energy_wh for each in report.fates))] if report.fates else []
+    served = sum(class_fates.served for class_fates in report.fates)
+    figures = (
+        [count(served, "vehicle"), energy(sum(class_fates.energy_wh for class_fates in report.fates))]
+        if report.fates
+        else []
+    )
     return _title("Charging by vehicle class", *figures)
 
 
 def hours_caption(report: Report) -> str:
     """Title the figures by hour of the day, with the hour in which most vehicles could not charge."""
-    worst = max(report.service_by_hour, key=lambda each: each.vehicles - each.served)
+    worst = max(report.service_by_hour, key=lambda hour: hour.vehicles - hour.served)
     if worst.served == worst.vehicles:
         return _title("Charging by hour of the day", "all charged")
     return _title(
@@ -217,9 +225,9 @@ def staleness_caption(report: Report) -> str:
 
 def attempts_caption(report: Report) -> str:
     """Title the attempts per vehicle."""
-    tried = [(number, vehicles) for each in report.fates for number, vehicles in each.attempts.items()]
+    tried = [(number, vehicles) for class_fates in report.fates for number, vehicles in class_fates.attempts.items()]
     vehicles = sum(number for _, number in tried)
-    mean = [f"mean {decimal(sum(each * number for each, number in tried) / vehicles)}"] if vehicles else []
+    mean = [f"mean {decimal(sum(attempts * number for attempts, number in tried) / vehicles)}"] if vehicles else []
     return _title("Attempts per vehicle", *mean)
 
 

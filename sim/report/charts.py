@@ -86,7 +86,7 @@ def _data(report: Report) -> dict[str, Any]:
     offsets_s = [(moment(round(ms), report.run.zone).utcoffset() or timedelta()).total_seconds() for ms in starts_ms]
     return {
         "civil_start_s": series.civil_start_ms / 1000 + offsets_s[0],
-        "clock_shifts_s": [each - offsets_s[0] for each in offsets_s] if len(set(offsets_s)) > 1 else [],
+        "clock_shifts_s": [offset_s - offsets_s[0] for offset_s in offsets_s] if len(set(offsets_s)) > 1 else [],
         "scale": report.run.scale,
         "bucket_s": series.bucket_s,
         "buckets": len(series.offered),

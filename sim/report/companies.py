@@ -9,8 +9,12 @@ Table = tuple[str, list[str], list[list[str]]]
 
 def tables(report: Report) -> list[Table]:
     """Return who charged where and who owes whom; no table without rows."""
-    charged = [[each.home, each.owner, whole(each.charges), energy(each.energy_wh)] for each in report.companies]
-    owed = [[each.home, each.owner, money(each.owed_minor)] for each in report.companies if each.owed_minor]
+    charged = [
+        [company.home, company.owner, whole(company.charges), energy(company.energy_wh)] for company in report.companies
+    ]
+    owed = [
+        [company.home, company.owner, money(company.owed_minor)] for company in report.companies if company.owed_minor
+    ]
     found = [
         ("Who charged where", ["Drivers of", "At", "Charges", "Energy"], charged),
         ("Who owes whom", ["Debtor", "Creditor", "Amount"], owed),
@@ -20,8 +24,8 @@ def tables(report: Report) -> list[Table]:
 
 def key_figure(report: Report) -> str:
     """Return how many charges were at partners."""
-    at_partners = sum(each.charges for each in report.companies if each.home != each.owner)
-    return f"{at_partners:,} of {sum(each.charges for each in report.companies):,} charges at partners"
+    at_partners = sum(company.charges for company in report.companies if company.home != company.owner)
+    return f"{at_partners:,} of {sum(company.charges for company in report.companies):,} charges at partners"
 
 
 def lies(report: Report) -> str | None:

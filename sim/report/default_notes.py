@@ -54,7 +54,9 @@ def default_notes(files: RunFiles) -> list[Note]:
     scenario = files.scenario
     limited = dict(vehicle_outcomes.limited_by)
     for key, outcome in _OUTCOMES.items():
-        limited[key] = Counter({each.name: each.fates.get(outcome, 0) for each in vehicle_outcomes.by_class()})
+        limited[key] = Counter(
+            {class_fates.name: class_fates.fates.get(outcome, 0) for class_fates in vehicle_outcomes.by_class()}
+        )
     totals = Counter({key: by_class.total() for key, by_class in limited.items()})
     if files.recording.end is None or files.recording.end.aborted_by is not None:
         del totals["drain_s"]  # something else has closed the run, and the verdict says what
@@ -252,13 +254,13 @@ def _about_chargers(scenario: Scenario) -> Iterator[Note]:
     has_scattered = network.points_per_node is not None and len(network.points_files) < len(network.node_ids)
     kinds = {path: kind for path, kind in network.charger_kinds() if has_scattered or path[0] != "kinds"}
     if (
-        kind := next((each for each in kinds.values() if "max_power_w" not in each.model_fields_set), None)
+        kind := next((kind for kind in kinds.values() if "max_power_w" not in kind.model_fields_set), None)
     ) is not None:
         text = f"Chargers without max_power_w have the default of {power(kind.max_power_w)}."
         yield Note.assumption("max_power_w", text)
     simple = (kind for path, kind in kinds.items() if network.tariff_at(path, kind) is None)
     if (
-        kind := next((each for each in simple if "price_per_kwh_minor" not in each.model_fields_set), None)
+        kind := next((chargers for chargers in simple if "price_per_kwh_minor" not in chargers.model_fields_set), None)
     ) is not None:
         price = money({network.currency or "BRL": kind.price_per_kwh_minor})
         text = f"Chargers without price_per_kwh_minor have the default of {price} per kWh."

@@ -32,7 +32,7 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
     texts = [list(_of_site(files, site, economics)) for _, site, economics in sites]
     for (number, site, _), own in zip(sites, texts, strict=True):
         for key, text, is_warning in own:
-            is_common = all((key, text, is_warning) in each for each in texts)
+            is_common = all((key, text, is_warning) in known for known in texts)
             if not is_common or own is texts[0]:
                 where = "" if is_common else f"{site.name}: "
                 yield Note(key=f"network.sites.{number}.economics.{key}", text=where + text, is_warning=is_warning)

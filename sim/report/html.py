@@ -50,9 +50,9 @@ def _contention(report: Report) -> Mapping[str, object]:
     contended = most_contended(report.points)[:CONTENDED_MAX]
     tried: Counter[int] = Counter()
     in_vain: Counter[int] = Counter()
-    for each in report.fates:
-        tried.update(each.attempts)
-        in_vain.update(each.gave_up)
+    for class_fates in report.fates:
+        tried.update(class_fates.attempts)
+        in_vain.update(class_fates.gave_up)
     return {
         "contended": contended,
         "contended_max": CONTENDED_MAX,
@@ -63,16 +63,16 @@ def _contention(report: Report) -> Mapping[str, object]:
         "all_tried": tried.total(),
         "fate_names": _fate_names(report),
         "fate_legend": [(f"fill-{fate_class(name)}", name.replace("_", " ")) for name in _fate_names(report)],
-        "served": sum(each.served for each in report.fates),
-        "ended_vehicles": sum(each.vehicles for each in report.fates),
+        "served": sum(class_fates.served for class_fates in report.fates),
+        "ended_vehicles": sum(class_fates.vehicles for class_fates in report.fates),
     }
 
 
 def _charging(report: Report) -> Mapping[str, object]:
     revenue_minor = total_revenue(report.points)
-    served, lost = (sum(each.fates.get(name, 0) for each in report.fates) for name in ("served", "lost"))
+    served, lost = (sum(class_fates.fates.get(name, 0) for class_fates in report.fates) for name in ("served", "lost"))
     return {
-        "busiest_hour": max((each.vehicles for each in report.service_by_hour), default=1),
+        "busiest_hour": max((hour.vehicles for hour in report.service_by_hour), default=1),
         "unclear_sessions": min(sum(node.sessions for node in report.nodes) - served, lost),
         "energy_wh": sum(node.energy_wh for node in report.nodes),
         "revenue_minor": revenue_minor,
@@ -104,8 +104,8 @@ def _resources(report: Report) -> Mapping[str, object]:
 def _fate_names(report: Report) -> list[str]:
     """Return all vehicle outcomes, most frequent first."""
     totals: dict[str, int] = {}
-    for each in report.fates:
-        for name, number in each.fates.items():
+    for class_fates in report.fates:
+        for name, number in class_fates.fates.items():
             totals[name] = totals.get(name, 0) + number
     return sorted(totals, key=lambda name: (name != "served", -totals[name], name))
 
@@ -330,7 +330,7 @@ def _states(report: Report) -> Mapping[str, str]:
         "waiting": report.drivers.waiting is None,
         "fates": not report.fates,
         "charging": not report.fates,
-        "attempts": not any(each.attempts for each in report.fates),
+        "attempts": not any(class_fates.attempts for class_fates in report.fates),
         "occupancy": not report.occupancy.rows,
         "demand": not report.bookings.offered,
         "concentration": not report.concentration.lorenz,
@@ -375,9 +375,9 @@ def _limit_margin(limit: LimitVerdict) -> str:
     return wording.margin(limit.margin)
 
 
-def _fate_parts(each: ClassOutcomes) -> list[tuple[str, int]]:
+def _fate_parts(class_fates: ClassOutcomes) -> list[tuple[str, int]]:
     """Return the parts of a class's bar: CSS class and number of vehicles."""
-    order = sorted(each.fates.items(), key=lambda item: (item[0] != "served", -item[1], item[0]))
+    order = sorted(class_fates.fates.items(), key=lambda item: (item[0] != "served", -item[1], item[0]))
     return [(fate_class(name), number) for name, number in order]
 
 

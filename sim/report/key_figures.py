@@ -15,7 +15,7 @@ from sim.report.wording import count, energy, milliseconds, request_name, share
 def drivers(report: Report) -> str:
     """Return how many drivers charged, and how much."""
     charged = report.drivers.outcomes.get("served", 0)
-    return f"{charged:,} of {report.drivers.vehicles:,} charged, {energy(sum(each.energy_wh for each in report.fates))}"
+    return f"{charged:,} of {report.drivers.vehicles:,} charged, {energy(sum(class_fates.energy_wh for class_fates in report.fates))}"
 
 
 def power(report: Report) -> str:

@@ -107,9 +107,9 @@ def _of_prices(files: RunFiles) -> Iterator[Note]:
     scenario = files.scenario
     key = "fleet.classes[].accepted_price_per_kwh"
     limits = [
-        f"{_span(each.accepted_price_per_kwh.parameter_range(), numeral)} ({each.name})"
-        for each in scenario.fleet.classes
-        if each.accepted_price_per_kwh is not None
+        f"{_span(vehicle_class.accepted_price_per_kwh.parameter_range(), numeral)} ({vehicle_class.name})"
+        for vehicle_class in scenario.fleet.classes
+        if vehicle_class.accepted_price_per_kwh is not None
     ]
     if limits:
         vehicles = files.recording.vehicle_outcomes.limited_by["accepted_price_per_kwh"].total()
@@ -130,10 +130,10 @@ def _of_idle_fees(files: RunFiles) -> Iterator[Note]:
     key = "fleet.classes[].avoids_idle_fee_share"
     outcomes = files.recording.vehicle_outcomes
     shares = [
-        f"{percent(each.avoids_idle_fee_share)} ({each.name}) unplug "
-        + _span(each.idle_fee_delay_s.parameter_range(), lambda delay_s: numeral(delay_s / 60, 1))
-        for each in scenario.fleet.classes
-        if each.avoids_idle_fee_share
+        f"{percent(vehicle_class.avoids_idle_fee_share)} ({vehicle_class.name}) unplug "
+        + _span(vehicle_class.idle_fee_delay_s.parameter_range(), lambda delay_s: numeral(delay_s / 60, 1))
+        for vehicle_class in scenario.fleet.classes
+        if vehicle_class.avoids_idle_fee_share
     ]
     if vehicles := outcomes.limited_by["avoids_idle_fee_share"].total():
         text = (
@@ -177,7 +177,7 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
 
 def _about_readings(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
     """Yield why nodes deliver less than the model. It is a warning where the revenue depends on it."""
-    if names := listed(dict.fromkeys(each.scheduler for each in limited if each.scheduler in _IN_ORDER)):
+    if names := listed(dict.fromkeys(power.scheduler for power in limited if power.scheduler in _IN_ORDER)):
         scenario = files.scenario
         text = (
             f"Under {names}, nodes keep a charger's whole power for a vehicle that takes less, until two or three readings "
@@ -200,7 +200,9 @@ def _about_problems(records: Sequence[Json]) -> Iterator[Note]:
 
 def _about_ends(records: Sequence[Json]) -> Iterator[Note]:
     """Yield a warning for each kind of file that ended while vehicles still charged."""
-    ends_s = {each["site"]: each["ends_s"] for each in records if each["type"] == "site" and each.get("ends_s")}
+    ends_s = {
+        record["site"]: record["ends_s"] for record in records if record["type"] == "site" and record.get("ends_s")
+    }
     late: dict[str, int] = {}
     for record in records if ends_s else ():
         if record["type"] == "charge" and record["segments"]:
@@ -228,7 +230,7 @@ def _about_departures(limited: Sequence[Power]) -> Iterator[Note]:
 def _about_defaults(limited: Sequence[Power]) -> Iterator[Note]:
     if any("scheduler" not in power.model_fields_set for power in limited):
         yield Note.assumption("power.scheduler", "Power is shared by fair, the default of power.scheduler.")
-    if power := next((each for each in limited if each.min_power_w is None), None):
+    if power := next((power for power in limited if power.min_power_w is None), None):
         text = (
             f"A vehicle gets at least 6 A or nothing, the default of power.min_power_w: {6 * power.voltage_v:,} W on one "
             f"phase, {18 * power.voltage_v:,} W on three."

@@ -28,14 +28,14 @@ _KINDS = (("bus", "buses"), ("van", "vans"), ("truck", "trucks"), ("car", "cars"
 
 def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
     """Return how many vehicles left with the energy that they wanted: all, and those of each class."""
-    vehicles = sum(each.vehicles for each in sites)
-    satisfied = sum(each.satisfied for each in sites)
+    vehicles = sum(site.vehicles for site in sites)
+    satisfied = sum(site.satisfied for site in sites)
     where = _name(sites[0]) if len(sites) == 1 else f"the {len(sites):,} sites"
     if not vehicles:
         return [f"No vehicle came to {where}."]
-    energy_wh = sum(each.energy_wh for each in sites)
-    wanted_wh = sum(each.wanted_wh for each in sites)
-    empty = sum(each.vehicles_without_energy for each in sites)
+    energy_wh = sum(site.energy_wh for site in sites)
+    wanted_wh = sum(site.wanted_wh for site in sites)
+    empty = sum(site.vehicles_without_energy for site in sites)
     how_many = f"{satisfied:,} of {count(vehicles, 'vehicle')} at {where}".removesuffix(" at the network")
     found = [f"{how_many} left with the energy they wanted ({share(satisfied, vehicles)})."]
     if satisfied < vehicles:
@@ -43,9 +43,12 @@ def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
         found.append(
             f"They got {share(energy_wh, wanted_wh)} of the wanted energy, {energy(energy_wh)} of {energy(wanted_wh)}{nothing}."
         )
-        groups: list[tuple[str, int, int]] = [(each.site, each.satisfied, each.vehicles) for each in by_interest(sites)]
+        groups: list[tuple[str, int, int]] = [(site.site, site.satisfied, site.vehicles) for site in by_interest(sites)]
         if len(sites) == 1:
-            groups = [(each.name, each.satisfied, each.vehicles) for each in sites[0].classes]
+            groups = [
+                (vehicle_class.name, vehicle_class.satisfied, vehicle_class.vehicles)
+                for vehicle_class in sites[0].classes
+            ]
         if 1 < len(groups) <= _GROUPS_NAMED:
             parts = (f"{name} {part:,} of {all_of:,}" for name, part, all_of in groups)
             found.append(f"Satisfied by {'class' if len(sites) == 1 else 'site'}: {listed(parts)}.")
@@ -95,7 +98,7 @@ def covers_the_fleet(report: Report) -> bool:
     """Whether the vehicles at the sites are those of the whole run, so that their figures needn't be given twice."""
     service = report.service
     sites = report.power
-    counts = sum(each.vehicles for each in sites), sum(each.satisfied for each in sites)
+    counts = sum(site.vehicles for site in sites), sum(site.satisfied for site in sites)
     return bool(sites) and service is not None and counts == (service.vehicles, service.satisfied)
 
 
@@ -110,7 +113,7 @@ def limit_words(site: SitePower) -> str:
     """Return ``100 kW``, ``40 kW to 100 kW`` or ``none``."""
     if site.limit_w is None:
         return "none"
-    return " to ".join(dict.fromkeys(power(each) for each in (site.lowest_limit_w, site.limit_w)))
+    return " to ".join(dict.fromkeys(power(limit_w) for limit_w in (site.lowest_limit_w, site.limit_w)))
 
 
 def peak_words(site: SitePower) -> str:
@@ -191,17 +194,17 @@ def table(sites: Sequence[SitePower]) -> tuple[list[str], list[list[str]]]:
     """Return the titles and the rows of the table by site, without columns that no site has."""
     shown = by_interest(sites)[:SITES_MAX]
     columns = {
-        "Site": [each.site for each in shown],
-        "Satisfied": [f"{each.satisfied:,} of {each.vehicles:,}" for each in shown],
-        "No energy": [whole(each.vehicles_without_energy) for each in shown],
-        "Limit": [NOTHING if each.limit_w is None else limit_words(each) for each in shown],
-        "Peak": [power(each.peak_w) for each in shown],
-        "15 min": [power(each.peak_15min_w) for each in shown],
-        "Simultaneity": [_factor(each) for each in shown],
-        "Longest queue": [whole(each.longest_queue) for each in shown],
-        "Energy cost": [cost(each, each.energy_cost_minor) for each in shown],
-        "Demand charge": [cost(each, each.demand_charge_minor) for each in shown],
-        "Of optimum": [NOTHING if each.optimum_share is None else share(each.optimum_share, 1) for each in shown],
+        "Site": [site.site for site in shown],
+        "Satisfied": [f"{site.satisfied:,} of {site.vehicles:,}" for site in shown],
+        "No energy": [whole(site.vehicles_without_energy) for site in shown],
+        "Limit": [NOTHING if site.limit_w is None else limit_words(site) for site in shown],
+        "Peak": [power(site.peak_w) for site in shown],
+        "15 min": [power(site.peak_15min_w) for site in shown],
+        "Simultaneity": [_factor(site) for site in shown],
+        "Longest queue": [whole(site.longest_queue) for site in shown],
+        "Energy cost": [cost(site, site.energy_cost_minor) for site in shown],
+        "Demand charge": [cost(site, site.demand_charge_minor) for site in shown],
+        "Of optimum": [NOTHING if site.optimum_share is None else share(site.optimum_share, 1) for site in shown],
     }
     columns = {title: cells for title, cells in columns.items() if set(cells) != {NOTHING}}
     return list(columns), [list(row) for row in zip(*columns.values(), strict=True)]
@@ -214,7 +217,9 @@ def lines(report: Report) -> list[str]:
     first = by_interest(report.power)[0]
     found = [f"{peak_words(first)}."]
     if len(report.power) == 1 and first.vehicles:
-        parts = (f"{each.words} {each.value} ({each.more})".removesuffix(" ()") for each in figures(report, first))
+        parts = (
+            f"{figure.words} {figure.value} ({figure.more})".removesuffix(" ()") for figure in figures(report, first)
+        )
         found += [f"  {part}" for part in parts]
     return [*found, *filter(None, [_excess_words(report, first), optimum_words(first)]), *balance.sentences(first)]
 

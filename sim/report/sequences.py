@@ -189,20 +189,20 @@ class _Writer:
         """Return the diagram of a race: its first requests, with the winner and a loser among them."""
         winner, loser, everybody = race
 
-        def by_priority(each: Exchange) -> tuple[bool, int]:
-            return each is not winner and each is not loser, each.arrived_ns
+        def by_priority(exchange: Exchange) -> tuple[bool, int]:
+            return exchange is not winner and exchange is not loser, exchange.arrived_ns
 
         aligned = align(sorted(everybody, key=by_priority)[:_ALIGNED_MAX], self._strategy)
-        first = {id(each) for each in sorted(aligned, key=by_priority)[:_SHOWN_MAX]}
-        shown = [each for each in aligned if id(each) in first]
+        first = {id(exchange) for exchange in sorted(aligned, key=by_priority)[:_SHOWN_MAX]}
+        shown = [exchange for exchange in aligned if id(exchange) in first]
         draft, letters = self._draft(shown)
         self._add_requests(draft, letters, shown, everybody)
-        drivers = len({each.client for each in everybody})
+        drivers = len({exchange.client for exchange in everybody})
         late_ns = loser.sent_ns - winner.done_ns
         title = f"{count(drivers, 'driver')} {'wants' if drivers == 1 else 'want'} {winner.point} at once"
         if late_ns >= 0:
             title = f"A driver misses {winner.point} by {_ms(late_ns) if late_ns < 1e9 else duration(late_ns / 1e9)}"
-        results = Counter(self._result(each, winner) for each in everybody if each is not winner)
+        results = Counter(self._result(exchange, winner) for exchange in everybody if exchange is not winner)
         others = listed(f"{number:,} {words}" for words, number in results.most_common())
         summary = f"{letters[winner.client]} got {self._window(winner)}. Of the other requests, {others}. {_RULES.get(self._strategy, '')}".strip()
         if len(everybody) > len(shown):
@@ -222,18 +222,20 @@ class _Writer:
     def violation(self, promise: str, violations: Sequence[Any]) -> Diagram | None:
         """Return the diagram of the first violation that names requests or journal events."""
         named = (
-            each for each in violations if isinstance(each, Mapping) and (each.get("history") or each.get("journal"))
+            violation
+            for violation in violations
+            if isinstance(violation, Mapping) and (violation.get("history") or violation.get("journal"))
         )
         if (violation := next(named, None)) is None:
             return None
         lines = [
             line for at in violation.get("history", ()) for line in lines_between(self._folder.history, "index", at, at)
         ]
-        everybody = sorted(exchanges_of(lines), key=lambda each: each.sent_ns)
+        everybody = sorted(exchanges_of(lines), key=lambda exchange: exchange.sent_ns)
         title = f"How {promise} was broken: {violation.get('check')}"
         summary = f"The audit found: {in_zone(violation.get('message', ''), self._zone)}."
         ends = process_ends(self._folder.history)
-        trip = next((each for each in reversed(everybody) if each.invoke["f"] == "trip"), None)
+        trip = next((exchange for exchange in reversed(everybody) if exchange.invoke["f"] == "trip"), None)
         if promise == "P3" and trip is not None:
             trip_id = found[0] if (found := _TRIP_ID.search(summary)) else trip.completion.get("trip", "")
             if trip_id and (events := trip_events(self._folder.nodes, self._nodes, trip_id)):
@@ -242,10 +244,10 @@ class _Writer:
                 return draft.finish(promise, title, summary)
         shown = everybody[-_SHOWN_MAX:]
         events = self._events_of(violation)[-_SHOWN_MAX:]
-        for each in shown:  # a process that has ended answers nothing
+        for exchange in shown:  # a process that has ended answers nothing
             for at_ns, node in reversed(ends):
-                if node == each.decider and each.sent_ns + each.stay_ns < at_ns < each.done_ns:
-                    each.left_by(at_ns)
+                if node == exchange.decider and exchange.sent_ns + exchange.stay_ns < at_ns < exchange.done_ns:
+                    exchange.left_by(at_ns)
         shown = align(shown, self._strategy)
         if not shown and not events:
             return None
@@ -253,7 +255,7 @@ class _Writer:
         double_booking = _double_booking(shown) if promise == "P1" else ()
         self._add_requests(draft, letters, shown, everybody, double_booking[-1] if double_booking else None)
         times_ns = [self._add_event(draft, event, shown) for event in events]
-        times_ns += [at_ns for each in shown for at_ns in (each.sent_ns, each.done_ns)]
+        times_ns += [at_ns for exchange in shown for at_ns in (exchange.sent_ns, exchange.done_ns)]
         if promise in ("P2", "P4") and shown:  # what was acknowledged is lost in the next crash
             times_ns += [at_ns for at_ns, node in ends if node == shown[-1].decider and at_ns > shown[-1].sent_ns][:1]
         self._add_faults(draft, min(times_ns), max(times_ns), ends)
@@ -283,10 +285,12 @@ class _Writer:
 
     def _draft(self, shown: Sequence[Exchange], more_nodes: Iterable[str] = ()) -> tuple[Draft, dict[str, str]]:
         """Return an empty diagram with its lanes, and the letter of each client. Nodes that decide are on the right."""
-        clients = dict.fromkeys(each.client for each in sorted(shown, key=lambda each: each.sent_ns))
+        clients = dict.fromkeys(sent.client for sent in sorted(shown, key=lambda exchange: exchange.sent_ns))
         letters = dict(zip(clients, ascii_uppercase, strict=False))
-        slots = Counter(each.decider for each in shown if each.decider)
-        nodes = sorted({*(each.node for each in shown), *slots, *more_nodes}, key=lambda node: (slots[node], node))
+        slots = Counter(exchange.decider for exchange in shown if exchange.decider)
+        nodes = sorted(
+            {*(exchange.node for exchange in shown), *slots, *more_nodes}, key=lambda node: (slots[node], node)
+        )
         lanes = [Lane(letter, is_node=False) for letter in letters.values()]
         return Draft(lanes + [Lane(node, is_node=True, slots=max(1, slots[node])) for node in nodes]), letters
 
@@ -300,54 +304,60 @@ class _Writer:
     ) -> None:
         """Add the steps of the requests in ``shown``. ``breaking`` is the request whose grant breaks a promise."""
         sent = {}
-        for each in sorted(shown, key=lambda each: each.sent_ns):
-            text = f"{letters[each.client]} ({each.client}) asks {each.node} {self._wish(each)}"
-            sent[id(each)] = draft.add(each.sent_ns, Step(text, [list(letters).index(each.client)], is_inferred=False))
+        for exchange in sorted(shown, key=lambda exchange: exchange.sent_ns):
+            text = f"{letters[exchange.client]} ({exchange.client}) asks {exchange.node} {self._wish(exchange)}"
+            sent[id(exchange)] = draft.add(
+                exchange.sent_ns, Step(text, [list(letters).index(exchange.client)], is_inferred=False)
+            )
         slots: Counter[str | None] = Counter()
-        for each in shown:
-            client = list(letters).index(each.client)
-            letter = letters[each.client]
-            if each.decider is None:
-                text = f"{letter} gets no answer. {meaning_of(each.error) or each.error}"
-                last = draft.add(each.done_ns, Step(text, [client], outcome=each.outcome, is_inferred=False))
+        for exchange in shown:
+            client = list(letters).index(exchange.client)
+            letter = letters[exchange.client]
+            if exchange.decider is None:
+                text = f"{letter} gets no answer. {meaning_of(exchange.error) or exchange.error}"
+                last = draft.add(exchange.done_ns, Step(text, [client], outcome=exchange.outcome, is_inferred=False))
             else:
-                decision = self._decision(each, letters, everybody)
-                last = self._add_stay(draft, each, client, slots[each.decider], decision, is_violation=each is breaking)
-                slots[each.decider] += 1
-            draft.bar("client", client, 0, sent[id(each)], last)
+                decision = self._decision(exchange, letters, everybody)
+                last = self._add_stay(
+                    draft, exchange, client, slots[exchange.decider], decision, is_violation=exchange is breaking
+                )
+                slots[exchange.decider] += 1
+            draft.bar("client", client, 0, sent[id(exchange)], last)
 
     def _add_stay(
-        self, draft: Draft, each: Exchange, client: int, slot: int, decision: str, *, is_violation: bool
+        self, draft: Draft, exchange: Exchange, client: int, slot: int, decision: str, *, is_violation: bool
     ) -> int:
         """Add a request's arrival at the node that decides, the decision and the response; return the last step."""
-        assert each.decider is not None
+        assert exchange.decider is not None
         letter = draft.lanes[client].name
-        owner = draft.lane(each.decider)
-        outcome = each.outcome
-        f = each.invoke["f"]
-        is_forwarded = each.decider != each.node
-        way = [client, draft.lane(each.node), owner] if is_forwarded else [client, owner]
+        owner = draft.lane(exchange.decider)
+        outcome = exchange.outcome
+        f = exchange.invoke["f"]
+        is_forwarded = exchange.decider != exchange.node
+        way = [client, draft.lane(exchange.node), owner] if is_forwarded else [client, owner]
         strategy = self._strategy if f == "reserve" or not self._strategy else "mailbox"
-        does = _ARRIVALS.get(strategy, "arrives") if each.point and each.has_timing else "arrives"
-        text = f"{letter}{f', forwarded by {each.node},' if is_forwarded else ''} {does}"
-        arrived = decided = draft.add(each.arrived_ns, Step(text, way, "request", label=request_name(f), slot=slot))
-        if each.has_timing:
-            has_waited = each.queue_ns >= _NOTICEABLE_NS
-            text = f"After {_ms(each.queue_ns)}, {letter} {decision}" if has_waited else f"{letter} {decision}"
+        does = _ARRIVALS.get(strategy, "arrives") if exchange.point and exchange.has_timing else "arrives"
+        text = f"{letter}{f', forwarded by {exchange.node},' if is_forwarded else ''} {does}"
+        arrived = decided = draft.add(exchange.arrived_ns, Step(text, way, "request", label=request_name(f), slot=slot))
+        if exchange.has_timing:
+            has_waited = exchange.queue_ns >= _NOTICEABLE_NS
+            text = f"After {_ms(exchange.queue_ns)}, {letter} {decision}" if has_waited else f"{letter} {decision}"
             step = Step(text, [owner], outcome=outcome, slot=slot, is_violation=is_violation)
-            decided = draft.add(each.arrived_ns + each.queue_ns, step)
+            decided = draft.add(exchange.arrived_ns + exchange.queue_ns, step)
             if has_waited:
                 draft.bar("queue" if strategy in ("mailbox", "") else "read", owner, slot, arrived, decided)
-        is_locked = self._has_lock and f == "reserve" and each.stay_ns > 0
-        text = f"{letter} is answered without waiting for a commit" if each.has_timing else f"{letter} {decision}"
-        if each.write_ns >= _NOTICEABLE_NS:
-            text = f"On disk after {_ms(each.write_ns)}{', lock released' if is_locked else ''}: {letter} is answered"
-        status = str(each.completion["status"])
-        emphasis = "response" if each.has_timing else "refusal"
+        is_locked = self._has_lock and f == "reserve" and exchange.stay_ns > 0
+        text = f"{letter} is answered without waiting for a commit" if exchange.has_timing else f"{letter} {decision}"
+        if exchange.write_ns >= _NOTICEABLE_NS:
+            text = (
+                f"On disk after {_ms(exchange.write_ns)}{', lock released' if is_locked else ''}: {letter} is answered"
+            )
+        status = str(exchange.completion["status"])
+        emphasis = "response" if exchange.has_timing else "refusal"
         left = draft.add(
-            each.left_ns, Step(text, way[::-1], emphasis, outcome, status, slot, is_violation=is_violation)
+            exchange.left_ns, Step(text, way[::-1], emphasis, outcome, status, slot, is_violation=is_violation)
         )
-        if each.write_ns >= _NOTICEABLE_NS:
+        if exchange.write_ns >= _NOTICEABLE_NS:
             draft.bar("write", owner, slot, decided, left)
         if is_locked:
             draft.bar("lock", owner, slot, arrived, left)
@@ -390,8 +400,10 @@ class _Writer:
 
     def _add_event(self, draft: Draft, event: JournalEvent, shown: Sequence[Exchange]) -> int:
         """Add a journal event at the decision that made it, or else by its node's clock; return that time."""
-        makers = (each for each in shown if each.is_accepted and (each.point, each.version) == event[1:3])
-        maker = next((each for each in makers if each.invoke["f"] != "read"), None)
+        makers = (
+            exchange for exchange in shown if exchange.is_accepted and (exchange.point, exchange.version) == event[1:3]
+        )
+        maker = next((maker for maker in makers if maker.invoke["f"] != "read"), None)
         by_clock_ns = round((event.at_ms - self._begin.civil_start_ms) * 1e6 / self._begin.scale)
         at_ns = by_clock_ns if maker is None else maker.arrived_ns + maker.queue_ns
         text = (
@@ -401,7 +413,11 @@ class _Writer:
             f", {name} {event.data[name]}" for name in ("status", "energy_wh", "cost_minor") if name in event.data
         )
         text += " (time by the node's clock)" if maker is None else ""
-        slot = 0 if maker is None else [id(each) for each in shown if each.decider == event.node].index(id(maker))
+        slot = (
+            0
+            if maker is None
+            else [id(exchange) for exchange in shown if exchange.decider == event.node].index(id(maker))
+        )
         draft.add(at_ns, Step(text, [draft.lane(event.node)], "journal", slot=slot))
         return at_ns
 

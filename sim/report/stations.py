@@ -47,8 +47,8 @@ def connections_words(load: StationLoad) -> str:
 
 def slowest(load: StationLoad) -> OcppAction | None:
     """Return the action with the highest p99."""
-    timed = [each for each in load.actions if each.p99_ms is not None]
-    return max(timed, key=lambda each: each.p99_ms or 0, default=None)
+    timed = [action for action in load.actions if action.p99_ms is not None]
+    return max(timed, key=lambda action: action.p99_ms or 0, default=None)
 
 
 def calls_words(load: StationLoad) -> str:
@@ -76,7 +76,7 @@ def storm_words(storm: OcppStorm) -> str:
 def sentences(load: StationLoad) -> list[str]:
     """Return the summary."""
     storms = map(storm_words, load.storms[:_REASONS_NAMED])
-    return [sentence(each) for each in (connections_words(load), calls_words(load), *storms, energy_words(load))]
+    return [sentence(words) for words in (connections_words(load), calls_words(load), *storms, energy_words(load))]
 
 
 def judge_central_system(
@@ -102,7 +102,7 @@ def station_notes(load: StationLoad | None) -> Iterator[Note]:
         for reason, number in action.reasons.items()
     ]
     if load.errors or load.accepted < load.stations or not load.transactions:
-        named = listed(words for _, words in sorted(failed, key=lambda each: -each[0])[:_REASONS_NAMED])
+        named = listed(words for _, words in sorted(failed, key=lambda reason: -reason[0])[:_REASONS_NAMED])
         found = (
             f"{load.stations - load.accepted:,} of {count(load.stations, 'station')} never got accepted"
             if load.accepted < load.stations
@@ -128,12 +128,16 @@ def shared_id_notes(load: StationLoad) -> Iterator[Note]:
     """
     ends: dict[str, str] = {}  # by id: its latest end so far. The times are all in UTC, so they sort as texts
     shared = []
-    for each in load.transactions:  # in the order of their starts
-        if each.protocol == "ocpp1.6" and each.transaction is not None and each.reason != "DeAuthorized":
-            end = ends.get(each.transaction, "")
-            if each.started < end:
-                shared.append(each.transaction)
-            ends[each.transaction] = max(end, each.ended or "never")
+    for transaction in load.transactions:  # in the order of their starts
+        if (
+            transaction.protocol == "ocpp1.6"
+            and transaction.transaction is not None
+            and transaction.reason != "DeAuthorized"
+        ):
+            end = ends.get(transaction.transaction, "")
+            if transaction.started < end:
+                shared.append(transaction.transaction)
+            ends[transaction.transaction] = max(end, transaction.ended or "never")
     if shared:
         yield Note(
             key="network.stations",
@@ -152,7 +156,7 @@ def _chart(load: StationLoad, size: Size) -> Markup:
     x = Scale(0, series.bucket_s * len(series.calls), _LEFT, size.width - _RIGHT)
 
     def per_s(counts: Sequence[int]) -> list[float | None]:
-        return [each / series.bucket_s for each in counts]
+        return [in_bucket / series.bucket_s for in_bucket in counts]
 
     errors = [("unavailable", per_s(series.errors))] if any(series.errors) else []
     panels: list[tuple[str, float, Sequence[tuple[str, Sequence[float | None]]]]] = [
@@ -172,7 +176,7 @@ def _chart(load: StationLoad, size: Size) -> Markup:
             parts.append(grid_line(x, y, tick, numeral(tick)))
         parts += [_curve(values, series.bucket_s, x, y, ink) for ink, values in curves]
     step_s = time_step_s(x.high, 8 if size.wide else 4)
-    for at_s in (step_s * each for each in range(int(x.high / step_s) + 1)):
+    for at_s in (step_s * tick for tick in range(int(x.high / step_s) + 1)):
         anchor = "end" if x(at_s) > x.at_high - 24 else "middle"
         parts += [line(x(at_s), bottom, x(at_s), bottom + 5, "axis")]
         parts += [text(duration(at_s) if at_s else "0", x(at_s), bottom + 18, "tick", anchor)]

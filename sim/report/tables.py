@@ -30,13 +30,15 @@ def tables(report: Report) -> dict[str, bytes]:
         "points": [_flat(asdict(point)) for point in report.points],
         "nodes": [_flat(asdict(node)) for node in report.nodes],
         "queues": [asdict(queue) for queue in report.queues.nodes],
-        "classes": [_flat(_with_all_fates(each), drop=("attempts", "gave_up")) for each in report.fates],
-        "sites": [_site(each) for each in report.power],
+        "classes": [_flat(_with_all_fates(class_fates), drop=("attempts", "gave_up")) for class_fates in report.fates],
+        "sites": [_site(site) for site in report.power],
         "site_months": [row for site in report.power for row in _months(site)],
-        "site_classes": [{"site": site.site, **asdict(each)} for site in report.power for each in site.classes],
-        "economics": [_flat(asdict(each)) for each in report.economics],
+        "site_classes": [
+            {"site": site.site, **asdict(vehicle_class)} for site in report.power for vehicle_class in site.classes
+        ],
+        "economics": [_flat(asdict(site_economics)) for site_economics in report.economics],
         "lines": [asdict(line) for line in report.lines],
-        "hours": [asdict(each) for each in report.service_by_hour],
+        "hours": [asdict(hour) for hour in report.service_by_hour],
         "attempts": _attempts(report),
         "faults": [_flat(asdict(fault)) for fault in report.faults],
         "gauges": [asdict(gauge) for gauge in report.gauges],
@@ -92,7 +94,7 @@ def _flat(row: Row, prefix: str = "", drop: Iterable[str] = ()) -> dict[str, Any
         if name in drop:
             continue
         if value is None and name in _OPTIONAL:
-            flat |= {f"{prefix}{name}.{each.name}": None for each in fields(_OPTIONAL[name])}
+            flat |= {f"{prefix}{name}.{field.name}": None for field in fields(_OPTIONAL[name])}
         elif isinstance(value, Mapping):
             flat |= _flat(value, f"{prefix}{name}.")
         else:
@@ -131,22 +133,22 @@ def _stations(load: StationLoad) -> dict[str, Sequence[Row]]:
     series = asdict(load.timeline)
     bucket_s = series.pop("bucket_s")
     return {
-        "ocpp_actions": [row(each) for each in load.actions],
+        "ocpp_actions": [row(action) for action in load.actions],
         "ocpp_commands": [
-            _flat(row(each), drop=("refused", "p50_ms", "p90_ms", "p99_ms", "max_ms")) for each in load.commands
+            _flat(row(command), drop=("refused", "p50_ms", "p90_ms", "p99_ms", "max_ms")) for command in load.commands
         ],
         "ocpp_timeline": [
             {"from_s": round(at * bucket_s, 3), **dict(zip(series, values, strict=True))}
             for at, values in enumerate(zip(*series.values(), strict=True))
         ],
-        "transactions": [asdict(each) for each in load.transactions],
+        "transactions": [asdict(transaction) for transaction in load.transactions],
     }
 
 
 def _promises(report: Report) -> list[Row]:
     return [
-        {"promise": name, "verdict": each.verdict, "checked": each.checked, "violations": each.violation_count}
-        for name, each in report.promises.items()
+        {"promise": name, "verdict": promise.verdict, "checked": promise.checked, "violations": promise.violation_count}
+        for name, promise in report.promises.items()
     ]
 
 
@@ -191,7 +193,12 @@ def _timeline(report: Report) -> list[Row]:
 
 def _attempts(report: Report) -> list[Row]:
     return [
-        {"class": each.name, "attempts": number, "vehicles": vehicles, "gave_up": each.gave_up.get(number, 0)}
-        for each in report.fates
-        for number, vehicles in each.attempts.items()
+        {
+            "class": class_fates.name,
+            "attempts": number,
+            "vehicles": vehicles,
+            "gave_up": class_fates.gave_up.get(number, 0),
+        }
+        for class_fates in report.fates
+        for number, vehicles in class_fates.attempts.items()
     ]

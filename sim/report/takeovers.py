@@ -9,7 +9,7 @@ TITLES = ("Takeover", "Longest wait", "Back within", "Requests", "Failed", "Unde
 def takeover_rows(report: Report, at_most: int) -> list[list[str]]:
     """Return the rows of those with the longest waits, in order of time."""
     measured = [(number, fault, fault.waiting) for number, fault in enumerate(report.faults, 1) if fault.waiting]
-    longest = sorted(measured, key=lambda each: -(each[2].longest_s or 0))[:at_most]
+    longest = sorted(measured, key=lambda takeover: -(takeover[2].longest_s or 0))[:at_most]
     return [
         [
             f"F{number} " + (fault.words if fault.node is None else f"{fault.node} {fault.details}"),
@@ -17,7 +17,7 @@ def takeover_rows(report: Report, at_most: int) -> list[list[str]]:
             *map(whole, (waiting.requests, waiting.failed, waiting.undecided)),
             report.run.clock(fault.broken.civil_ms, seconds=True),
         ]
-        for number, fault, waiting in sorted(longest, key=lambda each: each[0])
+        for number, fault, waiting in sorted(longest, key=lambda takeover: takeover[0])
     ]
 
 
@@ -26,6 +26,6 @@ def sentence(report: Report) -> str:
     waits = [(fault.waiting.longest_s, fault) for fault in report.faults if fault.waiting and fault.waiting.longest_s]
     if not waits:
         return ""
-    longest_s, fault = max(waits, key=lambda each: each[0])
+    longest_s, fault = max(waits, key=lambda wait: wait[0])
     cause = f"{fault.words} {fault.details}".rstrip()
     return f"Takeovers kept drivers waiting for up to {duration(longest_s)}: the {cause}."

@@ -308,11 +308,11 @@ def _requests(report: Report) -> _Section:
 def _ocpp(report: Report) -> list[_Section]:
     rows = [
         [
-            each.action,
-            *map(whole, (each.calls, each.refused, each.errors)),
-            *map(milliseconds, (each.p50_ms, each.p99_ms, each.max_ms)),
+            action.action,
+            *map(whole, (action.calls, action.refused, action.errors)),
+            *map(milliseconds, (action.p50_ms, action.p99_ms, action.max_ms)),
         ]
-        for each in (() if report.stations is None else report.stations.actions)
+        for action in (() if report.stations is None else report.stations.actions)
     ]
     title = f"Calls of stations (latency in ms{' of virtual time' if report.run.is_virtual else ''})"
     return [_Section(title, ["Action", "Calls", "Refused", "Errors", "p50", "p99", "max"], rows)] if rows else []

@@ -167,7 +167,7 @@ def in_zone(message: str, zone: tzinfo) -> str:
     def localise(found: re.Match[str]) -> str:
         day, *times_of_day = filter(None, found.groups())
         moments = (datetime.fromisoformat(f"{day}T{time}Z").astimezone(zone) for time in times_of_day)
-        return ", ".join(each.time().isoformat("milliseconds") for each in moments)
+        return ", ".join(local.time().isoformat("milliseconds") for local in moments)
 
     return _AUDIT_TIMES.sub(localise, message)
 

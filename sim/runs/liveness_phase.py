@@ -43,7 +43,7 @@ class LivenessPhase:
         points.
         """
         unknown = list(self._client.unknown.values())
-        await self._run_limited([self._resolve(each) for each in unknown])
+        await self._run_limited([self._resolve(unknown_request) for unknown_request in unknown])
         await self._run_limited([self._reserve_and_cancel(owner) for owner in self._client.city.owners])
 
     async def read_all_points(self) -> None:

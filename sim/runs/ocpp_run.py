@@ -64,7 +64,7 @@ class OcppRun:
         cards = driver_numbers(network.stations)
         # 14 hexadecimal digits are the UID of an RFID card, which some central systems of OCPP 2.0.1 insist on.
         self._accounts = [
-            _account(place, f"LOAD{number:05d}", password, [f"{number:012X}{each:02X}" for each in cards])
+            _account(place, f"LOAD{number:05d}", password, [f"{number:012X}{card:02X}" for card in cards])
             for number, place in enumerate(places, 1)
         ]
         if accounts_file is not None:
@@ -152,8 +152,8 @@ def _read_accounts(table: Table, made_up: Sequence[StationAccount]) -> list[Stat
             raise table.error(line, ids, "expected the id of a station")
         if lines.setdefault(station_id, line) != line:
             raise table.error(line, ids, f"line {lines[station_id]} has the same station")
-        own = [] if cards is None else [each for each in re.split(r"[\s,;]+", cells[cards]) if each]
-        if any(len(each) > _CARD_CHARS_MAX for each in own):
+        own = [] if cards is None else [card for card in re.split(r"[\s,;]+", cells[cards]) if card]
+        if any(len(card) > _CARD_CHARS_MAX for card in own):
             raise table.error(line, cards, f"expected cards of up to {_CARD_CHARS_MAX} characters, separated by spaces")
         if cards is None:
             own = [driver.card for driver in usual.drivers if driver.card]

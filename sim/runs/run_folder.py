@@ -261,7 +261,7 @@ class RunRecord:
 
     def resources(self, used: dict[str, dict[str, Any] | None]) -> None:
         """Record CPU time and memory of each process: nodes, broker, and vehicles. Unknown ones are left out."""
-        self._write("run", "resources", value={name: each for name, each in used.items() if each is not None})
+        self._write("run", "resources", value={name: usage for name, usage in used.items() if usage is not None})
 
     def gauges(self, node_id: str, gauges: list[dict[str, Any]]) -> None:
         """Record the highest values of a node's bounded queues and caches in one lifetime of its process."""

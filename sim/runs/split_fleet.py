@@ -217,8 +217,8 @@ def _check_scenario(loaded: LoadedScenario) -> None:
             ("fleet", "classes", at, "queue_share"),
             f"drivers keep one queue, which can't be split among workers; set it to 0, or {advice}",
         )
-        for at, each in enumerate(scenario.fleet.classes)
-        if each.queue_share and each.walk_up_share and scenario.fleet.replay is None
+        for at, vehicle_class in enumerate(scenario.fleet.classes)
+        if vehicle_class.queue_share and vehicle_class.walk_up_share and scenario.fleet.replay is None
     ]
     problems += [
         loaded.problem(("network", "sites", at), f"its vehicles can't be split among workers; {advice}")

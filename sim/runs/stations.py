@@ -56,7 +56,7 @@ async def guest_stations(
         world.point_ids |= registry.point_ids
         stations = LiveStations(scenario, accounts, registry.endpoints)
         await stations.probe()
-        yield GuestStations(run_id, [each.place for each in accounts], stations)
+        yield GuestStations(run_id, [account.place for account in accounts], stations)
     finally:
         warn(await uninterrupted(registry.remove()))
 
@@ -71,6 +71,6 @@ def with_lateness_of(stations: LiveStations, client: FleetClient) -> dict[str, A
     """Return the members of the history's ``end`` about lateness: that of vehicles or stations, whichever is higher."""
     both = (stations.lateness, client.lateness)
     return {
-        "late_ms_p99": max(each.percentile_ms(0.99) for each in both),
-        "late_ms_max": max(each.max_ms for each in both),
+        "late_ms_p99": max(histogram.percentile_ms(0.99) for histogram in both),
+        "late_ms_max": max(histogram.max_ms for histogram in both),
     }

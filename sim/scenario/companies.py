@@ -41,7 +41,7 @@ class Company(ScenarioModel):
 
 def check_companies(companies: Sequence[Company], node_ids: Sequence[str]) -> None:
     """Raise ``ValueError`` unless every node is in exactly one company, and all partners exist."""
-    names = [each.name for each in companies]
+    names = [company.name for company in companies]
     owners: dict[str, str] = {}
     for number, company in enumerate(companies):
         path = f"companies[{number}]"

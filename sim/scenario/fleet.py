@@ -68,10 +68,10 @@ class Fleet(ScenarioModel):
     def _is_consistent(self) -> "Fleet":
         if self.only is not None and len(set(self.only)) != len(self.only):
             raise ValueError("only: expected different numbers")
-        names = [each.name for each in self.classes]
+        names = [vehicle_class.name for vehicle_class in self.classes]
         if len(set(names)) != len(names):
             raise ValueError("classes: expected different names")
-        if self.ramp is not None and (times := [each.at_s for each in self.ramp]) != sorted(times):
+        if self.ramp is not None and (times := [step.at_s for step in self.ramp]) != sorted(times):
             raise ValueError("ramp: expected points in rising order of at_s")
         if isinstance(self.arrivals, dict):
             return self

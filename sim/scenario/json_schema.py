@@ -54,7 +54,7 @@ def properties_of(model: dict[str, Any]) -> dict[str, Any]:
 def _as_written(default: Any) -> Any:
     """Return a default as one would write it: without keys that aren't given, and constants as plain numbers."""
     if isinstance(default, list):
-        return [_as_written(each) for each in default]
+        return [_as_written(item) for item in default]
     if not isinstance(default, dict):
         return default
     given = {key: _as_written(value) for key, value in default.items() if value is not None}

@@ -94,7 +94,7 @@ class _Part:
 def sections() -> list[Section]:
     """Return all parts of a scenario file, each before those within it."""
     schema = scenario_json_schema()
-    schema["required"] = [name for name, each in Scenario.model_fields.items() if each.is_required()]
+    schema["required"] = [name for name, model_field in Scenario.model_fields.items() if model_field.is_required()]
     reference = _Reference(schema["$defs"], _examples())
     quantity = schema["$defs"][Distribution.__name__]
     series = schema["$defs"][SeriesFile.__name__]
@@ -139,7 +139,7 @@ class _Reference:
                     within.setdefault(f"{path}.KIND", _Part("How often and how each kind happens.")).models[name] = (
                         model
                     )
-                elif not any(model in each.models.values() for each in within.values()):  # one, or a list of them
+                elif not any(model in section.models.values() for section in within.values()):  # one, or a list of them
                     within.setdefault(f"{key}{suffix}", _Part(schema["description"])).models[variant] = model
         yield Section(path, part.description, keys)
         for inner_path, inner in within.items():
@@ -168,7 +168,7 @@ class _Reference:
         if "$ref" in schema:
             return self._of_model(schema)
         if "anyOf" in schema or "oneOf" in schema:
-            texts = [self._value(each) for each in (*schema.get("anyOf", ()), *schema.get("oneOf", ()))]
+            texts = [self._value(alternative) for alternative in (*schema.get("anyOf", ()), *schema.get("oneOf", ()))]
             return ", or ".join(dict.fromkeys(filter(None, texts)))
         if "enum" in schema:
             return f"one of {', '.join(dict.fromkeys(map(str, schema['enum'])))}"
@@ -179,11 +179,11 @@ class _Reference:
             return f"list of {self._value(schema['items'])}"
         if kind == "object":
             values = [schema.get("additionalProperties"), *schema.get("patternProperties", {}).values()]
-            return f"mapping to {next((self._value(each) for each in values if isinstance(each, dict)), 'values')}"
+            return f"mapping to {next((self._value(value) for value in values if isinstance(value, dict)), 'values')}"
         if kind == "string":
             return "time" if schema.get("format") == "date-time" or schema.get("pattern") == DATE_PATTERN else "text"
         names = {"integer": "whole number", "number": "number", "boolean": "true or false"}
-        text = next((names[each] for each in names if kind == each or (isinstance(kind, list) and each in kind)), "")
+        text = next((names[name] for name in names if kind == name or (isinstance(kind, list) and name in kind)), "")
         return f"{text}{_range(schema)}"
 
     def _of_model(self, schema: Schema) -> str:
@@ -199,14 +199,16 @@ class _Reference:
 
     def _parts_of(self, schema: Schema) -> Iterator[tuple[str, str, Schema]]:
         """Yield the models in a value: what their path ends with, the name of the variant, and the model."""
-        for each in (schema, *schema.get("anyOf", ()), *schema.get("oneOf", ())):
-            if "$ref" in each:
-                name = each["$ref"].rpartition("/")[2]
+        for alternative in (schema, *schema.get("anyOf", ()), *schema.get("oneOf", ())):
+            if "$ref" in alternative:
+                name = alternative["$ref"].rpartition("/")[2]
                 model = self._models[name]
                 if name not in (Distribution.__name__, SeriesFile.__name__) and properties_of(model):
                     yield "", _constant(model), model
-            elif "items" in each:
-                yield from ((f"[]{suffix}", variant, model) for suffix, variant, model in self._parts_of(each["items"]))
+            elif "items" in alternative:
+                yield from (
+                    (f"[]{suffix}", variant, model) for suffix, variant, model in self._parts_of(alternative["items"])
+                )
 
 
 def _constant(model: Schema) -> str:
@@ -260,8 +262,8 @@ def _examples() -> dict[str, Plain]:
 def _values(data: Plain, path: str) -> Iterator[tuple[str, Plain]]:
     """Yield ``(path, value)`` of everything in plain data."""
     if isinstance(data, list):
-        for each in data:
-            yield from _values(each, f"{path}[]")
+        for item in data:
+            yield from _values(item, f"{path}[]")
     elif isinstance(data, dict):
         is_quantity = path and data.keys() <= Distribution.model_fields.keys()
         for name, value in data.items():

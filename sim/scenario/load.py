@@ -80,7 +80,9 @@ def scenario_from_data(data: dict[str, Any], name: str) -> LoadedScenario:
     data = _mapping(_with_tariff_files(parse_document("{}", name).with_data(data)))
     scenario = check(Scenario, data)
     if isinstance(scenario, list):
-        raise DocumentError(Problem(name, 1, 1, dotted(each.path), one_line(each.message)) for each in scenario)
+        raise DocumentError(
+            Problem(name, 1, 1, dotted(finding.path), one_line(finding.message)) for finding in scenario
+        )
     return _completed(LoadedScenario(scenario, Path(name), data))
 
 
@@ -112,7 +114,9 @@ def _with_tariff_files(document: Document) -> Document:
 def _completed(loaded: LoadedScenario) -> LoadedScenario:
     """Check what the schema leaves to the readers of tariffs and profiles."""
     if problems := tariffs_of(loaded.scenario).problems:
-        raise DocumentError(loaded.problem(each.path, one_line(each.message), on_key=each.on_key) for each in problems)
+        raise DocumentError(
+            loaded.problem(problem.path, one_line(problem.message), on_key=problem.on_key) for problem in problems
+        )
     return _with_profile(loaded)
 
 

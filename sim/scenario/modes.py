@@ -141,9 +141,9 @@ def _ignored_in(part: BaseModel, path: str, mode: str) -> Iterator[str]:
         if is_ignored(key, mode):
             yield key
         elif key not in _PLAYED_IN:
-            for each in value if isinstance(value, list) else [value]:
-                if isinstance(each, BaseModel):
-                    yield from _ignored_in(each, key, mode)
+            for item in value if isinstance(value, list) else [value]:
+                if isinstance(item, BaseModel):
+                    yield from _ignored_in(item, key, mode)
 
 
 def is_of_clocks(key: str) -> bool:
@@ -182,7 +182,9 @@ def warnings_without_nodes(scenario: Scenario) -> list[str]:
     """Return warnings that name these parts, and the limits that can't be checked."""
     found = {
         "these parts of the scenario have no effect": ", ".join(ignored_without_nodes(scenario)),
-        "these limits are not checked": "; ".join(each.limit for each in scenario.slo if each.comparison.needs_nodes),
+        "these limits are not checked": "; ".join(
+            limit.limit for limit in scenario.slo if limit.comparison.needs_nodes
+        ),
     }
     return [f"without nodes (--mode model) {what}: {names}" for what, names in found.items() if names]
 

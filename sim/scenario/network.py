@@ -126,7 +126,7 @@ class Network(ScenarioModel):
     def tariff_at(self, path: tuple[str | int, ...], kind: ChargerKind) -> TariffRef | None:
         """Return the tariff of one of ``charger_kinds``, if it has one."""
         of_site = self.sites[int(path[1])].tariff if path[0] == "sites" else None
-        tariff = next((each for each in (kind.tariff, of_site, self.tariff) if each is not None), None)
+        tariff = next((tariff for tariff in (kind.tariff, of_site, self.tariff) if tariff is not None), None)
         return None if tariff == NO_TARIFF else tariff
 
     def power_sections(self) -> Iterator[tuple[tuple[str | int, ...], Power]]:
@@ -156,10 +156,10 @@ class Network(ScenarioModel):
         sites = sites if isinstance(sites := data.get("sites"), list) else []
         if not sites and data.get("power") is None:
             return data
-        named = [each.get("node") if isinstance(each, dict) else getattr(each, "node", None) for each in sites]
+        named = [site.get("node") if isinstance(site, dict) else getattr(site, "node", None) for site in sites]
         files = data.get("points_files")
         ids = [*named, *(files if isinstance(files, dict) else ())]
-        nodes = list(dict.fromkeys(each for each in ids if isinstance(each, str))) or ["server1"]
+        nodes = list(dict.fromkeys(identifier for identifier in ids if isinstance(identifier, str))) or ["server1"]
         return {"nodes": nodes} | ({"points_per_node": None} if sites else {}) | area_around(sites) | data
 
     @model_validator(mode="after")

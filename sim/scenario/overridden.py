@@ -37,7 +37,9 @@ class Overridden:
 def overriding(scenario: Scenario, path: str, *, has_nodes: bool) -> Overridden | None:
     """Return why the setting at a path, as ``--set`` takes it, has no effect in a scenario; None if it may have one."""
     found = _overridden(scenario, has_nodes=has_nodes)
-    return next((each for each in found if any(f"{path}.".startswith(f"{own}.") for own in each.paths)), None)
+    return next(
+        (override for override in found if any(f"{path}.".startswith(f"{own}.") for own in override.paths)), None
+    )
 
 
 def _overridden(scenario: Scenario, *, has_nodes: bool) -> Iterator[Overridden]:
@@ -114,22 +116,24 @@ def _by_sites(scenario: Scenario, scattered: tuple[str, ...]) -> Iterator[Overri
     yield Overridden(
         ("fleet.arrivals",), "all vehicles come to sites, which have their own times", f"vary {first}.arrivals"
     )
-    coming = [each for each in classes if any(site.is_visited_by(each.name) for site in sites)]
-    if not any(each.elsewhere_share for each in coming):
+    coming = [
+        vehicle_class for vehicle_class in classes if any(site.is_visited_by(vehicle_class.name) for site in sites)
+    ]
+    if not any(vehicle_class.elsewhere_share for vehicle_class in coming):
         yield Overridden(
             (*scattered, "network.area", "fleet.look_radius_m"),
             "all vehicles come to sites, and use only the chargers there",
             f"vary {first}.chargers.count, or let drivers go to other places with elsewhere_share",
         )
     walk_up = "all these drivers come without a reservation"
-    if all(each.walk_up_share == 1 for each in coming):
+    if all(vehicle_class.walk_up_share == 1 for vehicle_class in coming):
         yield Overridden(("fleet.candidates",), walk_up, "set walk_up_share of their class below 1")
     is_only_place = len(network.sites) == 1 and network.points_per_node is None and not network.points_files
-    for number, each in enumerate(classes):
+    for number, vehicle_class in enumerate(classes):
         own = f"fleet.classes.{number}"
-        if each not in coming:
-            yield Overridden((own,), f"the class {each.name} comes to no site", f"add it to {first}.classes")
-        if each.walk_up_share == 1:
+        if vehicle_class not in coming:
+            yield Overridden((own,), f"the class {vehicle_class.name} comes to no site", f"add it to {first}.classes")
+        if vehicle_class.walk_up_share == 1:
             yield Overridden(tuple(f"{own}.{key}" for key in _RESERVING), walk_up, f"set {own}.walk_up_share below 1")
         if is_only_place:
             yield Overridden((f"{own}.elsewhere_share",), "there are no chargers elsewhere", "add a second site")

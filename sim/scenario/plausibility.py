@@ -78,9 +78,9 @@ def _energy_prices(scenario: Scenario) -> Iterator[Finding]:
             continue
         read = tariffs_of(scenario)
         used = (network.tariff_at(("sites", number), kind) for kind in site.charger_kinds)
-        for name in dict.fromkeys(read.name_of(each) for each in used if each is not None):
+        for name in dict.fromkeys(read.name_of(tariff) for tariff in used if tariff is not None):
             parts = read.tariffs[name].components if name in read.tariffs else ()
-            sold = float(max((each.price for each in parts if each.dimension == "ENERGY"), default=0))
+            sold = float(max((part.price for part in parts if part.dimension == "ENERGY"), default=0))
             if sold > 0 and not 1 / _PRICE_RATIO < sold / bought < _PRICE_RATIO:
                 message = (
                     f"the site buys a kWh for {numeral(bought)}, and sells it for {numeral(sold)} under the tariff {name}; "

@@ -169,7 +169,7 @@ class Power(_Limited):
     @property
     def counts_amperes(self) -> bool:
         """Whether it matters which phases a vehicle loads."""
-        return any(each.limit_a for each in (self, *self.circuits))
+        return any(limited.limit_a for limited in (self, *self.circuits))
 
     @model_validator(mode="after")
     def _limits_need_a_connection(self) -> "Power":

@@ -79,8 +79,8 @@ class Quirk(StrEnum):
 
     def excluded_by(self, others: Iterable["Quirk"]) -> "Quirk | None":
         """Return the first of other quirks with which no station has this one."""
-        rivals = {each for group in _EXCLUSIVE if self in group for each in group} - {self}
-        return next((each for each in others if each in rivals), None)
+        rivals = {quirk for group in _EXCLUSIVE if self in group for quirk in group} - {self}
+        return next((other for other in others if other in rivals), None)
 
 
 _SCALES = Quirk.SAMPLES_FROM_ZERO, Quirk.START_FROM_ZERO
@@ -91,15 +91,15 @@ _REGISTERS = Quirk.NO_REGISTER, Quirk.STILL_REGISTER, Quirk.WH_AS_KWH, Quirk.KWH
 _EXCLUSIVE = (
     (*_SCALES, *_REGISTERS),
     # A register that is wrong can't tell charges apart, nor stand in for a stop.
-    *((odd, each) for odd in _REGISTERS for each in (*_IDS, *_LOST_STOPS, Quirk.STALE_ID, Quirk.SECOND_STOP)),
+    *((odd, quirk) for odd in _REGISTERS for quirk in (*_IDS, *_LOST_STOPS, Quirk.STALE_ID, Quirk.SECOND_STOP)),
     (Quirk.ONLY_DEFAULTS, Quirk.NO_REPLACING, Quirk.DROPS_GRANT),
     (Quirk.ENDS_AT_ZERO, Quirk.STARTS_WITH_ENERGY),
-    *((Quirk.OWN_LIMIT, each) for each in (Quirk.IGNORES_PROFILES, Quirk.LOSES_PROFILES, Quirk.EARLY_CURRENT)),
+    *((Quirk.OWN_LIMIT, quirk) for quirk in (Quirk.IGNORES_PROFILES, Quirk.LOSES_PROFILES, Quirk.EARLY_CURRENT)),
     _STOPS,
     # Nothing can be billed at a station that can't be set up.
-    *((Quirk.SAMPLES_NOTHING, each) for each in (Quirk.RESTARTS_ON_SETTING, Quirk.RARE_READINGS)),
+    *((Quirk.SAMPLES_NOTHING, quirk) for quirk in (Quirk.RESTARTS_ON_SETTING, Quirk.RARE_READINGS)),
     # Only frequent samples of its power show that energy is missing.
-    *((Quirk.KWH_AS_WH, each) for each in (Quirk.SAMPLES_NOTHING, Quirk.RARE_READINGS)),
+    *((Quirk.KWH_AS_WH, quirk) for quirk in (Quirk.SAMPLES_NOTHING, Quirk.RARE_READINGS)),
     (Quirk.ONLY_AMPERES, Quirk.ONLY_WATTS),
     (Quirk.REJECTS_PROFILES, Quirk.IGNORES_PROFILES, Quirk.LOSES_PROFILES, Quirk.IGNORES_AFTER_PAUSE),
     # Without its real id, a second stop can't be told from that of the running charge.

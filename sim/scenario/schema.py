@@ -144,7 +144,8 @@ class Scenario(ScenarioModel):
         if not isinstance(fleet, dict) or not isinstance(classes := fleet.get("classes", [{}]), list):
             return data
         visitors = [
-            {"walk_up_share": 1, "queue_share": 1} | each if isinstance(each, dict) else each for each in classes
+            {"walk_up_share": 1, "queue_share": 1} | vehicle_class if isinstance(vehicle_class, dict) else vehicle_class
+            for vehicle_class in classes
         ]
         return data | {"fleet": {"vehicles": None} | fleet | {"classes": visitors}}
 
@@ -222,7 +223,7 @@ class Scenario(ScenarioModel):
     def _has_visitors_to_sites(self) -> "Scenario":
         time = self.time
         total = 0.0
-        classes = [each.name for each in self.fleet.classes]
+        classes = [vehicle_class.name for vehicle_class in self.fleet.classes]
         for number, site in enumerate(self.network.sites):
             for key, named in (
                 ("classes", site.classes),
@@ -235,10 +236,10 @@ class Scenario(ScenarioModel):
                             f"network.sites[{number}].{key}[{place}]: there is no class {name}; there are {known}"
                         )
             if site.has_demand:
-                for each in self.fleet.classes:
-                    if each.trip_share and site.is_visited_by(each.name):
+                for vehicle_class in self.fleet.classes:
+                    if vehicle_class.trip_share and site.is_visited_by(vehicle_class.name):
                         raise ValueError(
-                            f"network.sites[{number}]: expected classes without trips; {each.name} has trip_share"
+                            f"network.sites[{number}]: expected classes without trips; {vehicle_class.name} has trip_share"
                         )
                 total += mean_arrivals(site.arrival_rates(time.start, time.duration_s, time.zone), time.duration_s)
         if total > VEHICLES_MAX:
@@ -340,8 +341,8 @@ def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: flo
     sections: dict[str, Power | None] = {site.name: site.power for site in network.sites}
     if network.power is not None:
         is_split = network.power.per_node and len(network.node_ids) > 1
-        for each in [f"network {node}" for node in network.node_ids] if is_split else ["network"]:
-            sections.setdefault(each, network.power)
+        for place in [f"network {node}" for node in network.node_ids] if is_split else ["network"]:
+            sections.setdefault(place, network.power)
     if figure.name in OF_POWER and not sections:
         raise ValueError(f"{figure.name} is a figure of sites; expected network.sites or network.power")
     name = None if figure.site is None else name_among(figure.site, list(sections), "site")
@@ -356,11 +357,13 @@ def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: flo
         )
     if figure.vehicle_class is None:
         return
-    classes = ["replayed"] if fleet.replay is not None else [each.name for each in fleet.classes]
+    classes = ["replayed"] if fleet.replay is not None else [vehicle_class.name for vehicle_class in fleet.classes]
     class_name = name_among(figure.vehicle_class, classes, "class")
     site = next((site for site in network.sites if site.name == name), None)
     may_go_anywhere = (
-        fleet.replay or fleet.mean_vehicles(duration_s) or any(each.elsewhere_share for each in fleet.classes)
+        fleet.replay
+        or fleet.mean_vehicles(duration_s)
+        or any(vehicle_class.elsewhere_share for vehicle_class in fleet.classes)
     )
     if site is not None and not may_go_anywhere and not site.is_visited_by(class_name):
         raise ValueError(f"no vehicle of the class {class_name} comes to {name}")
@@ -373,6 +376,6 @@ def _check_economics(figure: Figure, network: Network, name: str | None) -> None
         raise ValueError(
             f"{figure.name} needs {'a site with economics' if name is None else f'economics at the site {name}'}"
         )
-    for each, economics in meant.items():
+    for site_name, economics in meant.items():
         if figure.name in (PAYBACK, "investment_minor") and economics.investment == Investment():
-            raise ValueError(f"{figure.name} needs economics.investment at the site {each}")
+            raise ValueError(f"{figure.name} needs economics.investment at the site {site_name}")

@@ -290,10 +290,10 @@ def area_around(sites: Sequence[object]) -> dict[str, dict[str, float]]:
     locations = [site.get("location") for site in sites if isinstance(site, dict)]
     places = [
         (float(lat), float(lon))
-        for each in locations
-        if isinstance(each, dict)
-        and isinstance(lat := each.get("lat"), (int, float))
-        and isinstance(lon := each.get("lon"), (int, float))
+        for location in locations
+        if isinstance(location, dict)
+        and isinstance(lat := location.get("lat"), (int, float))
+        and isinstance(lon := location.get("lon"), (int, float))
     ]
     if not places:
         return {}

@@ -82,8 +82,8 @@ def _add(read: ScenarioTariffs, name: str, data: dict[str, Any], path: Path, sce
         read.problems.append(Finding((*path, "currency"), message))
         return
     tariff, problems, warnings = read_tariff(without_groups(data), currency)
-    read.problems += (Finding((*path, *each.path), each.message, each.on_key) for each in problems)
-    read.warnings += (Finding((*path, *each.path), each.message, each.on_key) for each in warnings)
+    read.problems += (Finding((*path, *problem.path), problem.message, problem.on_key) for problem in problems)
+    read.warnings += (Finding((*path, *warning.path), warning.message, warning.on_key) for warning in warnings)
     read.problems += _group_problems(data.get("groups", {}), (*path, "groups"), scenario)
     if tariff is None:
         return
@@ -129,7 +129,7 @@ def tariff_mistakes(scenario: Scenario) -> Iterator[tuple[Path, str]]:
     """Yield what is valid, but probably a mistake."""
     read = tariffs_of(scenario)
     network = scenario.network
-    yield from ((each.path, each.message) for each in read.warnings)
+    yield from ((warning.path, warning.message) for warning in read.warnings)
     if scenario.tariffs and not any(tariff_keys(scenario)) and not network.points_files:
         yield ("tariffs",), f"no point has one of these; set network.tariff: {next(iter(scenario.tariffs))}"
     for path, kind in network.charger_kinds():

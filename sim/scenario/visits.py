@@ -44,12 +44,12 @@ class VisitBounds:
     @classmethod
     def of(cls, classes: Sequence[VehicleClass]) -> "VisitBounds":
         """Return the bounds of generated drivers."""
-        each = [_of_class(kind) for kind in classes]
+        of_classes = [_of_class(kind) for kind in classes]
         return cls(
-            min(bounds.shortest_stay_s for bounds in each),
-            max(bounds.longest_stay_s for bounds in each),
-            max(bounds.ahead_s for bounds in each),
-            max(bounds.after_arrivals_s for bounds in each),
+            min(bounds.shortest_stay_s for bounds in of_classes),
+            max(bounds.longest_stay_s for bounds in of_classes),
+            max(bounds.ahead_s for bounds in of_classes),
+            max(bounds.after_arrivals_s for bounds in of_classes),
         )
 
     def drain_s(self, time: Time) -> float:
@@ -80,10 +80,10 @@ def follows_the_clock(scenario: Scenario) -> bool:
     sites = scenario.network.sites
     by_time = [
         fleet.arrivals,
-        *(each for site in sites for each in (site.arrivals, site.vehicles_per_h, site.vehicles_per_day)),
+        *(demand for site in sites for demand in (site.arrivals, site.vehicles_per_h, site.vehicles_per_day)),
     ]
     return (
-        any(isinstance(each, dict) for each in by_time)
+        any(isinstance(demand, dict) for demand in by_time)
         or any(site.own_vehicles is not None for site in sites)
         or any(kind.ready_by is not None for kind in fleet.classes)
         or any(kind.out_of_service is not None for site in sites for kind in site.charger_kinds)
@@ -98,8 +98,15 @@ def _of_class(kind: VehicleClass) -> VisitBounds:
     elif kind.stay_s.parameter_range()[1] < Terms().min_window_s:
         shortest_s = inf  # probably minutes or hours: ``sim.scenario.plausibility`` warns, and points refuse them
     lead_s, patience_s, think_s, late_s, drive_s, stops = (
-        max(0.0, each.drawn_range()[1])
-        for each in (kind.lead_s, kind.patience_s, kind.think_s, kind.lateness_s, kind.trip_drive_s, kind.trip_stops)
+        max(0.0, duration.drawn_range()[1])
+        for duration in (
+            kind.lead_s,
+            kind.patience_s,
+            kind.think_s,
+            kind.lateness_s,
+            kind.trip_drive_s,
+            kind.trip_stops,
+        )
     )
     ahead_s = lead_s + patience_s
     if kind.trip_share:  # each refusal may postpone a stop

@@ -193,9 +193,9 @@ def next_clock_time(text: str | Mapping[str, str], after: datetime, zone: tzinfo
         if day.weekday() in minutes:
             begin, end = minutes[day.weekday()]
             moment = datetime.combine(day, time(), zone) + timedelta(minutes=begin + share * (end - begin))
-            for each in (moment, moment.replace(fold=1)):  # an hour occurs twice when summer time ends
-                if each.timestamp() > after.timestamp():
-                    return each
+            for candidate in (moment, moment.replace(fold=1)):  # an hour occurs twice when summer time ends
+                if candidate.timestamp() > after.timestamp():
+                    return candidate
     raise AssertionError("every week has such a time")
 
 

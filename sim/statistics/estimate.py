@@ -179,7 +179,7 @@ def pooled_difference(
         return Estimate(value, None, count)
     sides = ((before, early), (after, late))
     parts = [
-        (sum((each - centre) ** 2 for each in values) / (len(values) - 1) / len(values), len(values) - 1)
+        (sum((value - centre) ** 2 for value in values) / (len(values) - 1) / len(values), len(values) - 1)
         for centre, values in sides
     ]
     return Estimate(value, _welch_half_width(parts, confidence), count)
@@ -196,5 +196,5 @@ def _welch_half_width(parts: Sequence[tuple[float, int]], confidence: float) -> 
     total = sum(part for part, _ in parts)
     if total == 0:
         return 0.0
-    df = total**2 / sum(part**2 / each for part, each in parts)
+    df = total**2 / sum(part**2 / degrees for part, degrees in parts)
     return quantile((1 + confidence) / 2, df) * sqrt(total)

@@ -120,10 +120,10 @@ class Histogram:
     def merged(cls, histograms: "Iterable[Histogram]") -> Self:
         """Return one histogram of all their values."""
         made = cls()
-        for each in histograms:
-            made.buckets.update(each.buckets)
-            made.zeros += each.zeros
-            made.sum += each.sum
+        for histogram in histograms:
+            made.buckets.update(histogram.buckets)
+            made.zeros += histogram.zeros
+            made.sum += histogram.sum
         return made
 
 

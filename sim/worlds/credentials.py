@@ -60,8 +60,8 @@ class Credentials:
             return
         body: Any = answer.json()
         given = [body, *(body["stops"] if isinstance(request.action, PlanTrip) else ())]
-        for each in given:
-            for name in (each.get("id"), each.get("reservation_id")):
+        for entry in given:
+            for name in (entry.get("id"), entry.get("reservation_id")):
                 if isinstance(name, str):
                     self._drivers[name] = driver
 

@@ -211,7 +211,7 @@ class LiveStations(StationFleet):
         for visiting in self._visiting:
             visiting.cancel()
         deadline_s = time.monotonic() + _CLOSE_S
-        while any(each.is_open for each in self._clients.values()) and time.monotonic() < deadline_s:  # noqa: ASYNC110
+        while any(client.is_open for client in self._clients.values()) and time.monotonic() < deadline_s:  # noqa: ASYNC110
             await asyncio.sleep(_TICK_S)
         for task in self._tasks:
             task.cancel()

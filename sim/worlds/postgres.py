@@ -137,7 +137,7 @@ class Postgres:
     def cpu_s(self) -> float:
         """CPU seconds of the postmaster and of every backend now alive."""
         used = map(resource_usage, [self._running().pid, *self._children()])
-        return float(sum(each["cpu_s"] for each in used if each is not None))
+        return float(sum(usage["cpu_s"] for usage in used if usage is not None))
 
     def _running(self) -> subprocess.Popen[bytes]:
         assert self._process is not None

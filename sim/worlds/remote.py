@@ -273,7 +273,7 @@ def _common_clock(first: dict[str, tuple[Json, float]], second: dict[str, tuple[
     for url, (head, at_s) in second.items():
         before, before_s = first[url]
         times.append(CivilTime(head["at_ms"], at_s, (head["at_ms"] - before["at_ms"]) / 1000 / (at_s - before_s)))
-    rate = sum(each.rate for each in times) / len(times)
+    rate = sum(clock.rate for clock in times) / len(times)
     rate = round(rate) if abs(rate - round(rate)) < _RATE_TOLERANCE * rate else rate
     common = times[0]
     for url, other in zip(second, times, strict=True):

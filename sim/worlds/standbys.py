@@ -56,7 +56,7 @@ class _Proxy(Child):
         lines = [_PROXY_DEFAULTS]
         for port, processes in backends.items():
             lines.append(f"listen port{port}\n  bind {_HOST}:{port}\n")
-            lines += [f"  server {each.name} {_HOST}:{each.port}\n" for each in processes]
+            lines += [f"  server {process.name} {_HOST}:{process.port}\n" for process in processes]
         self._config.write_text("".join(lines))
 
     def _command(self) -> list[str]:

@@ -55,7 +55,9 @@ class StationRegistry:
             place = account.place
             body: Json = {"connectors": {str(number): point.id for number, point in enumerate(place.points, 1)}}
             bodies = {f"stations/{place.id}": body | ({"password": account.password} if account.password else {})}
-            bodies |= {f"cards/{quote(each.card)}": {"driver_id": each.id} for each in account.drivers if each.card}
+            bodies |= {
+                f"cards/{quote(driver.card)}": {"driver_id": driver.id} for driver in account.drivers if driver.card
+            }
             for path, content in bodies.items():
                 self._made.append((place.node_id, path))
                 await self._send(session, place.node_id, "PUT", path, content)
@@ -69,7 +71,9 @@ class StationRegistry:
         """
         async with self._session() as session:
             free = {node_id: await self._free_points(session, node_id) for node_id in self._urls}
-        entries = {f"{node_id}.{each['id']}": each for node_id, file in city.files.items() for each in file["points"]}
+        entries = {
+            f"{node_id}.{point['id']}": point for node_id, file in city.files.items() for point in file["points"]
+        }
         accounts = []
         changes = []
         for number, place in enumerate(city.stations, 1):
@@ -81,10 +85,10 @@ class StationRegistry:
             station = CityStation(f"loadtest-{run_id}-{number}", place.node_id, tuple(points))
             drivers = [
                 StationDriver(
-                    f"cp{number}-driver{each}-{run_id}",
-                    f"LT{run_id}-{number}-{each}".upper() if has_card(settings, each) else None,
+                    f"cp{number}-driver{driver_number}-{run_id}",
+                    f"LT{run_id}-{number}-{driver_number}".upper() if has_card(settings, driver_number) else None,
                 )
-                for each in driver_numbers(settings)
+                for driver_number in driver_numbers(settings)
             ]
             # Nodes that want a token are exposed: nobody else shall connect under these ids.
             accounts.append(StationAccount(station, drivers, place.id, secrets.token_hex(10) if self._headers else ""))
@@ -94,11 +98,11 @@ class StationRegistry:
 
     async def _free_points(self, session: aiohttp.ClientSession, node_id: str) -> Iterator[tuple[str, bool]]:
         """Return an endless iterator of point ids, each with whether it exists: first those that earlier runs have left."""
-        points = {each["id"]: each for each in await points_of(session, node_id, self._urls[node_id])}
+        points = {point["id"]: point for point in await points_of(session, node_id, self._urls[node_id])}
         self.point_ids.update(points)
         stations = orjson.loads(await self._send(session, node_id, "GET", "stations"))["items"]
-        taken = {each["point_id"] for station in stations for each in station["connectors"].values()}
-        left = {name for name, each in points.items() if each["name"] == POINT_NAME and each["maintenance"]} - taken
+        taken = {connector["point_id"] for station in stations for connector in station["connectors"].values()}
+        left = {name for name, point in points.items() if point["name"] == POINT_NAME and point["maintenance"]} - taken
         names = (f"{node_id}.loadtest-{number}" for number in count(1))
         return ((name, name in points) for name in names if name in left or name not in points)
 
@@ -141,7 +145,7 @@ class StationRegistry:
         for kind, query in (("stations/", "?force=true"), ("cards/", "")):
             made = [(node_id, "DELETE", path + query, None) for node_id, path in self._made if path.startswith(kind)]
             await self._for_all(made, send)
-        closed = [(owner_of(each), "PATCH", f"points/{each}", {"maintenance": True}) for each in self._points]
+        closed = [(owner_of(point), "PATCH", f"points/{point}", {"maintenance": True}) for point in self._points]
         await self._for_all(closed, send)
         if not left:
             return []

@@ -122,7 +122,7 @@ class StationFleet(ABC):
         register_wh = rng.choice((0, rng.randint(1, 50_000_000)))
         quirks = self._draw_quirks(account, is_201=is_201)
         register_wh += 10**6 * (Quirk.WH_AS_KWH in quirks)  # else its start might be the value with the wrong unit
-        if any(each.counts_from_zero for each in quirks):
+        if any(quirk.counts_from_zero for quirk in quirks):
             register_wh += rng.randint(*_USED_WH)
         power_w = place.points[0].max_power_w
         standard = place.points[0].connector
@@ -146,13 +146,13 @@ class StationFleet(ABC):
             return model
         reaction_s = self._settings.reaction_s.draw(self._randomness.stream("station_reaction", account.name))
         slug = account.place.points[0].id.partition(".")[2]
-        phases = next(len(each["phases"]) for each in site.definition["points"] if each["point_id"] == slug)
+        phases = next(len(point["phases"]) for point in site.definition["points"] if point["point_id"] == slug)
         return replace(model, reaction_s=reaction_s, wired_phases=phases, voltage_v=site.power.voltage_v)
 
     def _draw_quirks(self, account: StationAccount, *, is_201: bool) -> tuple[Quirk, ...]:
         """Return the quirks of a station. Each has its own random stream, so that leaving one out changes no other."""
         stream = self._randomness.stream
-        rolls = {each: stream(f"quirk.{each}", account.name).random() for each in self._settings.quirks}
+        rolls = {quirk: stream(f"quirk.{quirk}", account.name).random() for quirk in self._settings.quirks}
         quirks: list[Quirk] = []
         for quirk in sorted(rolls, key=rolls.__getitem__):
             needs_other_version = quirk.needs_ocpp16 if is_201 else quirk.needs_ocpp201
@@ -274,7 +274,7 @@ class StationFleet(ABC):
         last = station.memory.profiles[-1]
         with suppress(TimeoutError):
             async with asyncio.timeout(_PROFILE_WAIT_S / self._scale):
-                await station.until(lambda: any(each is not last for each in station.memory.profiles[-1:]))
+                await station.until(lambda: any(profile is not last for profile in station.memory.profiles[-1:]))
 
     def heal(self) -> None:
         """End everything that happens to stations: they have power and network from now on."""
@@ -299,7 +299,7 @@ class StationFleet(ABC):
 
     def record(self) -> Json:
         """Return what the stations have measured, and whose their cards are."""
-        cards = {driver.card: driver.id for each in self._accounts for driver in each.drivers if driver.card}
+        cards = {driver.card: driver.id for account in self._accounts for driver in account.drivers if driver.card}
         return {"cards": cards, "stations": [self._record_of(number) for number in range(len(self._visits))]}
 
     def _record_of(self, number: int) -> Json:

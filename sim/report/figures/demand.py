@@ -122,7 +122,7 @@ def small_strips(report: Report) -> list[Strip]:
     most = max(outcomes, key=lambda strip: sum(strip.counts))
     strips = [strip for strip in outcomes if strip.fill == "accepted" and strip is not most]
     asked = [report.operations[kind] for kind in series.by_kind]
-    kinds = {reason.error or "no error named": reason.outcome for each in asked for reason in each.reasons}
+    kinds = {reason.error or "no error named": reason.outcome for demand in asked for reason in demand.reasons}
     for name, counts in series.by_reason.items():
         fill = kinds.get(name, "refused")
         strips.append(Strip(f"{fill}: {name}" if name in kinds else "other reasons", counts, fill))

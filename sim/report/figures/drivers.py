@@ -128,7 +128,7 @@ def waiting_histogram(waiting: WaitingTimes, size: Size, label: str) -> Markup:
 
 def _marks(waiting: WaitingTimes, x: Scale, bottom: float) -> Markup:
     """Return lines at the median and the 95th percentile, with their names."""
-    median, most = (min(x.high, each) for each in (waiting.p50_s, waiting.p95_s))
+    median, most = (min(x.high, wait_s) for wait_s in (waiting.p50_s, waiting.p95_s))
     parts: list[str] = []
     for name, at_s in (("median", median), ("p95", most)):
         near = name == "median" and x(most) - x(median) < 60

@@ -88,7 +88,7 @@ def _fitting_ticks(start: datetime, x: Scale, scale: float | None) -> list[Tick]
         words = [tick.words for tick in ticks]
         if scale is not None:
             words += [_seconds(tick.since_start_s / scale, x.high / scale) for tick in ticks]
-        letters = max((len(each) for each in words), default=0)
+        letters = max((len(word) for word in words), default=0)
         if len(ticks) * (letters * _LETTER_WIDTH + _GAP) <= x.at_high - x.at_low:
             break
     return ticks

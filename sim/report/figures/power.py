@@ -45,8 +45,8 @@ def balance_figure(run: Run, profile: LoadProfile, currency: str, size: Size, la
     """Draw what takes power above the axis, what gives it below, and their sum, which is the grid's."""
     x = Scale(0, len(profile.mean_w), _LEFT, size.width - _RIGHT)
     bottom = _TOP + (240 if size.wide else 200)
-    charging, giving = ([pick(0, each) for each in profile.battery_w] for pick in (max, min))
-    solar = [-each for each in profile.solar_w]
+    charging, giving = ([pick(0, power_w) for power_w in profile.battery_w] for pick in (max, min))
+    solar = [-power_w for power_w in profile.solar_w]
     with_chargers = list(map(add, profile.building_w, profile.mean_w))
     layers = (  # each is drawn over the one before
         (list(map(add, with_chargers, charging)), "fill-idle"),

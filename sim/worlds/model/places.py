@@ -71,9 +71,9 @@ class Places:
         places = self._on_sphere
         # Squares, as the nodes compute them: ``math.dist`` rounds differently, and would order near ties differently.
         found = [
-            (chord, each)
-            for each in reduce(sub, without, around)
-            for px, py, pz in (places[each],)
+            (chord, index)
+            for index in reduce(sub, without, around)
+            for px, py, pz in (places[index],)
             if (chord := (px - x) ** 2 + (py - y) ** 2 + (pz - z) ** 2) <= longest
         ]
         found.sort()
@@ -86,7 +86,7 @@ class Places:
         last = bisect_right(self._lats, lat + band)
         here = on_sphere(lat, lon)
         longest = _chord(radius_m)
-        return {each for each in self._ids[first:last] if math.dist(self._on_sphere[each], here) <= longest}
+        return {point_id for point_id in self._ids[first:last] if math.dist(self._on_sphere[point_id], here) <= longest}
 
 
 def _chord(distance_m: float) -> float:

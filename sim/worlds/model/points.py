@@ -172,7 +172,7 @@ class ModelPoints:
         near = self._places.within(search.lat, search.lon, search.radius_m, without)
         if search.connector is None:
             return near
-        return [each for each in near if self._by_id[each].state.spec.connector is search.connector]
+        return [near_id for near_id in near if self._by_id[near_id].state.spec.connector is search.connector]
 
     def catch_up(self, now_ms: int) -> None:
         """Apply what is due by now at every point."""

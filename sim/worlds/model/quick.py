@@ -122,7 +122,7 @@ class QuickClient(ModelClient):
         if any(kind.move_share for kind in self.scenario.fleet.classes):
             raise NotQuick
         for site, ids in self._car_parks():
-            points = [self._by_id[each] for each in ids]
+            points = [self._by_id[point_id] for point_id in ids]
             if len({self._offer(point.state) for point in points}) == 1:
                 pool = self._pools[site] = _Pool(frozenset(ids), points[0].state.spec.connector, dict.fromkeys(ids))
                 for point in points:
@@ -169,9 +169,11 @@ class QuickClient(ModelClient):
     def _has_fewer_phases(self) -> bool:
         """Whether some vehicles may use only a part of their point's phases."""
         batteries = [kind.battery for kind in self.scenario.fleet.classes]
-        powers = (each for battery in batteries for each in (battery.max_power_w, battery.max_ac_power_w) if each)
-        return any(each.phases for each in batteries) or any(
-            each.drawn_range()[0] <= ONE_PHASE_W_MAX for each in powers
+        powers = (
+            power_w for battery in batteries for power_w in (battery.max_power_w, battery.max_ac_power_w) if power_w
+        )
+        return any(battery.phases for battery in batteries) or any(
+            power.drawn_range()[0] <= ONE_PHASE_W_MAX for power in powers
         )
 
     def pool_of(self, plan: Plan) -> _Pool | None:
@@ -272,8 +274,8 @@ class QuickClient(ModelClient):
             spec = point.state.spec
             database.points.append(PointRecord(identifier, spec.name, spec.max_power_w, spec.connector, spec.currency))
             database.sessions.extend(point.ended)
-            database.windows.extend([WindowRecord(identifier, each[1], each[2] or 0) for each in point.ended])
-        for bill in {each.id: each for each in self.bills}.values():
+            database.windows.extend([WindowRecord(identifier, window[1], window[2] or 0) for window in point.ended])
+        for bill in {bill.id: bill for bill in self.bills}.values():
             lines = ((line.kind, line.excl_minor, line.incl_minor) for line in bill.lines)
             when = bill.point_id, bill.started_ms, bill.ended_ms, bill.currency
             found[owner_of(bill.point_id)].bills.append(Sale(*when, bill.excl_minor, bill.incl_minor, by_kind(lines)))

@@ -48,14 +48,14 @@ class ModelTrips:
             for number, reservation in enumerate(prepared):
                 self._points[reservation.point_id].execute(AbortStop(identifier, number), now_ms)
             kind = NO_POINT_FITS if found is None else type_of(type(found))
-            members = {} if found is None else {each.name: getattr(found, each.name) for each in fields(found)}
+            members = {} if found is None else {field.name: getattr(found, field.name) for field in fields(found)}
             return _failed(kind, **members | {"trip_id": identifier, "stop": at})
         for reservation in prepared:
             self._points[reservation.point_id].execute(CommitStop(reservation.id, identifier), now_ms)
-        self._stops[identifier] = [(each.point_id, each.id) for each in prepared]
+        self._stops[identifier] = [(reservation.point_id, reservation.id) for reservation in prepared]
         if len(self._stops) > _TRIPS_KEPT:
             del self._stops[next(iter(self._stops))]
-        stops = [reservation_json(each) for each in prepared]
+        stops = [reservation_json(reservation) for reservation in prepared]
         return _trip(identifier, wish.driver_id, TripStatus.CONFIRMED, stops)
 
     def cancel(self, command: CancelTrip, now_ms: int) -> RequestOutcome:
@@ -65,7 +65,7 @@ class ModelTrips:
             self._points[point_id].execute(Cancel(reservation_id, command.driver_id), now_ms)
             for point_id, reservation_id in stops
         ]
-        canceled = [reservation_json(each) for each in results if isinstance(each, Reservation)]
+        canceled = [reservation_json(result) for result in results if isinstance(result, Reservation)]
         if not canceled:
             return _failed(TRIP_OVER if stops else PROBLEM_TYPES["unknown-trip"])
         return _trip(command.trip_id, command.driver_id, TripStatus.CANCELED, canceled)

@@ -103,7 +103,7 @@ class BillingOperator:
     async def _regroup(self, node_id: str) -> None:
         for group in await self._items(node_id, "/v1/groups"):
             self._drivers.update(dict.fromkeys(group["drivers"]))
-            drivers = [each for each in self._drivers_at(node_id) if self._rng.random() < _GROUPS_SHARE]
+            drivers = [driver_id for driver_id in self._drivers_at(node_id) if self._rng.random() < _GROUPS_SHARE]
             await self._ask(node_id, "PUT", f"/v1/groups/{group['name']}", {"drivers": drivers})
 
     async def _correct(self, node_id: str) -> None:
@@ -139,7 +139,7 @@ class BillingOperator:
 
     async def _read_as_driver(self, node_id: str) -> None:
         """Read a driver's bills and a quote, in which P12 then searches for others' data."""
-        people = [each for each in self._drivers_at(node_id) if not each.startswith(UNKNOWN_DRIVER)]
+        people = [driver_id for driver_id in self._drivers_at(node_id) if not driver_id.startswith(UNKNOWN_DRIVER)]
         driver_id = self._rng.choice([*people, "stranger"])
         point = self._rng.choice(self._city.points)
         query = urlencode({"driver_id": driver_id})
@@ -155,12 +155,14 @@ class BillingOperator:
     def _drivers_at(self, node_id: str) -> list[str]:
         """Return the drivers that bills have shown so far; with companies, only those of the node's own."""
         if (companies := self._city.companies) is None:
-            return [each for each in self._drivers if "@" not in each]  # a pass is a party's consent to one charge
-        return [each for each in self._drivers if companies.homes.get(each) is companies.of_node[node_id]]
+            return [
+                driver for driver in self._drivers if "@" not in driver
+            ]  # a pass is a party's consent to one charge
+        return [driver for driver in self._drivers if companies.homes.get(driver) is companies.of_node[node_id]]
 
     def _some_bill(self, node_id: str) -> Json | None:
         """Return one of the last bills that a node has shown."""
-        bills = [each for each in self._shown.values() if each["id"].startswith(f"{node_id}.") and not each["credits"]]
+        bills = [bill for bill in self._shown.values() if bill["id"].startswith(f"{node_id}.") and not bill["credits"]]
         return self._rng.choice(bills[-_BILLS_READ:]) if bills else None
 
     async def _issue(self, node_id: str, path: str, body: Json, asked: Json) -> None:
@@ -214,10 +216,10 @@ def _random_tariff(rng: Random, now: datetime) -> Json:
 
     def element(dimensions: tuple[str, ...], restrictions: Json) -> Json:
         components = [
-            {"type": each, "price": rng.randint(0, 9_999) / (1_000 if "TIME" in each else 10_000)}
+            {"type": dimension, "price": rng.randint(0, 9_999) / (1_000 if "TIME" in dimension else 10_000)}
             | {"step_size": rng.choice(_STEPS), "vat": rng.choice((0, 5.5, 19))}
-            for each in dimensions
-            if each == dimensions[1] or rng.random() < 0.7
+            for dimension in dimensions
+            if dimension == dimensions[1] or rng.random() < 0.7
         ]
         return {"price_components": components, "restrictions": restrictions}
 
@@ -235,7 +237,7 @@ def _random_tariff(rng: Random, now: datetime) -> Json:
         {rng.choice(("min_power", "max_power")): rng.choice((4, 8, 15))},
         {"min_current": rng.choice((17, 33))},
     ]
-    elements = [element(_DIMENSIONS, each) for each in (*rng.sample(restrictions, rng.randint(0, 3)), {})]
+    elements = [element(_DIMENSIONS, restriction) for restriction in (*rng.sample(restrictions, rng.randint(0, 3)), {})]
     reserved = rng.sample(("RESERVATION", "RESERVATION_EXPIRES"), rng.randint(0, 2))
     elements += [element(("FLAT", "TIME"), {"reservation": kind}) for kind in reserved]
     limits = rng.choice(

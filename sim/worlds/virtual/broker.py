@@ -94,7 +94,7 @@ class VirtualBroker:
         """Open a session and deliver the retained messages. An older session of the same client ends (MQTT's
         takeover).
         """
-        for other in [each for each in self._sessions if each.client == session.client]:
+        for other in [other for other in self._sessions if other.client == session.client]:
             self.lose(other)
         session.is_open = True
         self._sessions.append(session)
@@ -231,8 +231,11 @@ class VirtualBroker:
     def _subscribers_of(self, topic: str) -> list[Session]:
         filters = self._filters.get(topic)
         if filters is None:
-            filters = self._filters[topic] = [topic, *(each for each in self._wildcards if _matcher(each)(topic))]
-        return list({session: None for each in filters for session in self._subscribers.get(each, ())})
+            filters = self._filters[topic] = [
+                topic,
+                *(topic_filter for topic_filter in self._wildcards if _matcher(topic_filter)(topic)),
+            ]
+        return list({session: None for topic_filter in filters for session in self._subscribers.get(topic_filter, ())})
 
     def _after_keepalive(self, check: Callable[[Unpack[Ts]], None], *arguments: *Ts) -> None:
         self._network.loop.call_later(KEEPALIVE_S, check, *arguments, context=self._network.context)

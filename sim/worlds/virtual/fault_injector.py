@@ -115,7 +115,7 @@ class FaultInjector:
 
         async def mend() -> None:
             await asyncio.sleep(max(host.limits.lease_s for host in self._hosts.values()))
-            await asyncio.gather(*(each() for each in mends))
+            await asyncio.gather(*(mend() for mend in mends))
 
         return mend
 

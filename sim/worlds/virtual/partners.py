@@ -98,13 +98,15 @@ class PartnerOperators:
 
     def record(self, cards: Mapping[str, str]) -> Json:
         """Return the content of ``companies.json``. ``cards``: the node at whose station each is shown."""
-        contracts = (each for known in self._contracts for each in known.values())
+        contracts = (contract for known in self._contracts for contract in known.values())
         return {
             "nodes": {node_id: company.name for node_id, company in self._companies.of_node.items()},
             "homes": {driver_id: company.name for driver_id, company in self._companies.homes.items()},
             "keys": self._companies.keys,
             "cards": cards,
-            "contracts": {each.id: (each.driver_id, each.partner, each.secret) for each in contracts},
+            "contracts": {
+                contract.id: (contract.driver_id, contract.partner, contract.secret) for contract in contracts
+            },
             "drained_ms": self._drained_ms,
             "liars": [node_id for node_id, company in self._companies.of_node.items() if company.lies],
             "search_liars": [

@@ -126,7 +126,7 @@ class ReceivedLog:
             if item.source is not None and (request := _read_of(item.source)) is not None:
                 requests[type(request.action)].append(request)
                 last_driver = getattr(item.source.event, "driver_id", None)
-        for request in (each for newest in requests.values() for each in newest):
+        for request in (request for newest in requests.values() for request in newest):
             answer = await adapter.ask(request, LONG_TIMEOUT_MS, None)
             # A refusal repeats the id that was asked for, which tells the stranger nothing.
             is_echo = isinstance(request.action, ReadTrip) and answer.status >= 400

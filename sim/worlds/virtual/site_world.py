@@ -116,7 +116,9 @@ class SiteWorld:
             working = [self._connections.working(station) for station in self._stations]
             holds: list[tuple[str, str | None]] = []
             # after a break, the node first has to learn what has happened meanwhile
-            is_informed = ("reachable", None) in self._open or not any(each.memory.messages for each in self._stations)
+            is_informed = ("reachable", None) in self._open or not any(
+                station.memory.messages for station in self._stations
+            )
             waiting = self._waiting()
             if working == before and all(working) and is_informed:
                 holds = [("reachable", None), *(("withheld", point) for point in waiting)]
@@ -165,11 +167,11 @@ class SiteWorld:
         if not willing or node is None:
             return []
         alerts = node.alerts.conditions.present({}, node.clock.now_ms())
-        return [] if any(each.kind in _ALERTS and each.subject in self._connectors for each in alerts) else willing
+        return [] if any(alert.kind in _ALERTS and alert.subject in self._connectors for alert in alerts) else willing
 
     def _note_wrong_clock(self) -> None:
         """Log when the node's clock will first be wrong by more than the safety rule allows for."""
-        skews_ms = [abs(each.clock.now_ms() - 1000 * self._site.start_s) for each in self._hosts.values()]
+        skews_ms = [abs(host.clock.now_ms() - 1000 * self._site.start_s) for host in self._hosts.values()]
         allowed_ms = NODE_CLOCK_ERROR_MS - max(skews_ms)
         times_s = [0.0] if allowed_ms < 0 else []
         for fault in plan_faults(self._scenario):
@@ -216,7 +218,7 @@ class SiteWorld:
     def _limit(self, limit: GridLimit, node: Node) -> None:
         site = node.sites.get(self._id)
         assert site is not None
-        current = [each for each in site.grid_limits if each.end_ms > node.clock.now_ms() - 3_600_000]
+        current = [grid_limit for grid_limit in site.grid_limits if grid_limit.end_ms > node.clock.now_ms() - 3_600_000]
         node.sites.change(replace(site, grid_limits=(*current, limit)))
 
     async def _tell(self, host: Host, change: Callable[[Node], None]) -> bool:

@@ -63,7 +63,9 @@ class StationConnections:
 
     def working(self, station: Station) -> "StationConnection | None":
         """Return a station's connection, if the station and its node can talk over it now."""
-        return next((each for each in self._open if each.is_of(station) and each.is_working), None)
+        return next(
+            (connection for connection in self._open if connection.is_of(station) and connection.is_working), None
+        )
 
     def lose_next(self, station: Station, *, is_answered: bool) -> None:
         """Lose the next message that a transaction has begun or ended and, with it, the connection; if ``is_answered``, lose

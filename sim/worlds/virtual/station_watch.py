@@ -106,7 +106,7 @@ class StationWatch:
         station = self._station
         node = self._hosts[self._place.node_id].node
         before = self._periods.pop(connector.id, None)
-        charge = next((each for each in reversed(station.charges) if each.connector_id == connector.id), None)
+        charge = next((charge for charge in reversed(station.charges) if charge.connector_id == connector.id), None)
         point = None if node is None else node.actor.point(self._place.points[connector.id - 1].id)
         status = station.status(connector.id)
         is_charging = status is Status.CHARGING

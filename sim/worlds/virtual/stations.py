@@ -83,7 +83,12 @@ class VirtualStations(StationFleet):
 
     def card_places(self) -> dict[str, str]:
         """Return, by card, the node of the station at which its driver shows it."""
-        return {driver.card: each.place.node_id for each in self._accounts for driver in each.drivers if driver.card}
+        return {
+            driver.card: account.place.node_id
+            for account in self._accounts
+            for driver in account.drivers
+            if driver.card
+        }
 
     async def _register_at(self, place: CityStation, drivers: list[StationDriver], node: Node) -> None:
         operator = StationOperator(node.stations, node.actor, node.clock)

@@ -64,7 +64,7 @@ class VirtualWorld:
         self.injected_faults = InjectedFaults(virtual.buggify, randomness.stream("buggify"))
         self._connections = Connections(self.network)
         self._connections.on_copy = on_copy
-        moving = (each for each in plan_faults(scenario) if isinstance(each, Move))
+        moving = (fault for fault in plan_faults(scenario) if isinstance(fault, Move))
         companies = {} if city.companies is None else city.companies.of_node
         proxy = Proxy(companies, randomness, loop.time)
         self._shared = SharedServices(
@@ -256,5 +256,5 @@ def _has_its_share(host: Host, nodes: int, points: int) -> bool:
     if (placement := node.cells.holding.placement) is None:
         return len(node.actor.points()) + len(node.view.points) >= points and nodes <= host.limits.small_network_nodes
     view = node.view
-    is_loaded = all(each.loaded == view.area for each in view.nodes.values())
+    is_loaded = all(node.loaded == view.area for node in view.nodes.values())
     return len(placement.members) == nodes and node.cells.holding.is_settled and is_loaded
