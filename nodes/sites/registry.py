@@ -83,7 +83,7 @@ class SiteRegistry:
             near = suggestion(site.tariff, [version.name for version in catalog.all_current()])
             yield Finding(("tariff",), f"there is no tariff {site.tariff}{near}")
             return
-        for point in filter(None, (self._node_actor.point(point.point_id) for point in site.points)):
+        for point in filter(None, (self._node_actor.point(member.point_id) for member in site.points)):
             if reason := why_not_in_force(catalog, point.id, point.spec, site):
                 yield Finding(("tariff",), reason)
                 return

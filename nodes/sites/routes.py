@@ -223,7 +223,7 @@ def _define(node: Core, sites: SiteRegistry, site: Site, seen_version: int | Non
     if findings := [*scheduler_findings(site, node.config.schedulers), *sites.conflicts(site)]:
         raise invalid_body(findings)
     sites.define([site])
-    points = filter(None, (node.actor.point(point.point_id) for point in site.points))
+    points = filter(None, (node.actor.point(member.point_id) for member in site.points))
     most_w = max((point.spec.max_power_w for point in points if point.spec.tariff is None), default=1)
     warnings = gap_warnings(node.actor.tariffs, site.tariff, most_w, node.clock.now_ms())
     if known is not None and known.has_limit and not site.has_limit:
@@ -245,7 +245,7 @@ def _push(node: Core, sites: SiteRegistry, site: Site, body: SiteMeterBody) -> A
 
 def _check_surplus(node: Core, sites: SiteRegistry, site: Site, value: MeterValue) -> None:
     """Refuse a surplus in the wrong unit, which would give every point its maximum."""
-    points = filter(None, (node.actor.point(point.point_id) for point in site.points))
+    points = filter(None, (node.actor.point(member.point_id) for member in site.points))
     size_w = max(sites.limits(site.id).rows[0].rated_w, sum(point.spec.max_power_w for point in points))
     surplus_w = -min(value.power_w, 3 * site.voltage_v * min(value.currents_a or (0,)))
     if surplus_w > _SURPLUS_FACTOR * size_w:
