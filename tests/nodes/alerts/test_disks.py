@@ -18,12 +18,19 @@ from tests.support.waiting import until
 async def test_metrics_show_what_is_known(tmp_path: Path, kind: str, request: pytest.FixtureRequest) -> None:
     url = None if kind == "sqlite" else make_url(request.getfixturevalue("new_database")())
     config = NodeConfig("server1", keep_history_s=30 * 86_400, archive=tmp_path / "not" / "yet")
+
+    def size_on_disk():
+        return 0 if url else sum((tmp_path / name).stat().st_size for name in ("server1.db", "server1.db-wal"))
+
     async with running(Settings(config, port=0, data=tmp_path, database=url)) as node:
         await until(lambda: "archive" in node.alerts.space.disks)
-        await node.actor.flushed()
-        await node.alerts.space.measure(node.store, {})
-        lines = node.metrics.text().decode().splitlines()
-        on_disk = 0 if url else sum((tmp_path / name).stat().st_size for name in ("server1.db", "server1.db-wal"))
+        while True:  # the archiver's first write may come at any moment after the start
+            await node.actor.flushed()
+            on_disk = size_on_disk()
+            await node.alerts.space.measure(node.store, {})
+            lines = node.metrics.text().decode().splitlines()
+            if size_on_disk() == on_disk:
+                break
     metrics = {name: float(value) for name, value in (line.rsplit(" ", 1) for line in lines if line[0] != "#")}
     total = shutil.disk_usage(tmp_path).total
     assert 0 < metrics['recarga_disk_free_bytes{folder="archive"}'] < total
