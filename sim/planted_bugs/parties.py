@@ -19,6 +19,7 @@ if TYPE_CHECKING:
 
 _PARTY = ("party",)
 _MANY_CARDS = {"connectors": 8, "reserve_share": 0, "app_share": 0}
+_LONG_OUTAGES = {"offline_per_hour": 20, "offline_s": 500, "clock_skew_s": 0}
 _LATE_S = 300
 
 
@@ -50,7 +51,7 @@ def pages_by_time(
     return total, found[asked.offset :][: asked.limit]
 
 
-@planted_bug("nodes.ocpi.client:Client.call", "P16", budget_seeds=10, scenario=_PARTY)
+@planted_bug("nodes.ocpi.client:Client.call", "P16", budget_seeds=10, scenario=_PARTY, stations=_MANY_CARDS)
 async def blocked_accepted(original: Callable[..., Awaitable[Reply]], client: Client, *arguments: Any) -> Reply:
     """Any successful response to a real-time authorisation counts as consent. Reported as ``no-consent``."""
     reply = await original(client, *arguments)
@@ -87,7 +88,8 @@ async def pass_stored_late(
     "P11",
     budget_seeds=60,
     scenario=_PARTY,
-    stations=_MANY_CARDS | {"offline_per_hour": 8, "clock_skew_s": 0},
+    stations=_MANY_CARDS | _LONG_OUTAGES | {"connectors": 16, "cards_only": True, "pause_s": 30},
+    party_faults={"blocks_many": 6},
 )
 async def consent_judged_on_arrival(
     _original: Callable[..., Awaitable[str | None]], _consent: object, *_arguments: object

@@ -77,14 +77,19 @@ class PlantedBug:
     """Whether only companies that are partners trigger it."""
     lies: tuple[str, ...] = ()
     """How the companies lie that have no ``lies`` in the scenario, for a bug that only a liar reveals."""
+    party_faults: Json = field(default_factory=dict, hash=False)
+    """The ``faults_per_hour`` of the outside parties that have none in the scenario, for a bug that needs a rare fault."""
 
     def provoked_in(self, data: Json) -> Json:
-        """Return the scenario with the bug's stations, and its lies and settings except those that it has itself."""
+        """Return the scenario with the bug's stations. The bug's other settings apply where the scenario has none."""
         if self.stations and (stations := (data.get("network") or {}).get("stations")):
             data = data | {"network": data["network"] | {"stations": stations | self.stations}}
         if self.lies and (companies := (data.get("network") or {}).get("companies")):
             liars = [{"lies": list(self.lies)} | company for company in companies]
             data = data | {"network": data["network"] | {"companies": liars}}
+        if self.party_faults and (parties := (data.get("network") or {}).get("parties")):
+            faulty = [{"faults_per_hour": self.party_faults} | party for party in parties]
+            data = data | {"network": data["network"] | {"parties": faulty}}
         return data | {name: {**members, **(data.get(name) or {})} for name, members in self.settings.items()}
 
 
@@ -102,6 +107,7 @@ def planted_bug(
     stations: Json | None = None,
     needs_companies: bool = False,
     lies: tuple[str, ...] = (),
+    party_faults: Json | None = None,
 ) -> Callable[[Replacement], PlantedBug]:
     """Declare the decorated function as a bug that replaces the function at ``address``.
 
@@ -124,6 +130,7 @@ def planted_bug(
             stations=stations or {},
             needs_companies=needs_companies,
             lies=lies,
+            party_faults=party_faults or {},
         )
 
     return declare
