@@ -70,6 +70,8 @@ async def test_the_node_conforms_to_its_document(client: Client, tmp_path: Path,
     await client.create()
     made = await client.reserve(60)
     assert made.status == 201
+    document = await client.get("/openapi.json")  # the first request builds it, and Schemathesis waits only 10 s
+    assert document.status == 200
     (tmp_path / "schemathesis.toml").write_text(SETTINGS)
     process = await asyncio.create_subprocess_exec(
         sys.executable,
