@@ -25,6 +25,9 @@ _HEADER_ROWS_MAX = 100
 _FILLED_CELL = re.compile(rb'<(?:\w+:)?c [^>]*?\br="([A-Z]{1,3})(\d{1,9})"[^>/]*>')
 _DAY_ZERO = datetime(1899, 12, 31)  # noqa: DTZ001 (a spreadsheet's dates have no zone)
 
+_CellRange = tuple[tuple[int, int], tuple[int, int]]
+"""The row and column of a range's first cell and of its last cell, counted from 0."""
+
 
 @dataclass(frozen=True, slots=True)
 class _Sheet(Table):
@@ -104,13 +107,22 @@ def _tables(content: bytes, name: str, sheet: str | None, key: str) -> list[_She
         ):
             known = f"{suggestion(sheet, book.sheet_names)}; there are {', '.join(book.sheet_names)}"
             fail(name, f"{key}: there is no sheet {found(sheet)}{known}")
-        return [
-            table for sheet_name in wanted if (table := _table(book.get_sheet_by_name(sheet_name), name)) is not None
-        ]
+        knows_merged_cells = not _is_ods(content)  # the library can't read the merged cells of an .ods file
+        loaded = (book.get_sheet_by_name(sheet_name, load_merged_cells=knows_merged_cells) for sheet_name in wanted)
+        tables = (_table(cells, cells.merged_cell_ranges if knows_merged_cells else [], name) for cells in loaded)
+        return [table for table in tables if table is not None]
     except calamine.PasswordError:
         fail(name, "the workbook has a password; save it without one, or as CSV")
     except calamine.CalamineError as error:
         _fail_to_read(name, error)
+
+
+def _is_ods(content: bytes) -> bool:
+    """Whether a workbook is an OpenDocument spreadsheet."""
+    if not content.startswith(b"PK"):
+        return False
+    with zipfile.ZipFile(io.BytesIO(content)) as archive:
+        return "content.xml" in archive.namelist()
 
 
 def _check_size(content: bytes, name: str) -> None:
@@ -152,13 +164,13 @@ def _fail_to_read(name: str, error: Exception) -> NoReturn:
     )
 
 
-def _table(sheet: "CalamineSheet", path: str) -> _Sheet | None:
+def _table(sheet: "CalamineSheet", merged_ranges: Sequence[_CellRange], path: str) -> _Sheet | None:
     """Return the table of a sheet. Its header is the fullest of the first rows that hold no numbers or dates."""
     if sheet.end is None:
         return None
     _check_cells(sheet.end[0] + 1, sheet.end[1] + 1, path)
     values = sheet.to_python(skip_empty_area=False)
-    for (top, left), (bottom, right) in sheet.merged_cell_ranges or ():
+    for (top, left), (bottom, right) in merged_ranges:
         if left == right < len(values[0]):  # such as a site beside its chargers; a title spans columns
             for row in values[top + 1 : bottom + 1]:
                 row[left] = values[top][left]

@@ -1,5 +1,7 @@
 """Tables of drivers as people save them."""
 
+import zipfile
+
 import openpyxl
 import pytest
 
@@ -30,6 +32,18 @@ def test_a_workbook_is_read(tmp_path):
     book.active.append(["ana", "0012E100"])
     book.save(tmp_path / "staff.xlsx")
     assert read_drivers(tmp_path / "staff.xlsx").rows == [DriverRow(2, "ana", "", "0012E100", "")]
+
+
+def test_a_spreadsheet_of_libreoffice_is_read(tmp_path):
+    cell = '<table:table-cell office:value-type="string"><text:p>{}</text:p></table:table-cell>'
+    lines = ["".join(map(cell.format, row)) for row in [["name", "card"], ["ana", "0012E100"]]]
+    rows = "".join(f"<table:table-row>{line}</table:table-row>" for line in lines)
+    sheet = f'<office:spreadsheet><table:table table:name="Staff">{rows}</table:table></office:spreadsheet>'
+    with zipfile.ZipFile(tmp_path / "staff.ods", "w") as archive:
+        archive.writestr("mimetype", "application/vnd.oasis.opendocument.spreadsheet")
+        archive.writestr("META-INF/manifest.xml", "<manifest:manifest/>")
+        archive.writestr("content.xml", f"<office:document-content>{sheet}</office:document-content>")
+    assert read_drivers(tmp_path / "staff.ods").rows == [DriverRow(2, "ana", "", "0012E100", "")]
 
 
 def test_all_wrong_cells_are_found(tmp_path):
