@@ -22,10 +22,11 @@ from nodes.cluster.guests import Guests
 from nodes.cluster.lease import Lease, LeasedBus, LeasedPeers
 from nodes.cluster.membership.membership import Membership
 from nodes.cluster.membership.points_summary import PointsSummary
+from nodes.cluster.outside_parties import NoOutsideParties, OutsideParties
 from nodes.cluster.peers.circuit_breaker import CircuitBreakerPeers
 from nodes.cluster.peers.fencing import FencingState
 from nodes.cluster.rivals import KeyLimits, Rivals
-from nodes.cluster.roaming import Roaming
+from nodes.cluster.roaming import NoRoaming, Roaming
 from nodes.config import NodeConfig
 from nodes.dispatcher import KINDS, Dispatcher
 from nodes.domain.alerts import ConditionSource
@@ -50,7 +51,7 @@ from nodes.requests.request import (
     Request,
 )
 from nodes.responses.answer import Answer
-from nodes.util.hooks import Hook
+from nodes.util.hooks import ExtensionPoint, Hook
 
 if TYPE_CHECKING:
     from prometheus_client import Metric
@@ -124,7 +125,8 @@ class Core:
         """Future that completes, with the error, when the store has failed and the node must stop."""
 
         self.events = events = NodeEvents()
-        self.roaming = Roaming()
+        self.roaming: ExtensionPoint[Roaming] = ExtensionPoint(NoRoaming())
+        self.outside_parties: ExtensionPoint[OutsideParties] = ExtensionPoint(NoOutsideParties())
         self.condition_sources: list[ConditionSource] = []
         """Sources of problems that operators must be told about. A feature that detects such problems adds itself."""
         self.metric_sources: list[Callable[[], Iterable[Metric]]] = []
@@ -162,7 +164,7 @@ class Core:
         clock = self.clock
         events = self.events
         self.fencing = FencingState(node_id, events.fenced, self.lease)
-        self.rivals = Rivals(node_id, key_limits, self.roaming.has_terms)
+        self.rivals = Rivals(node_id, key_limits, lambda peer_id: self.roaming.current.has_terms(peer_id))  # noqa: PLW0108 - a feature registers later
         self.view = View(
             node_id,
             config.cluster,
@@ -225,9 +227,12 @@ class Core:
             fencing=self.fencing,
             peers=self.peers,
             buggify=faults,
+            roaming=self.roaming,
         )
         self.fan_out = FanOut(config, self.view, clock, self.dispatcher.ask)
-        self.driver_bookings = DriverBookings(self.actor, self.store, self.view, clock, limits, self.dispatcher.ask)
+        self.driver_bookings = DriverBookings(
+            self.actor, self.store, self.view, clock, limits, self.dispatcher.ask, self.roaming
+        )
         route_core_requests(self.dispatcher, self.actor, self.replication, self.driver_bookings)
         self.dispatcher.guard(KINDS, Guests(self.rivals, self.roaming).check)
         self.event_stream = EventStream(readers_max=limits.streams_max, backlog=limits.stream_backlog)

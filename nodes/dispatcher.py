@@ -11,6 +11,7 @@ from nodes.cluster.gossip.view import View
 from nodes.cluster.gossip.view_reconciliation import mark_forked
 from nodes.cluster.membership.membership import Membership
 from nodes.cluster.peers.fencing import FencingState
+from nodes.cluster.roaming import NoRoaming, Roaming
 from nodes.config import Metering, NodeConfig
 from nodes.domain.frozen import replaced
 from nodes.domain.ids import owner_of
@@ -39,7 +40,7 @@ from nodes.requests.request import (
 )
 from nodes.responses.answer import Answer
 from nodes.responses.problems import FORKED, MISDIRECTED, error_answer, is_problem, problem
-from nodes.util.hooks import Hook, Observers
+from nodes.util.hooks import ExtensionPoint, Observers
 
 Q = TypeVar("Q")
 
@@ -95,15 +96,14 @@ class Dispatcher:
         fencing: FencingState,
         peers: Peers,
         buggify: Buggify | None,
+        roaming: ExtensionPoint[Roaming] | None = None,
     ) -> None:
-        """Create a dispatcher with empty routes. ``peers`` is used to forward requests to other nodes."""
-        self.routes = {kind: Route() for kind in KINDS}
-        self.relay: Hook[[Request, str, str | None], Awaitable[Answer] | None] = Hook(lambda *_: None)
-        """Hook that can replace the plain forwarding of a request.
+        """Create a dispatcher with empty routes.
 
-        The arguments are the request, its owner and its sender. Returns an awaitable that delivers the request in
-        another way, or None to forward the request unchanged.
+        ``peers`` forwards requests to other nodes. ``roaming`` is None for a dispatcher that has no partners.
         """
+        self.routes = {kind: Route() for kind in KINDS}
+        self._roaming: ExtensionPoint[Roaming] = roaming or ExtensionPoint(NoRoaming())
         self.after_forwarding: list[Callable[[Request, Answer], Awaitable[None]]] = []
         """Callbacks that are awaited with each request that another node has answered, before the caller gets the
         answer.
@@ -285,7 +285,7 @@ class Dispatcher:
 
     async def _forward(self, request: Request, owner: str, forwarded_by: str | None) -> Answer:
         """Forward a request to the node that owns its point, and return that node's answer."""
-        if (relaying := self.relay(request, owner, forwarded_by)) is not None:
+        if (relaying := self._roaming.current.relay(request, owner, forwarded_by)) is not None:
             answer = await relaying
         elif forwarded_by is not None:
             detail = f"{forwarded_by} forwarded a request about a point of {owner} to {self._node_id}"

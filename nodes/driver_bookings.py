@@ -16,6 +16,7 @@ import orjson
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.fan_out import FanOut, Question
 from nodes.cluster.gossip.view import View
+from nodes.cluster.roaming import NoRoaming, Roaming
 from nodes.config import Limits
 from nodes.domain.billing.usage import as_of
 from nodes.domain.ids import owner_of
@@ -27,7 +28,7 @@ from nodes.requests.request import Ask, BookingKind, ReadBookings
 from nodes.responses.answer import Answer
 from nodes.responses.record_json import Json, reservation_json, session_json, trip_json
 from nodes.store.queries import list_bookings
-from nodes.util.hooks import Hook
+from nodes.util.hooks import ExtensionPoint
 
 _MADE_MS = {BookingKind.RESERVATIONS: "created_ms", BookingKind.SESSIONS: "started_ms", BookingKind.TRIPS: "created_ms"}
 """The member that holds the time of creation, which never changes."""
@@ -59,10 +60,18 @@ class BookingsPage:
 class DriverBookings:
     """Lists reservations, sessions and trips, newest first."""
 
-    def __init__(self, node_actor: NodeActor, store: Store, view: View, clock: Clock, limits: Limits, ask: Ask) -> None:
-        """``ask`` sends a request to the node that it is for."""
-        self.partners_of: Hook[[Caller | None, str | None], list[str]] = Hook(lambda _caller, _driver_id: [])
-        """Returns the partners at which a driver may have booked."""
+    def __init__(
+        self,
+        node_actor: NodeActor,
+        store: Store,
+        view: View,
+        clock: Clock,
+        limits: Limits,
+        ask: Ask,
+        roaming: ExtensionPoint[Roaming] | None = None,
+    ) -> None:
+        """``ask`` sends a request to its target node. ``roaming`` is None if the node has no partners."""
+        self._roaming: ExtensionPoint[Roaming] = roaming or ExtensionPoint(NoRoaming())
         self._node_actor = node_actor
         self._store = store
         self._clock = clock
@@ -100,7 +109,8 @@ class DriverBookings:
             partial(_page_from, query),
             driver_id=query.driver_id,
         )
-        partners = () if query.kind is BookingKind.TRIPS else self.partners_of(caller, query.driver_id)
+        roaming = self._roaming.current
+        partners = () if query.kind is BookingKind.TRIPS else roaming.nodes_with_bookings(caller, query.driver_id)
         gathered = await self.fan_out.gather(self.fan_out.nodes_of(caller, partners), question)
         pages = gathered.parts.values()
         position = partial(_cursor, query.kind)

@@ -148,7 +148,7 @@ class Node(Core):
         self.history = history = add(HistoryFeature(self, tariffs, directory, trips, drivers, stations, billing))
         self.waiting = add(WaitingFeature(self, sites, drivers))  # after the history, whose erasures block drivers
         history.eraser.on_erasing.add(self.waiting.forget)
-        self.partners = add(PartnersFeature(self, tariffs, directory, trips, drivers, stations, billing, history))
+        self.partners = add(PartnersFeature(self, tariffs, drivers, stations, billing, history))
         self.ocpi = add(OcpiFeature(self, tariffs, stations, self.partners, web, public_url or url))
         self.mail = add(MailFeature(self, drivers, sites, power, history, mailer, public_url or url))
         self.alerts = add(AlertsFeature(self, stations, power, billing, history))

@@ -175,7 +175,7 @@ class RequestHandler:
         sender = read_headers(http).forwarded_by
         request = Request(asked, call, timeout_ms=timeout_ms, caller=caller)
         if is_public and caller is not None:
-            is_vouched = node.roaming.vouches_for(request, sender)
+            is_vouched = node.roaming.current.vouches_for(request, sender)
             if not (is_personal and (caller.principal.is_for(asked) or is_vouched)):
                 request = replaced(request, caller=None)
         return await self.answer(http, lambda: node.handle(request, forwarded_by=sender))

@@ -9,6 +9,7 @@ from nodes.domain.ids import is_trip_id, owner_of
 from nodes.domain.partners.contract import home_of
 from nodes.errors import Forbidden, NoAgreement
 from nodes.requests.request import PlanTrip, Request, ReserveWeekly
+from nodes.util.hooks import ExtensionPoint
 
 Booking = Reserve | ReserveNow | PlugIn | PrepareStop | MoveReservation
 """The commands that need an agreement in force. All other requests about a booking work after the agreement's end, too."""
@@ -20,14 +21,14 @@ ONLY_NAMED_POINTS = "a partner's driver reserves one named point at a time, and 
 class Guests:
     """The guard of all requests. It is part of the core, so that a node without agreements has it too."""
 
-    def __init__(self, rivals: Rivals, roaming: Roaming) -> None:
+    def __init__(self, rivals: Rivals, roaming: ExtensionPoint[Roaming]) -> None:
         self._rivals = rivals
         self._roaming = roaming
 
     def check(self, request: Request, sender: str | None) -> Awaitable[None] | None:
         """Refuse what another node may not send, and a booking under a contract without an agreement. See ``Guard``."""
         home = self.home_of_booking(request, sender)
-        return None if home is None else self._roaming.check_agreement(home, request.key)
+        return None if home is None else self._roaming.current.check_agreement(home, request.key)
 
     def home_of_booking(self, request: Request, sender: str | None) -> str | None:
         """Return the node under whose contract a request books, if any. Raises ``Forbidden`` if its sender may not send it."""

@@ -1,33 +1,93 @@
-"""What the core needs to know about drivers at other companies. The defaults are those of a node that has no agreement."""
+"""The questions about partner companies and their drivers that the core, trips and the booking directory ask."""
 
-from collections.abc import Awaitable
+from collections.abc import Awaitable, Container
+from typing import Protocol
 
 from nodes.errors import NoAgreement
 from nodes.requests.principal import Caller
-from nodes.requests.request import Request
-from nodes.util.hooks import Hook
+from nodes.requests.request import PlanTrip, Request
+from nodes.responses.answer import Answer
 
 
-class Roaming:
-    """The feature that keeps agreements registers with these hooks."""
+class Roaming(Protocol):
+    """A node's agreements with partners, as seen by lower components. ``nodes.partners.roaming`` implements it."""
 
-    def __init__(self) -> None:
-        self.has_terms: Hook[[str], bool] = Hook(lambda _node_id: False)
-        """Whether this node has ever stated terms for another."""
-        self.usable_nodes: Hook[[Caller | None], frozenset[str] | None] = Hook(_nodes_of_token)
-        """Returns the nodes at whose points a caller can book; None: all."""
-        self.vouches_for: Hook[[Request, str | None], bool] = Hook(lambda _request, _sender: False)
-        """Whether this node vouches for the caller of a request to another node."""
-        self.guest_of: Hook[[str, str], Caller | None] = Hook(lambda _credential, _sender: None)
-        """Returns the driver for whom another node vouches with a credential; None: that may be a token. Raises
-        ``UntrustedNode``."""
-        self.check_agreement: Hook[[str, str | None], Awaitable[None]] = Hook(_refuse_guests)
-        """Gets the home of a contract and a booking's idempotency key. Raises ``NoAgreement`` unless the booking may be made."""
+    def has_terms(self, node_id: str, /) -> bool:
+        """Whether this node has ever stated terms for the other node."""
+
+    def has_partners(self) -> bool:
+        """Whether this node has ever stated terms for any other node."""
+
+    def usable_nodes(self, caller: Caller | None, /) -> frozenset[str] | None:
+        """Return the nodes at whose points a caller can book, or None if the caller can book at all nodes."""
+
+    def nodes_of_trip(self, caller: Caller, plan: PlanTrip, /) -> frozenset[str] | None:
+        """Return the nodes whose points a caller's trip may use, or None if the trip may use all nodes."""
+
+    def nodes_with_bookings(self, caller: Caller | None, driver_id: str | None, /) -> list[str]:
+        """Return the partners at which a driver may have booked."""
+
+    def nodes_with_contract(self, driver_id: str, /) -> Container[str]:
+        """Return the partners that know a driver under a contract, and must not learn the driver's name."""
+
+    def vouches_for(self, request: Request, sender: str | None, /) -> bool:
+        """Whether this node vouches for the caller of a request that goes to another node."""
+
+    def relay(self, request: Request, owner: str, sender: str | None, /) -> Awaitable[Answer] | None:
+        """Send a driver's request to a partner under a contract, and return the awaitable response.
+
+        Returns None if this node doesn't vouch for the driver. The dispatcher then forwards the request unchanged.
+        """
+
+    def guest_of(self, credential: str, sender: str, /) -> Caller | None:
+        """Return the driver for whom the sending node vouches with a credential. Raises ``UntrustedNode``.
+
+        Returns None if the credential names no contract, and so may be a token.
+        """
+
+    async def check_agreement(self, home: str, key: str | None, /) -> None:
+        """Raise ``NoAgreement`` unless a driver of the node ``home`` may book here with this idempotency key."""
 
 
-def _nodes_of_token(caller: Caller | None) -> frozenset[str] | None:
-    return None if caller is None else caller.principal.nodes
+class NoRoaming:
+    """The ``Roaming`` of a node without agreements: a token is valid only at its own nodes, and guests are refused."""
 
+    def has_terms(self, _node_id: str, /) -> bool:
+        """See ``Roaming.has_terms``."""
+        return False
 
-async def _refuse_guests(home: str, _key: str | None) -> None:
-    raise NoAgreement(f"this node has no agreement with {home}")
+    def has_partners(self) -> bool:
+        """See ``Roaming.has_partners``."""
+        return False
+
+    def usable_nodes(self, caller: Caller | None, /) -> frozenset[str] | None:
+        """See ``Roaming.usable_nodes``."""
+        return None if caller is None else caller.principal.nodes
+
+    def nodes_of_trip(self, caller: Caller, _plan: PlanTrip, /) -> frozenset[str] | None:
+        """See ``Roaming.nodes_of_trip``."""
+        return caller.principal.nodes
+
+    def nodes_with_bookings(self, _caller: Caller | None, _driver_id: str | None, /) -> list[str]:
+        """See ``Roaming.nodes_with_bookings``."""
+        return []
+
+    def nodes_with_contract(self, _driver_id: str, /) -> Container[str]:
+        """See ``Roaming.nodes_with_contract``."""
+        return ()
+
+    def vouches_for(self, _request: Request, _sender: str | None, /) -> bool:
+        """See ``Roaming.vouches_for``."""
+        return False
+
+    def relay(self, _request: Request, _owner: str, _sender: str | None, /) -> Awaitable[Answer] | None:
+        """See ``Roaming.relay``."""
+        return None
+
+    def guest_of(self, _credential: str, _sender: str, /) -> Caller | None:
+        """See ``Roaming.guest_of``."""
+        return None
+
+    async def check_agreement(self, home: str, _key: str | None, /) -> None:
+        """See ``Roaming.check_agreement``."""
+        raise NoAgreement(f"this node has no agreement with {home}")

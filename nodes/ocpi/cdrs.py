@@ -31,7 +31,7 @@ class Cdrs:
         self._publication = publication
 
     def completed(self, entry: PartnerBill) -> PartnerBill:
-        """See ``Books.completed``."""
+        """Return a new bill of an outside party with the location and time of its CDR. Other bills are returned unchanged."""
         if entry.partner not in self._parties.by_name:
             return entry
         place = orjson.dumps(self._publication.cdr_location(entry.point_id)).decode()

@@ -37,16 +37,13 @@ class OcpiFeature(Ocpi, Feature):
     ) -> None:
         super().__init__(core, tariffs, stations, partners, web, public_url)
         core.condition_sources.append(self.conditions)
-        tariffs.is_party_known.register(lambda: bool(self.parties.by_name))
+        core.outside_parties.register(self)
         tariffs.on_group.add(self.on_group)
         stations.registry.other_cards.insert(0, self.cards)
         stations.registry.other_cards.append(AskedCards(self.cards))
         stations.registry.late_payers.append(self.late_consent)
         partners.agreements.on_ended.add(self.parties.on_ended)
-        partners.books.completed.register(self.cdrs.completed)
         partners.books.on_change.add(self.on_bill)
-        partners.party_json.register(self.describe)
-        partners.party_cdrs.register(self.cdrs_of_bills)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
         """See ``Feature.routers``."""

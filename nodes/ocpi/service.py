@@ -8,6 +8,7 @@ from typing import Any
 from nodes.core import Core
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.ocpi import Party, PartySession, PartyState
+from nodes.domain.partners.bills import PartnerBill
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.ocpi import queries
 from nodes.ocpi.cards import PartyCards
@@ -121,8 +122,16 @@ class Ocpi:
                     yield Condition(AlertKind.PARTY_FAILING, name, lane.failing_since_ms, details)
                     break
 
+    def has_parties(self) -> bool:
+        """See ``OutsideParties.has_parties``."""
+        return bool(self.parties.by_name)
+
+    def complete_bill(self, entry: PartnerBill) -> PartnerBill:
+        """See ``OutsideParties.complete_bill``."""
+        return self.cdrs.completed(entry)
+
     def describe(self, name: str) -> Json | None:
-        """See ``Partners.party_json``."""
+        """See ``OutsideParties.describe``."""
         if (party := self.parties.by_name.get(name)) is None:
             return None
         is_registered = party.state in (PartyState.CONNECTED, PartyState.ENDED)
@@ -141,7 +150,7 @@ class Ocpi:
         }
 
     def cdrs_of_bills(self, name: str, bill_ids: Sequence[str]) -> Awaitable[list[Json]] | None:
-        """See ``Partners.party_cdrs``."""
+        """See ``OutsideParties.cdrs_of_bills``."""
         return self._cdrs_of(name, bill_ids) if name in self.parties.by_name else None
 
     async def _cdrs_of(self, name: str, bill_ids: Sequence[str]) -> list[Json]:

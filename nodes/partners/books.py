@@ -6,6 +6,7 @@ from dataclasses import replace
 
 import orjson
 
+from nodes.cluster.outside_parties import OutsideParties
 from nodes.domain.billing.bill import Bill
 from nodes.domain.ids import owner_of
 from nodes.domain.partners import bills, objections
@@ -23,7 +24,7 @@ from nodes.ports import Clock, Query, Store, T, Ts
 from nodes.responses.record_json import Json
 from nodes.store.codec import json_text
 from nodes.store.journal import Journal
-from nodes.util.hooks import Hook, Observers
+from nodes.util.hooks import ExtensionPoint, Observers
 
 FindTariff = Callable[[str], Awaitable[Tariff]]
 
@@ -44,12 +45,12 @@ class Books:
         publications: Publications,
         find_tariff: FindTariff,
         disputes: Disputes,
+        outside_parties: ExtensionPoint[OutsideParties],
     ) -> None:
         self.disputes = disputes
         self.on_change: Observers[[str]] = Observers()
         """Called with the id of a partner for which there is a new bill or a changed dispute."""
-        self.completed: Hook[[PartnerBill], PartnerBill] = Hook(lambda entry: entry)
-        """Hook that completes a new entry before the entry is stored."""
+        self._outside_parties = outside_parties
         self._journal = journal
         self._store = store
         self._clock = clock
@@ -78,7 +79,8 @@ class Books:
         if partner.own is None:
             return
         month = self._agreements.running_month(home)
-        entry = self.completed(bills.entry_of(bill, home, partner.sent + 1, month, is_payable=False))
+        entry = bills.entry_of(bill, home, partner.sent + 1, month, is_payable=False)
+        entry = self._outside_parties.current.complete_bill(entry)
         self._save(entry)
         self._agreements.change(home, sent=entry.sequence, sent_key=entry.id)
         self.on_change(home)

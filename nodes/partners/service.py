@@ -1,9 +1,10 @@
 """Builds the components that deal with partners, and routes partners' messages to them."""
 
-from collections.abc import Awaitable, Callable, Mapping, Sequence
+from collections.abc import Callable, Mapping
 
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
+from nodes.cluster.outside_parties import OutsideParties
 from nodes.domain.history.erasure import Person
 from nodes.domain.stations.station import Card
 from nodes.drivers.blocks import Blocks
@@ -25,9 +26,8 @@ from nodes.ports import Clock, Store
 from nodes.requests.request import Ask, AskPartner
 from nodes.responses.answer import Answer
 from nodes.responses.problems import BAD_REQUEST, NOT_FOUND, problem
-from nodes.responses.record_json import Json
 from nodes.store.queries import find_answer
-from nodes.util.hooks import Hook
+from nodes.util.hooks import ExtensionPoint
 
 
 class Partners:
@@ -45,6 +45,7 @@ class Partners:
         find_tariff: FindTariff,
         blocks: Blocks,
         cards: Mapping[str, Card],
+        outside_parties: ExtensionPoint[OutsideParties],
     ) -> None:
         node_id = node_actor.config.node_id
         journal = node_actor.journal
@@ -61,14 +62,13 @@ class Partners:
             clock, random_bytes, agreements, contracts, authorizations, cards, blocks.is_blocked
         )
         disputes = Disputes(loaded.disputed)
-        self.books = books = Books(journal, store, clock, agreements, contracts, publications, find_tariff, disputes)
+        self.books = books = Books(
+            journal, store, clock, agreements, contracts, publications, find_tariff, disputes, outside_parties
+        )
         self.comparisons = Comparisons(ask, agreements, books)
         self.exchange = Exchange(node_actor, view, clock, ask, agreements, books, self.comparisons)
         self.statements = Statements(store, agreements, contracts, books, self.exchange, self.comparisons)
-        self.party_json: Hook[[str], Json | None] = Hook(lambda _partner: None)
-        """Hook that returns the connection with an outside party, as operators see it."""
-        self.party_cdrs: Hook[[str, Sequence[str]], Awaitable[list[Json]] | None] = Hook(lambda *_: None)
-        """Hook that takes a partner and bill ids, and returns the bills' CDRs if the partner is an outside party."""
+        self.outside_parties = outside_parties
         self._node_actor = node_actor
 
     async def check_agreement(self, home: str, key: str | None) -> None:

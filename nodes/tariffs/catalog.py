@@ -18,7 +18,7 @@ from nodes.sites.registry import SiteRegistry
 from nodes.store.queries import price_at, settings_at
 from nodes.tariffs import queries
 from nodes.tariffs.entries import TariffEntry, group_findings, has_groups_itself
-from nodes.util.hooks import Hook, Observers
+from nodes.util.hooks import Observers
 
 _log = logging.getLogger(__name__)
 _POLL_S = 0.005
@@ -32,8 +32,6 @@ class TariffCatalog:
         self.catalog.site_of = sites.site_of
         self.on_group: Observers[[]] = Observers()
         """Called when a group has changed."""
-        self.is_party_known: Hook[[], bool] = Hook(lambda: False)
-        """Whether outside parties have been told the company's ``party``, which then must not change."""
         self._node_actor = node_actor
         self._company = node_actor.recovered(queries.load) or Company(node_actor.config.node_id)
         self._store = store

@@ -8,11 +8,12 @@ sent to every owner until the owner acknowledges it, across restarts.
 
 import asyncio
 import logging
-from collections.abc import Container, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
 from zlib import crc32
 
 from nodes.actors.node_actor import NodeActor
+from nodes.cluster.roaming import NoRoaming, Roaming
 from nodes.config import Limits
 from nodes.domain.commands import AbortStop, Cancel, CommitStop
 from nodes.domain.ids import owner_of
@@ -42,7 +43,7 @@ from nodes.trips.preparation import Candidates, Failure, Locate, Preparation
 from nodes.trips.timing import Part, TripTiming
 from nodes.trips.trip_store import ActiveTrip, Outcome, TripStore
 from nodes.util.backoff import backoff
-from nodes.util.hooks import Hook
+from nodes.util.hooks import ExtensionPoint
 from nodes.util.logs import note_trip
 from nodes.util.tasks import end
 
@@ -99,15 +100,13 @@ class Coordinator:
         ask: Ask,
         candidates: Candidates,
         locate: Locate | None = None,
+        roaming: ExtensionPoint[Roaming] | None = None,
     ) -> None:
         """``ask`` sends a request to the owner of its point, which may be this node.
 
-        ``locate`` is None if ``candidates`` knows the points of all nodes.
+        ``locate`` is None if ``candidates`` knows the points of all nodes. ``roaming`` is None if the node has no partners.
         """
-        self.nodes_of_trip: Hook[[Caller, PlanTrip], frozenset[str] | None] = Hook(_nodes_of_token)
-        """Hook that returns the nodes whose points a caller's trip may use. None: all nodes."""
-        self.partners_of: Hook[[str], Container[str]] = Hook(lambda _driver_id: ())
-        """Hook that returns the nodes that know a driver under a contract, and must not learn the driver's name."""
+        self._roaming: ExtensionPoint[Roaming] = roaming or ExtensionPoint(NoRoaming())
         self._locate = locate
         self._node_actor = node_actor
         self._trip_store = TripStore(node_actor, store, clock)
@@ -148,7 +147,7 @@ class Coordinator:
         plan: PlanTrip | Answer = request.action
         with timing.waiting(Part.QUEUE):
             if self._locate is not None and not all(stop.points for stop in request.action.stops):
-                nodes = None if request.caller is None else self.nodes_of_trip(request.caller, request.action)
+                nodes = self._usable_nodes(request.caller, request.action)
                 plan = await self._locate(request.action, nodes)
             await self._wait_for_journal_room(deadline_s, timing)
             known = await self._trip_store.known(request.key, request.fingerprint)
@@ -175,7 +174,7 @@ class Coordinator:
         trip = active.trip
         if request.caller is not None:
             for stop in trip.stops:
-                if owner_of(stop.point_id) not in self.partners_of(trip.driver_id):
+                if owner_of(stop.point_id) not in self._roaming.current.nodes_with_contract(trip.driver_id):
                     request.caller.principal.check_node(owner_of(stop.point_id))
         if trip.status is TripStatus.PENDING:
             return problem(TRIP_PENDING, f"{trip.id} is not decided yet", retry_after_s=1)
@@ -246,7 +245,7 @@ class Coordinator:
         self._check_draining()
         if (at := first_overlap([(stop.start_ms, stop.end_ms) for stop in action.stops])) is not None:
             return problem(STOPS_OVERLAP, f"stop {at} begins before stop {at - 1} ends", stop=at)
-        nodes = None if request.caller is None else self.nodes_of_trip(request.caller, action)
+        nodes = self._usable_nodes(request.caller, action)
         wanted = self._candidates(action) if nodes is None else self._candidates(action, nodes=nodes)
         if isinstance(wanted, Answer):
             self._trip_store.keep(key, request.fingerprint, wanted)
@@ -380,9 +379,13 @@ class Coordinator:
             cancelling.answer = problem(TRIP_OVER, f"no stop of {trip.id} can be cancelled any more")
         cancelling.ready.set()
 
+    def _usable_nodes(self, caller: Caller | None, plan: PlanTrip) -> frozenset[str] | None:
+        """Return the nodes whose points a trip may use, or None if the trip may use all nodes."""
+        return None if caller is None else self._roaming.current.nodes_of_trip(caller, plan)
+
     async def _cancel_stop(self, active: ActiveTrip, at: int, stop: HeldStop) -> CancelOutcome:
         key = f"{active.trip.id}/cancel.{active.trip.seq}.{at}"  # the same after a restart, so a repeated cancellation is recognised
-        is_partners = owner_of(stop.point_id) in self.partners_of(active.trip.driver_id)
+        is_partners = owner_of(stop.point_id) in self._roaming.current.nodes_with_contract(active.trip.driver_id)
         request = Request(
             stop.point_id, Cancel(stop.reservation_id, None if is_partners else active.trip.driver_id), key
         )
@@ -413,7 +416,3 @@ class Coordinator:
                 await self._trip_store.room(timing)
         except TimeoutError:
             raise DeadlineExceeded("it waited for the journal for too long", started=False) from None
-
-
-def _nodes_of_token(caller: Caller, _plan: PlanTrip) -> frozenset[str] | None:
-    return caller.principal.nodes

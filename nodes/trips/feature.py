@@ -35,7 +35,9 @@ class TripsFeature(Trips, Feature):
     def __init__(self, core: Core, cells: CellsFeature) -> None:
         locate = partial(locate_stops, cells.search, core.config.limits.trip_candidates_max)
         ask = core.dispatcher.ask
-        super().__init__(core.actor, core.store, core.clock, core.point_index, ask, core.membership.is_rival, locate)
+        super().__init__(
+            core.actor, core.store, core.clock, core.point_index, ask, core.membership.is_rival, locate, core.roaming
+        )
         route_trips(core.dispatcher, self, core.actor, core.membership)
         core.events.durable.add(self.in_doubt.on_durable)
 

@@ -7,6 +7,7 @@ from functools import partial
 import orjson
 
 from nodes.actors.node_actor import NodeActor
+from nodes.cluster.roaming import Roaming
 from nodes.point_search.index import PointIndex
 from nodes.ports import Clock, JournalEvent, Store
 from nodes.requests.request import Ask, CancelTrip, PlanTrip, ReadDecision, ReadTrip, Request, TripAction
@@ -16,6 +17,7 @@ from nodes.trips.coordinator import Coordinator
 from nodes.trips.participant import InDoubtStops
 from nodes.trips.preparation import Locate, candidates
 from nodes.trips.timing import TripTiming
+from nodes.util.hooks import ExtensionPoint
 
 
 class Trips:
@@ -30,14 +32,15 @@ class Trips:
         ask: Ask,
         is_rival: Callable[[str], bool] = lambda _node_id: False,
         locate: Locate | None = None,
+        roaming: ExtensionPoint[Roaming] | None = None,
     ) -> None:
         """``ask`` sends a request to its target node, which may be this node.
 
-        ``is_rival``: see ``InDoubtStops``. ``locate``: see ``Coordinator``.
+        ``is_rival``: see ``InDoubtStops``. ``locate`` and ``roaming``: see ``Coordinator``.
         """
         limit = node_actor.config.limits.trip_candidates_max
         self.coordinator = Coordinator(
-            node_actor, store, clock, ask, partial(candidates, point_index, limit=limit), locate
+            node_actor, store, clock, ask, partial(candidates, point_index, limit=limit), locate, roaming
         )
         self.in_doubt = InDoubtStops(node_actor, store, clock, ask, is_rival)
         self._node_actor = node_actor

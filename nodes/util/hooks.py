@@ -1,10 +1,14 @@
-"""How a component reaches those above it without knowing them: it reports to ``Observers``, and asks a ``Hook``."""
+"""Three ways for a component to call higher components without importing them.
+
+``Observers`` report an event, a ``Hook`` asks a single question, and an ``ExtensionPoint`` asks the questions of a Protocol.
+"""
 
 from collections.abc import Callable
 from typing import Generic, ParamSpec, TypeVar
 
 P = ParamSpec("P")
 R = TypeVar("R")
+T = TypeVar("T")
 
 
 class Observers(list[Callable[P, object]]):
@@ -45,3 +49,23 @@ class Hook(Generic[P, R]):
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
         """Ask."""
         return self._answer(*args, **kwargs)
+
+
+class ExtensionPoint(Generic[T]):
+    """Holds the implementation of a Protocol: a null implementation, until one feature registers the real one.
+
+    Components keep the extension point and read ``current`` for every call, because features are built after the core.
+    """
+
+    __slots__ = ("_is_registered", "current")
+
+    def __init__(self, null_implementation: T) -> None:
+        self.current = null_implementation
+        self._is_registered = False
+
+    def register(self, implementation: T) -> None:
+        """Replace the null implementation. Raises ``RuntimeError`` if another feature has already replaced it."""
+        if self._is_registered:
+            raise RuntimeError(f"{implementation!r} would replace {self.current!r}")
+        self.current = implementation
+        self._is_registered = True

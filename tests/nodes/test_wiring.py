@@ -14,7 +14,7 @@ from nodes.errors import Forbidden, NoAgreement
 from nodes.feature import Feature
 from nodes.node import Node
 from nodes.requests.request import ReadPoint, Request
-from nodes.util.hooks import Hook
+from nodes.util.hooks import ExtensionPoint, Hook
 from tests.nodes.drivers.companies import companies
 from tests.nodes.gated_store import GatedStore
 from tests.nodes.manual_clock import ManualClock
@@ -145,3 +145,11 @@ def test_a_hook_has_its_default_until_one_feature_registers():
     assert hook(-2) == "-2"
     with pytest.raises(RuntimeError, match="would replace"):
         hook.register(repr)
+
+
+def test_an_extension_point_takes_one_implementation():
+    point = ExtensionPoint("null")
+    point.register("real")
+    with pytest.raises(RuntimeError, match="would replace 'real'"):
+        point.register("another")
+    assert point.current == "real"

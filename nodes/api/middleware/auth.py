@@ -34,7 +34,7 @@ class AuthMiddleware:
     def __init__(self, app: ASGIApp, authenticator: Authenticator, node: Core) -> None:
         limits = node.config.limits
         self._app = app
-        self._guest_of = node.roaming.guest_of
+        self._roaming = node.roaming
         self._authenticator = authenticator
         self._refused = node.metrics.refused
         self._rates = RateLimiter(node.clock, limits.rate_names_max)
@@ -113,7 +113,7 @@ class AuthMiddleware:
             raise UntrustedNode(f"the token is of {node.sub}, and {FORWARDED_HEADER} names another node")
         if shown.behalf is None:
             return identity
-        if (guest := self._guest_of(shown.behalf, node.sub)) is not None:
+        if (guest := self._roaming.current.guest_of(shown.behalf, node.sub)) is not None:
             if shown.is_doubtful:
                 raise UntrustedNode(f"{BEHALF_HEADER}: {node.sub} can only vouch for one contract")
             return CallerIdentity(guest.principal, guest)

@@ -20,7 +20,9 @@ class DirectoryFeature(BookingDirectory, Feature):
 
     def __init__(self, core: Core) -> None:
         dispatcher = core.dispatcher
-        super().__init__(core.actor, core.store, core.view, core.membership.members.digest, core.clock, dispatcher.ask)
+        super().__init__(
+            core.actor, core.store, core.view, core.membership.members.digest, core.clock, dispatcher.ask, core.roaming
+        )
         dispatcher.route_node_query(AskDirectory, lambda asked, _sender: self.answer(asked))
         dispatcher.follow(BOOKINGS, self._await_registration)
         dispatcher.on_sent.add(self.on_forwarded)

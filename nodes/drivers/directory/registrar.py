@@ -14,6 +14,7 @@ from typing import Any
 from sqlalchemy import Connection
 
 from nodes.actors.node_actor import NodeActor
+from nodes.cluster.roaming import Roaming
 from nodes.drivers.directory.calls import Calls, DirectoryReply
 from nodes.drivers.directory.ring import Network, Ring, mark_of
 from nodes.drivers.queries import driver_names
@@ -21,7 +22,7 @@ from nodes.ports import Store
 from nodes.requests.request import MARKS_MAX, AskDirectory
 from nodes.store.models import BillRow, ReservationRow, SessionRow, TripRow, WaitingEntryRow
 from nodes.util.backoff import backoff
-from nodes.util.hooks import Hook
+from nodes.util.hooks import ExtensionPoint
 
 REVOCATION = -1
 """Special value in place of a mark, which tells the directory node to drop this owner's handover."""
@@ -37,11 +38,12 @@ def _stored_marks(connection: Connection) -> set[int]:
 class Registrar:
     """Registers the marks of drivers who have a reservation, session, trip, bill or waiting entry at this node."""
 
-    def __init__(self, network: Network, node_actor: NodeActor, store: Store, calls: Calls) -> None:
+    def __init__(
+        self, network: Network, node_actor: NodeActor, store: Store, calls: Calls, roaming: ExtensionPoint[Roaming]
+    ) -> None:
         self.pending: dict[int, asyncio.Task[Any]] = {}
         """Registrations that no directory node has confirmed yet, by mark."""
-        self.has_partners: Hook[[], bool] = Hook(lambda: False)
-        """Whether this node has stated terms for any other company."""
+        self._roaming = roaming
         self._network = network
         self._node_actor = node_actor
         self._store = store
@@ -71,7 +73,7 @@ class Registrar:
             mark = mark_of(driver_id)
             if mark in self._marks:
                 continue
-            if self.has_partners():
+            if self._roaming.current.has_partners():
                 self.withdraw()
                 return
             self._marks.add(mark)
@@ -104,7 +106,7 @@ class Registrar:
         if self._network.is_company_node(asked.sender):
             self._handed.pop(asked.sender, None)
             return DirectoryReply(takes_part=False)
-        if self.has_partners():
+        if self._roaming.current.has_partners():
             self.withdraw()
         # The node may withdraw while this waits for the lock or the store, so that is checked after each.
         async with self._loading:

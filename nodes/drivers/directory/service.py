@@ -6,6 +6,7 @@ from collections import OrderedDict
 from nodes.actors.node_actor import NodeActor
 from nodes.cluster.gossip.view import View
 from nodes.cluster.membership.members import MembershipDigest
+from nodes.cluster.roaming import Roaming
 from nodes.domain.commands import PlugIn, PrepareStop, Reserve, ReserveAny, ReserveNow, StartReservation
 from nodes.domain.history.erasure import Erasure
 from nodes.drivers.directory.calls import Calls, DirectoryReply
@@ -16,6 +17,7 @@ from nodes.ports import Clock, Store
 from nodes.requests.principal import Caller
 from nodes.requests.request import Ask, AskDirectory, PlanTrip, Request, ReserveWeekly
 from nodes.responses.answer import Answer
+from nodes.util.hooks import ExtensionPoint
 
 BOOKINGS = (Reserve, ReserveNow, ReserveAny, ReserveWeekly, PlugIn, StartReservation, PrepareStop, PlanTrip)
 _FORWARDED_MAX = 10_000
@@ -29,11 +31,18 @@ class BookingDirectory:
     """A node's part in the directory of where drivers have bookings."""
 
     def __init__(
-        self, node_actor: NodeActor, store: Store, view: View, digest: MembershipDigest, clock: Clock, ask: Ask
+        self,
+        node_actor: NodeActor,
+        store: Store,
+        view: View,
+        digest: MembershipDigest,
+        clock: Clock,
+        ask: Ask,
+        roaming: ExtensionPoint[Roaming],
     ) -> None:
         self.calls = Calls(ask)
         self.network = Network(node_actor.config, view, digest)
-        self.registrar = Registrar(self.network, node_actor, store, self.calls)
+        self.registrar = Registrar(self.network, node_actor, store, self.calls, roaming)
         self._index = MarkIndex(self.network, clock, self.calls)
         self._limits = node_actor.config.limits
         self._forwarded: OrderedDict[int, set[str]] = OrderedDict()

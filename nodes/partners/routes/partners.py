@@ -152,7 +152,7 @@ def _partner_json(node: Core, partners: Partners, node_id: str) -> Json:
         "sends_drivers": partner.sends_drivers,
         "is_reachable": agreements.problems[node_id] is None if node_id in agreements.problems else None,
         "is_too_old": agreements.is_too_old(node_id),
-        "ocpi": partners.party_json(node_id),
+        "ocpi": partners.outside_parties.current.describe(node_id),
         **notes_json(agreements.notes(node_id)),
     }
 

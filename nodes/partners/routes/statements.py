@@ -142,7 +142,7 @@ async def _page(node: Core, partners: Partners, caller: Caller | None, asked: St
         side = Side(asked.partner, asked.side == "payable", asked.month)
         found = await partners.statements.page(side, asked.cursor, asked.limit + 1)
         items = [bill for bill, _ in found[: asked.limit]]
-        cdrs = partners.party_cdrs(asked.partner, [bill["id"] for bill in items])
+        cdrs = partners.outside_parties.current.cdrs_of_bills(asked.partner, [bill["id"] for bill in items])
         return {
             "items": items,
             **({} if cdrs is None else {"cdrs": await cdrs}),

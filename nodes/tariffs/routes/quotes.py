@@ -85,7 +85,7 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
         driver = driver_of(http, driver_id)
         at_ms = now_ms if start_ms is None else start_ms
         owner = owner_of(identifier)
-        usable = node.roaming.usable_nodes(caller_of(http))
+        usable = node.roaming.current.usable_nodes(caller_of(http))
         if driver_id is None and usable is not None and owner not in usable:
             driver = None  # a stranger there, who gets the public price
         if abs(at_ms - now_ms) > _START_WITHIN_MS:

@@ -332,7 +332,7 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
 
         async def answer(own: str) -> Answer:
             changes = {member: text.strip() or None for member, text in given.items()}
-            if changes.get("party", tariffs.party) != tariffs.party and tariffs.is_party_known():
+            if changes.get("party", tariffs.party) != tariffs.party and node.outside_parties.current.has_parties():
                 raise invalid("body", "party", f"outside parties know this node as {tariffs.party}", body.party)
             if "name" in changes:
                 tariffs.name_company(changes.pop("name"))

@@ -7,6 +7,7 @@ from types import SimpleNamespace
 import pytest
 
 from nodes.cluster.gossip.view import NodeView
+from nodes.cluster.roaming import NoRoaming
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
 from nodes.drivers.directory.calls import DirectoryReply
@@ -15,6 +16,7 @@ from nodes.drivers.directory.service import BookingDirectory
 from nodes.requests.principal import Caller, Principal, Role
 from nodes.requests.request import AskDirectory, ReadPoint, Request
 from nodes.responses.answer import Answer
+from nodes.util.hooks import ExtensionPoint
 from tests.nodes.manual_clock import ManualClock, run_ready_tasks
 
 ME = "me"
@@ -47,7 +49,9 @@ class Rig(ManualClock):
         limits = Limits(small_network_nodes=2, home_marks_max=3 * MARKS_OF_OWNER_MAX, home_wait_ms=60_000)
         config = SimpleNamespace(node_id=ME, limits=limits)
         actor = SimpleNamespace(config=config, flushed=self._flushed, count_request=nullcontext)
-        self.directory = BookingDirectory(actor, self, SimpleNamespace(nodes=self.peers), self._digest, self, self._ask)
+        self.roaming = ExtensionPoint(NoRoaming())
+        view = SimpleNamespace(nodes=self.peers)
+        self.directory = BookingDirectory(actor, self, view, self._digest, self, self._ask, self.roaming)
         self.registrar = self.directory.registrar
         self.ring = self.directory.network.ring()
 
@@ -154,9 +158,9 @@ async def test_an_owner_whose_network_has_become_small_still_tells_its_directory
 
 
 async def test_a_node_with_partners_or_a_companys_drivers_tells_directory_nodes_nothing(rig):
-    rig.registrar.has_partners = lambda: True
+    rig.roaming.current.has_partners = lambda: True
     assert await rig.book(BOOKING) == []
-    rig.registrar.has_partners = lambda: False
+    rig.roaming.current.has_partners = lambda: False
     assert await rig.book(BOOKING) == []
     assert await rig.hear("pull", A) == DirectoryReply(takes_part=False)
 

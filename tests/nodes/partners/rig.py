@@ -7,6 +7,7 @@ from types import SimpleNamespace
 
 import orjson
 
+from nodes.cluster.outside_parties import NoOutsideParties
 from nodes.config import Limits
 from nodes.domain.partners.agreement import Partner, Terms
 from nodes.domain.partners.bills import PartnerBill
@@ -18,6 +19,7 @@ from nodes.partners.service import Partners
 from nodes.requests.request import AskPartner, ReadPoint
 from nodes.responses.answer import Answer
 from nodes.responses.problems import NOT_FOUND, error_answer, problem
+from nodes.util.hooks import ExtensionPoint
 from tests.nodes.manual_clock import ManualClock
 from tests.nodes.partners.examples import CONTRACT, HOME, MONTH, NOW_MS, OWNER, PUBLISHED, THIRD
 
@@ -120,6 +122,7 @@ class Rig:
             None,
             blocks,
             self.cards,
+            ExtensionPoint(NoOutsideParties()),
         )
         self.agreements = self.partners.agreements
 

@@ -1,0 +1,43 @@
+"""The questions about outside parties (providers that are connected over OCPI) that tariffs and partners ask."""
+
+from collections.abc import Awaitable, Sequence
+from typing import Protocol
+
+from nodes.domain.partners.bills import PartnerBill
+from nodes.responses.record_json import Json
+
+
+class OutsideParties(Protocol):
+    """A node's OCPI connections, as seen by lower features. ``nodes.ocpi.service.Ocpi`` implements it."""
+
+    def has_parties(self) -> bool:
+        """Whether the node has any outside party, whatever the state of the connection."""
+
+    def describe(self, name: str, /) -> Json | None:
+        """Return the connection with a partner as operators see it, or None if the partner is no outside party."""
+
+    def cdrs_of_bills(self, name: str, bill_ids: Sequence[str], /) -> Awaitable[list[Json]] | None:
+        """Return the awaitable CDRs of a partner's bills, or None if the partner is no outside party."""
+
+    def complete_bill(self, entry: PartnerBill, /) -> PartnerBill:
+        """Return a partner's new bill as it is to be stored. An outside party's bill gains the data for its CDR."""
+
+
+class NoOutsideParties:
+    """The ``OutsideParties`` of a node without OCPI."""
+
+    def has_parties(self) -> bool:
+        """See ``OutsideParties.has_parties``."""
+        return False
+
+    def describe(self, _name: str, /) -> Json | None:
+        """See ``OutsideParties.describe``."""
+        return None
+
+    def cdrs_of_bills(self, _name: str, _bill_ids: Sequence[str], /) -> Awaitable[list[Json]] | None:
+        """See ``OutsideParties.cdrs_of_bills``."""
+        return None
+
+    def complete_bill(self, entry: PartnerBill, /) -> PartnerBill:
+        """See ``OutsideParties.complete_bill``."""
+        return entry

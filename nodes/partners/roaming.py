@@ -1,0 +1,69 @@
+"""Answers the questions of ``Roaming`` from a node's agreements and contracts."""
+
+from collections.abc import Awaitable, Callable, Container
+
+from nodes.partners.contracts import guest_of
+from nodes.partners.service import Partners
+from nodes.requests.principal import Caller
+from nodes.requests.request import PlanTrip, Request
+from nodes.responses.answer import Answer
+
+
+class PartnerRoaming:
+    """The ``Roaming`` of a node that can have agreements with partners."""
+
+    def __init__(self, node_id: str, partners: Partners, check_history: Callable[[], None]) -> None:
+        """``check_history`` raises if the node's data is outdated."""
+        self._node_id = node_id
+        self._partners = partners
+        self._agreements = partners.agreements
+        self._vouching = partners.vouching
+        self._check_history = check_history
+
+    def has_terms(self, node_id: str, /) -> bool:
+        """See ``Roaming.has_terms``."""
+        return self._agreements.has_terms(node_id)
+
+    def has_partners(self) -> bool:
+        """See ``Roaming.has_partners``."""
+        return any(map(self._agreements.has_terms, self._agreements.partners))
+
+    def usable_nodes(self, caller: Caller | None, /) -> frozenset[str] | None:
+        """See ``Roaming.usable_nodes``."""
+        return self._vouching.usable_nodes(caller)
+
+    def nodes_of_trip(self, caller: Caller, plan: PlanTrip, /) -> frozenset[str] | None:
+        """See ``Roaming.nodes_of_trip``."""
+        return self._vouching.nodes_of_trip(caller, plan)
+
+    def nodes_with_bookings(self, caller: Caller | None, driver_id: str | None, /) -> list[str]:
+        """See ``Roaming.nodes_with_bookings``."""
+        return self._vouching.nodes_with_bookings(caller, driver_id)
+
+    def nodes_with_contract(self, driver_id: str, /) -> Container[str]:
+        """See ``Roaming.nodes_with_contract``."""
+        return self._partners.contracts.of(driver_id)
+
+    def vouches_for(self, request: Request, sender: str | None, /) -> bool:
+        """See ``Roaming.vouches_for``."""
+        partner = request.point_id
+        return self._agreements.get(partner).sends_drivers and bool(self._vouching.driver_of(request, partner, sender))
+
+    def relay(self, request: Request, owner: str, sender: str | None, /) -> Awaitable[Answer] | None:
+        """See ``Roaming.relay``."""
+        driver_id = self._vouching.driver_of(request, owner, sender)
+        if driver_id is None:
+            return None
+        self._check_history()
+        return self._vouching.forward(request, owner, driver_id, is_relayed=sender is not None)
+
+    def guest_of(self, credential: str, sender: str, /) -> Caller | None:
+        """See ``Roaming.guest_of``."""
+        guest = guest_of(self._node_id, credential, sender)
+        if guest is not None:
+            self._agreements.check_is_node(sender)
+        return guest
+
+    async def check_agreement(self, home: str, key: str | None, /) -> None:
+        """See ``Roaming.check_agreement``."""
+        await self._partners.check_agreement(home, key)
