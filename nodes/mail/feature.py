@@ -43,11 +43,14 @@ class MailFeature(Feature):
         """``public_url`` is the node's address in the links of mails."""
         page_url = f"{public_url.rstrip('/')}/ui/"
         self.contacts = Contacts(core.actor, core.clock)
-        self.sender = None if mailer is None else MailSender(core, self.contacts, sites, power, mailer, page_url)
+        self.sender: MailSender | None = None
         self._node_actor = core.actor
         self._blocks = blocks
         self._task: asyncio.Task[None] | None = None
         if mailer is not None:
+            self.sender = MailSender(
+                core.actor, core.store, core.clock, core.lease, self.contacts, sites, power, mailer, page_url
+            )
             blocks.invitation_mailer.register(partial(InvitationSender, self.contacts, mailer, page_url))
         history.eraser.on_erasing.add(self._erase)
         if self.sender is not None:

@@ -8,8 +8,9 @@ from dataclasses import replace
 from functools import partial
 from typing import NamedTuple
 
+from nodes.actors.node_actor import NodeActor
 from nodes.actors.timers import PointTimers
-from nodes.core import Core
+from nodes.cluster.lease import Lease
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.billing.usage import full_since_ms
 from nodes.domain.events import ReservationReleased
@@ -23,7 +24,7 @@ from nodes.errors import StoreError
 from nodes.mail import queries
 from nodes.mail.contacts import Contacts
 from nodes.mail.texts import compose
-from nodes.ports import JournalEvent, Mailer, MailFailure
+from nodes.ports import Clock, JournalEvent, Mailer, MailFailure, Store
 from nodes.sites.registry import SiteRegistry
 from nodes.sites.safety import CLOCK_ERROR_MS
 from nodes.sites.service import PowerControl
@@ -57,18 +58,29 @@ class MailSender:
     """
 
     def __init__(
-        self, core: Core, contacts: Contacts, sites: SiteRegistry, power: PowerControl, mailer: Mailer, page_url: str
+        self,
+        node_actor: NodeActor,
+        store: Store,
+        clock: Clock,
+        lease: Lease | None,
+        contacts: Contacts,
+        sites: SiteRegistry,
+        power: PowerControl,
+        mailer: Mailer,
+        page_url: str,
     ) -> None:
         self.retries: dict[str, _Retry] = {}
         """Retry state by driver, so that one recipient's failures delay nobody else."""
-        self._core = core
-        self._clock = core.clock
+        self._node_actor = node_actor
+        self._store = store
+        self._clock = clock
+        self._lease = lease
         self._contacts = contacts
         self._sites = sites
         self._power = power
         self._mailer = mailer
         self._page_url = page_url
-        self._timers = PointTimers(core.clock, self.review, burst=core.config.limits.alarms_burst)
+        self._timers = PointTimers(clock, self.review, burst=node_actor.config.limits.alarms_burst)
         self._to_review: dict[str, None] = {}
         """The subjects that wait for a review, as an ordered set."""
         self._wake = asyncio.Event()
@@ -106,7 +118,7 @@ class MailSender:
 
     async def run(self) -> None:
         """Send mails until the task is cancelled, or the store fails."""
-        for point in self._core.actor.points():
+        for point in self._node_actor.points():
             self.review(point.id)
         self._contacts.news_since_ms()  # records a first start before any booking can end
         self.review(_ALL_NEWS)
@@ -124,7 +136,7 @@ class MailSender:
         if not self._to_review:
             self._wake.clear()
         try:
-            if (point := self._core.actor.point(subject)) is not None:
+            if (point := self._node_actor.point(subject)) is not None:
                 await self._send(subject, partial(self._due_at_point, point))
             elif not is_trip_id(subject):
                 await self._review_news(subject)
@@ -136,10 +148,10 @@ class MailSender:
 
     async def _review_news(self, subject: str) -> None:
         """Send the bad news of the driver who has this booking. For ``_ALL_NEWS``, queue each booking with news."""
-        await self._core.actor.flushed()
+        await self._node_actor.flushed()
         booking_id = None if subject == _ALL_NEWS else subject
         try:
-            bookings = await self._core.store.read_long(
+            bookings = await self._store.read_long(
                 queries.bookings_with_news, self._contacts.news_since_ms(), booking_id
             )
         except StoreError:  # a failed read doesn't stop the node
@@ -155,7 +167,7 @@ class MailSender:
         """Return the mails for the next letter about one driver's bad news."""
         mails = []
         for booking in bookings:
-            has_left_line = booking.status is EntryStatus.WAITING and booking.id not in self._core.actor.line.entries
+            has_left_line = booking.status is EntryStatus.WAITING and booking.id not in self._node_actor.line.entries
             if not has_left_line and (mail := news_of(booking, self._clock.now_ms())) is not None:
                 mails.append(mail)
         due = self._first_due(subject, mails)
@@ -174,8 +186,8 @@ class MailSender:
             return []
         if due.kind not in _LISTED_KINDS:
             return [due]
-        point_ids = dict.fromkeys(held.point_id for held in self._core.actor.reservations_of(due.booking.driver_id))
-        points = filter(None, map(self._core.actor.point, point_ids))
+        point_ids = dict.fromkeys(held.point_id for held in self._node_actor.reservations_of(due.booking.driver_id))
+        points = filter(None, map(self._node_actor.point, point_ids))
         return self._same_letter(due, (mail for held_point in points for mail in mails_of(held_point, now_ms)))
 
     def _first_due(self, subject: str, mails: Iterable[Mail]) -> Mail | None:
@@ -223,14 +235,14 @@ class MailSender:
         durable_keys = {mail.key for mail in due_mails()}
         if not durable_keys:
             return
-        await self._core.actor.flushed()
+        await self._node_actor.flushed()
         mails = [mail for mail in due_mails() if mail.key in durable_keys]
         if mails:
             await self._deliver(mails)
         self.review(subject)
 
     async def _deliver(self, mails: list[Mail]) -> None:
-        if self._core.lease is not None and not self._core.lease.is_valid:
+        if self._lease is not None and not self._lease.is_valid:
             await self._clock.sleep_s(_RETRY_S[0])
             return
 
@@ -251,10 +263,10 @@ class MailSender:
         if isinstance(booking, WaitingEntry) and booking.site_id is not None:
             site = self._sites.get(booking.site_id)
             return site and replace(site, time_zone=site.time_zone or self._zone_of_points(site))
-        return self._core.actor.point(booking.point_id or "")
+        return self._node_actor.point(booking.point_id or "")
 
     def _zone_of_points(self, site: Site) -> str | None:
-        points = filter(None, (self._core.actor.point(wired.point_id) for wired in site.points))
+        points = filter(None, (self._node_actor.point(wired.point_id) for wired in site.points))
         return next(filter(None, (point.spec.time_zone for point in points)), None)
 
     def _note_for_driver(self, mails: list[Mail], driver_id: str, failure: MailFailure | None) -> None:
@@ -284,7 +296,9 @@ class MailSender:
         self._failing_since_ms = self._failing_since_ms or now_ms
         if failure.is_final or now_ms - self._failing_since_ms >= _FAILING_MS:
             details = AlertDetails(fault=fault)
-            self._alert = Condition(AlertKind.MAIL_FAILING, self._core.id, self._failing_since_ms, details)
+            self._alert = Condition(
+                AlertKind.MAIL_FAILING, self._node_actor.config.node_id, self._failing_since_ms, details
+            )
         if failure.is_of_server:
             self._server_failures += 1
             await self._clock.sleep_s(backoff(*_RETRY_S, self._server_failures - 1))

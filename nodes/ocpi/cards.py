@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import NamedTuple
 
-from nodes.core import Core
+from nodes.actors.node_actor import NodeActor
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ocpi import Party, Pass
 from nodes.domain.partners.contract import home_of, parent_of
@@ -19,6 +19,7 @@ from nodes.ocpi.publication import Publication
 from nodes.ocpi.tokens import CARD_TYPES, Tokens
 from nodes.partners.cards import CARD_GRACE_MS
 from nodes.partners.service import Partners
+from nodes.ports import Clock
 from nodes.responses.record_json import Json
 from nodes.stations.registry import StationRegistry
 
@@ -54,7 +55,8 @@ class PartyCards:
 
     def __init__(
         self,
-        core: Core,
+        node_actor: NodeActor,
+        clock: Clock,
         registry: StationRegistry,
         partners: Partners,
         parties: Parties,
@@ -62,7 +64,8 @@ class PartyCards:
         publication: Publication,
         tokens: Tokens,
     ) -> None:
-        self._core = core
+        self._node_actor = node_actor
+        self._clock = clock
         self._registry = registry
         self._partners = partners
         self._parties = parties
@@ -89,7 +92,7 @@ class PartyCards:
             driver_id = None if decision is None else decision.id
         if driver_id is None:
             return None
-        cached_ms = self._core.clock.now_ms() + CARD_GRACE_MS
+        cached_ms = self._clock.now_ms() + CARD_GRACE_MS
         return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, parent=parent_of(driver_id), created_ms=0)
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
@@ -139,7 +142,7 @@ class PartyCards:
         A transaction that has begun can only belong to a session which still waits for its station.
         """
         point_ids = self._points_of(showing.station_id) if showing.point_id is None else [showing.point_id]
-        sessions = (point.session for point in filter(None, map(self._core.actor.point, point_ids)))
+        sessions = (point.session for point in filter(None, map(self._node_actor.point, point_ids)))
         pass_ids = [
             session.driver_id
             for session in filter(None, sessions)
@@ -168,8 +171,8 @@ class PartyCards:
         usable = None
         for consent in await self._partners.books.read(queries.list_open_passes, showing.id_tag):
             if consent.station_id == showing.station_id:
-                self._core.actor.journal.register(replace(consent, is_open=False))
-                is_recent = abs(self._core.clock.now_ms() - consent.created_ms) < CARD_GRACE_MS
+                self._node_actor.journal.register(replace(consent, is_open=False))
+                is_recent = abs(self._clock.now_ms() - consent.created_ms) < CARD_GRACE_MS
                 if is_recent and self._parties.sends_drivers(consent.partner) and _covers(consent, place):
                     usable = consent
         return usable
@@ -240,7 +243,7 @@ class PartyCards:
         if isinstance(decision, Pass):
             is_open = not showing.has_begun
             decision = replace(decision, id_tag=showing.id_tag, station_id=showing.station_id, is_open=is_open)
-            journal = self._core.actor.journal
+            journal = self._node_actor.journal
             await journal.flushed(journal.register(decision))
             decision = await self._of_same_group(showing, decision) or decision
         self._remember(showing, decision)
@@ -273,7 +276,7 @@ class PartyCards:
         return {"location_id": self._publication.locations[key].id, "evse_uids": uids}
 
     def _charging_driver(self, id_tag: str, station_id: str | None) -> str | None:
-        points = filter(None, map(self._core.actor.point, self._points_of(station_id)))
+        points = filter(None, map(self._node_actor.point, self._points_of(station_id)))
         drivers = (point.session.driver_id for point in points if point.session and point.session.id_tag == id_tag)
         return next((driver_id for driver_id in drivers if home_of(driver_id) in self._parties.by_name), None)
 

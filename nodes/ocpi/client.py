@@ -2,6 +2,7 @@
 
 import re
 from base64 import b64encode
+from collections.abc import Callable
 from contextlib import suppress
 from typing import Any, NamedTuple
 from urllib.parse import quote, urljoin
@@ -9,7 +10,7 @@ from uuid import UUID
 
 import orjson
 
-from nodes.core import Core
+from nodes.cluster.lease import Lease
 from nodes.domain.ocpi import Party, origin_of
 from nodes.ocpi.messages import Status
 from nodes.ports import Web, WebRequest, WebResponse
@@ -67,8 +68,11 @@ def routing_headers(side: str, party_id: str | None) -> dict[str, str]:
 class Client:
     """HTTP client for OCPI. All of the node's calls to parties go through this class."""
 
-    def __init__(self, core: Core, tariffs: TariffCatalog, web: Web | None) -> None:
-        self._core = core
+    def __init__(
+        self, random_bytes: Callable[[int], bytes], lease: Lease | None, tariffs: TariffCatalog, web: Web | None
+    ) -> None:
+        self._random_bytes = random_bytes
+        self._lease = lease
         self._tariffs = tariffs
         self._web = web
 
@@ -85,7 +89,7 @@ class Client:
 
     def request_id(self) -> str:
         """Return a new id for a message."""
-        return str(UUID(bytes=self._core.random_bytes(16), version=4))
+        return str(UUID(bytes=self._random_bytes(16), version=4))
 
     async def close(self) -> None:
         """Close the connections."""
@@ -95,7 +99,7 @@ class Client:
     async def _send(
         self, party: Party, method: str, url: str, body: object, routing: dict[str, str], timeout_s: float
     ) -> Reply:
-        lease = self._core.lease
+        lease = self._lease
         if self._web is None or (lease is not None and not lease.is_valid):
             return Reply("this process calls nobody")
         if (origin := origin_of(url)) not in party.origins:

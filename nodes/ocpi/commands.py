@@ -10,8 +10,8 @@ from typing import Any
 
 import orjson
 
+from nodes.actors.node_actor import NodeActor
 from nodes.auth.rate_limits import RateLimit, RateLimiter
-from nodes.core import Core
 from nodes.domain.commands import PlugIn, Stop
 from nodes.domain.ids import point_of
 from nodes.domain.ocpi import Party, origin_of
@@ -25,7 +25,8 @@ from nodes.ocpp.connection import CALL_TIMEOUT_S
 from nodes.ocpp.messages import ACCEPTING
 from nodes.partners.agreements import PARTNERS_MAX
 from nodes.partners.books import Books
-from nodes.requests.request import Request
+from nodes.ports import Clock
+from nodes.requests.request import Ask, Request
 from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 
@@ -53,7 +54,9 @@ class Commands:
 
     def __init__(
         self,
-        core: Core,
+        node_actor: NodeActor,
+        clock: Clock,
+        ask: Ask,
         stations: StationGateway,
         books: Books,
         parties: Parties,
@@ -62,14 +65,16 @@ class Commands:
         spawn: Callable[[Coroutine[Any, Any, None]], None],
     ) -> None:
         """``spawn`` runs a coroutine until the node stops."""
-        self._core = core
+        self._node_actor = node_actor
+        self._clock = clock
+        self._ask = ask
         self._registry = stations.registry
         self._books = books
         self._parties = parties
         self._client = client
         self._publication = publication
         self._spawn = spawn
-        self._rates = RateLimiter(core.clock, PARTNERS_MAX)
+        self._rates = RateLimiter(clock, PARTNERS_MAX)
         self._answers: dict[tuple[str, str], asyncio.Future[str]] = {}
         """By command and session: the station's next answer."""
         stations.instructions.on_start_answered.add(lambda *answer: self._on_answer("start", *answer))
@@ -92,10 +97,10 @@ class Commands:
                 return response("REJECTED", "the EVSE has no such connector")
             consent = replace(consent, connector=orjson.dumps(connector).decode())
         self._rates.take(party.id, _STARTS)
-        journal = self._core.actor.journal
+        journal = self._node_actor.journal
         journal.register(consent)
         # Not through the dispatcher, which lets only a node book under a contract.
-        answer = await self._core.actor.handle(Request(point_id, PlugIn(consent.id)))
+        answer = await self._node_actor.handle(Request(point_id, PlugIn(consent.id)))
         if answer.status >= 500:
             raise Refused(answer.json()["title"], Status.SERVER_ERROR, answer.status)
         if answer.status >= 300:
@@ -113,7 +118,7 @@ class Commands:
         if stored is None or stored.shown.partner != party.id or owner not in (None, stored.consent.owner):
             return response("UNKNOWN_SESSION")
         session = stored.session
-        answer = await self._core.dispatcher.ask(Request(session.point_id, Stop(session.id, None, stored.consent.id)))
+        answer = await self._ask(Request(session.point_id, Stop(session.id, None, stored.consent.id)))
         if answer.status >= 300:
             return response("REJECTED", answer.json()["title"])
         answered = self._expect("stop", session.id)
@@ -153,7 +158,7 @@ class Commands:
         if session is not None and session.station_id is not None:  # it charges, whatever it has answered
             result = "ACCEPTED"
         elif result == "TIMEOUT":  # the driver is told so, and must not pay for the next car
-            await self._core.dispatcher.ask(Request(point_of(session_id), Stop(session_id)))
+            await self._ask(Request(point_of(session_id), Stop(session_id)))
         await self._send_result(name, asked.response_url, asked.token.owner, result)
 
     async def _follow_stop(
@@ -165,11 +170,11 @@ class Commands:
         await self._send_result(name, asked.response_url, owner, "ACCEPTED" if has_stopped else result)
 
     def _session(self, session_id: str) -> Session | None:
-        return self._core.actor.actors[point_of(session_id)].point.known_session(session_id)
+        return self._node_actor.actors[point_of(session_id)].point.known_session(session_id)
 
     async def _send_result(self, name: str, url: str, to: str, result: str) -> None:
         for pause_s in _RESULT_PAUSES_S:
-            await self._core.clock.sleep_s(pause_s)
+            await self._clock.sleep_s(pause_s)
             party = self._parties.by_name[name]
             if not party.secret:  # it has unregistered
                 return

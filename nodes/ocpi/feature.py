@@ -35,7 +35,20 @@ class OcpiFeature(Ocpi, Feature):
         web: Web | None,
         public_url: str,
     ) -> None:
-        super().__init__(core, tariffs, stations, partners, web, public_url)
+        super().__init__(
+            core.actor,
+            core.clock,
+            core.events,
+            core.dispatcher.ask,
+            core.random_bytes,
+            core.lease,
+            tariffs,
+            stations,
+            partners,
+            web,
+            public_url,
+        )
+        self._core = core
         core.condition_sources.append(self.conditions)
         core.outside_parties.register(self)
         tariffs.on_group.add(self.on_group)
@@ -58,7 +71,7 @@ class OcpiFeature(Ocpi, Feature):
         def create() -> "ASGIApp":
             from nodes.ocpi.routes.modules import ocpi_application
 
-            return ocpi_application(self)
+            return ocpi_application(self._core, self)
 
         return {"/ocpi/": create}
 

@@ -2,13 +2,14 @@
 
 from dataclasses import replace
 
-from nodes.core import Core
 from nodes.ocpi import queries
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.tokens import LATE_REPORT_MS, Tokens
 from nodes.partners.books import Books
 from nodes.partners.cards import CARD_GRACE_MS
+from nodes.ports import Clock
+from nodes.store.journal import Journal
 
 _CLOCK_ERROR_MS = 60_000
 """By its station's clock, a charge may seem to begin this long before its authorisation."""
@@ -17,8 +18,11 @@ _CLOCK_ERROR_MS = 60_000
 class LateConsent:
     """Judges a party's consent at the time of the charge. Whether the charge may go on is decided by ``PartyCards``."""
 
-    def __init__(self, core: Core, books: Books, parties: Parties, publication: Publication, tokens: Tokens) -> None:
-        self._core = core
+    def __init__(
+        self, journal: Journal, clock: Clock, books: Books, parties: Parties, publication: Publication, tokens: Tokens
+    ) -> None:
+        self._journal = journal
+        self._clock = clock
         self._books = books
         self._parties = parties
         self._publication = publication
@@ -26,7 +30,7 @@ class LateConsent:
 
     async def payer(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
         """Return the id of a stored pass for the charge; None: no party had consented when the charge began."""
-        is_too_old = began_ms < self._core.clock.now_ms() - LATE_REPORT_MS
+        is_too_old = began_ms < self._clock.now_ms() - LATE_REPORT_MS
         if not self._parties.by_name or point_id not in self._publication.places or is_too_old:
             return None
         answered = await self._answered_pass(id_tag, station_id, point_id, began_ms)
@@ -50,6 +54,6 @@ class LateConsent:
         party, token = claims[0]
         consent = self._parties.new_pass(party.id, token, "WHITELIST", None)
         consent = replace(consent, id_tag=id_tag, station_id=station_id, created_ms=began_ms)
-        journal = self._core.actor.journal
+        journal = self._journal
         await journal.flushed(journal.register(consent))
         return consent.id

@@ -5,7 +5,7 @@ from hashlib import sha256
 
 import orjson
 
-from nodes.core import Core
+from nodes.actors.node_actor import NodeActor
 from nodes.domain.ocpi import Party, PartyState
 from nodes.domain.tariffs.pricing.tariff_output import party_members
 from nodes.ocpi.client import Client, Reply, url_of
@@ -13,6 +13,7 @@ from nodes.ocpi.lane import DONE, Lane
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.prices import Price
 from nodes.ocpi.publication import Publication
+from nodes.ports import Clock
 from nodes.responses.record_json import Json
 
 _UNUSED_TARIFFS = ""
@@ -38,11 +39,13 @@ class LocationPushes:
     Tariffs have a lane of their own, so that a failing tariff holds back no point's status.
     """
 
-    def __init__(self, name: str, core: Core, parties: Parties, client: Client, publication: Publication) -> None:
-        self.locations = Lane(f"locations for {name}", core.clock, self._send_location)
-        self.tariffs = Lane(f"tariffs for {name}", core.clock, self._repeat_tariffs)
+    def __init__(
+        self, name: str, node_actor: NodeActor, clock: Clock, parties: Parties, client: Client, publication: Publication
+    ) -> None:
+        self.locations = Lane(f"locations for {name}", clock, self._send_location)
+        self.tariffs = Lane(f"tariffs for {name}", clock, self._repeat_tariffs)
         self._name = name
-        self._core = core
+        self._node_actor = node_actor
         self._parties = parties
         self._client = client
         self._publication = publication
@@ -64,7 +67,7 @@ class LocationPushes:
             return DONE
         location = self._publication.location_json(key, party.id, party.version)
         prices = self._publication.prices_at(key, party.id)
-        await self._core.actor.flushed()
+        await self._node_actor.flushed()
         if self.tariffs.failing or (await self._send_tariffs(party, prices)).problem is not None:
             self.tariffs.catch_up([key])
         replies = [await self._send_changes(party, key, location, receiver) for receiver in party.receivers]
@@ -106,7 +109,7 @@ class LocationPushes:
     async def _send_tariff(self, party: Party, price: Price, updated_ms: int, receiver: str | None) -> Reply:
         if party.url("tariffs") is not None and price.id not in self._party.tariff_ids:
             self._parties.change(self._name, tariff_ids=(*self._party.tariff_ids, price.id))
-        tariff = price.json(self._core.actor.tariffs, party.version, self._publication.own_id, updated_ms)
+        tariff = price.json(self._node_actor.tariffs, party.version, self._publication.own_id, updated_ms)
         return await self._call(party, "PUT", "tariffs", [price.id], tariff, receiver)
 
     async def _repeat_tariffs(self, key: str) -> Reply:
@@ -117,7 +120,7 @@ class LocationPushes:
         if key == _UNUSED_TARIFFS:
             return await self._delete_unused(party)
         prices = self._publication.prices_at(key, party.id)
-        await self._core.actor.flushed()
+        await self._node_actor.flushed()
         reply = await self._send_tariffs(party, prices)
         if reply.problem is None and key in self.locations.refused:  # the reason may have been the missing tariff
             self.locations.catch_up([key])

@@ -1,6 +1,6 @@
 """The outgoing pushes to one party. Each module has its own lane, so that no module waits for another."""
 
-from nodes.core import Core
+from nodes.actors.node_actor import NodeActor
 from nodes.domain.ocpi import Party, PartyState
 from nodes.domain.partners.bills import PartnerBill
 from nodes.ocpi import queries
@@ -14,6 +14,7 @@ from nodes.ocpi.queries import StoredCdr
 from nodes.ocpi.sessions import LAST_STATES, Sessions
 from nodes.partners.books import Books
 from nodes.partners.messages import REASON_CHARS_MAX
+from nodes.ports import Clock
 from nodes.responses.record_json import Json
 
 NEXT_CDR = ""
@@ -36,7 +37,8 @@ class Outbox:
     def __init__(
         self,
         name: str,
-        core: Core,
+        node_actor: NodeActor,
+        clock: Clock,
         books: Books,
         parties: Parties,
         client: Client,
@@ -44,15 +46,14 @@ class Outbox:
         sessions: Sessions,
         cdrs: Cdrs,
     ) -> None:
-        self._location_pushes = LocationPushes(name, core, parties, client, publication)
+        self._location_pushes = LocationPushes(name, node_actor, clock, parties, client, publication)
         self.lanes = {
             "locations": self._location_pushes.locations,
             "tariffs": self._location_pushes.tariffs,
-            "sessions": Lane(f"sessions for {name}", core.clock, self._send_session),
-            "cdrs": Lane(f"cdrs for {name}", core.clock, self._send_cdr),
+            "sessions": Lane(f"sessions for {name}", clock, self._send_session),
+            "cdrs": Lane(f"cdrs for {name}", clock, self._send_cdr),
         }
         self._name = name
-        self._core = core
         self._books = books
         self._parties = parties
         self._client = client

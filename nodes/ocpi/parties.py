@@ -1,16 +1,17 @@
 """The outside parties of a node: in memory, and written through the journal."""
 
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable
 from dataclasses import replace
 from hashlib import sha256
 from typing import Any
 
-from nodes.core import Core
 from nodes.domain.ocpi import ANY_CLIENT, Party, PartyState, Pass
 from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.contract import contract_id
 from nodes.ocpi.messages import Token
 from nodes.partners.agreements import Agreements
+from nodes.ports import Clock
+from nodes.store.journal import Journal
 from nodes.util.hooks import Observers
 
 
@@ -22,11 +23,20 @@ def digest_of(secret: str) -> str:
 class Parties:
     """Finds parties by name and by token, and says what each may do."""
 
-    def __init__(self, core: Core, agreements: Agreements, parties: Iterable[Party]) -> None:
+    def __init__(
+        self,
+        journal: Journal,
+        clock: Clock,
+        random_bytes: Callable[[int], bytes],
+        agreements: Agreements,
+        parties: Iterable[Party],
+    ) -> None:
         self.by_name = {party.id: party for party in parties}
         self.on_connected: Observers[[str]] = Observers()
         """Called with the name of a party that has new credentials or new endpoints."""
-        self._core = core
+        self._journal = journal
+        self._clock = clock
+        self._random_bytes = random_bytes
         self._agreements = agreements
         self._by_digest = {digest: party.id for party in self.by_name.values() for digest in party.digests}
 
@@ -37,7 +47,7 @@ class Parties:
         for digest in former.digests:
             del self._by_digest[digest]
         self._by_digest |= dict.fromkeys(party.digests, name)
-        self._core.actor.journal.register(party)
+        self._journal.register(party)
         return party
 
     def connect(self, party: Party, company: str | None, *, is_new: bool) -> None:
@@ -54,7 +64,7 @@ class Parties:
 
     def disconnect(self, name: str, state: PartyState, digests: tuple[str, ...] = ()) -> None:
         """Forget a party's credentials. The party may still call with the tokens whose ``digests`` are given."""
-        ended_ms = self.by_name[name].ended_ms or self._core.clock.now_ms()
+        ended_ms = self.by_name[name].ended_ms or self._clock.now_ms()
         self.change(name, state=state, digests=digests, secret="", endpoints=(), tokens=0, ended_ms=ended_ms)
         self.show_terms(name)
 
@@ -72,7 +82,7 @@ class Parties:
         if party is not None and party.state is PartyState.INVITED:
             self.disconnect(name, PartyState.UNREGISTERED)
         elif party is not None and party.state is PartyState.CONNECTED:
-            self.change(name, state=PartyState.ENDED, tokens=0, ended_ms=self._core.clock.now_ms())
+            self.change(name, state=PartyState.ENDED, tokens=0, ended_ms=self._clock.now_ms())
 
     def calling_with(self, secret: str) -> Party | None:
         """Return the party that a credentials token belongs to.
@@ -87,7 +97,7 @@ class Parties:
 
     def new_secret(self) -> str:
         """Return a new credentials token."""
-        return self._core.random_bytes(24).hex()
+        return self._random_bytes(24).hex()
 
     def sends_drivers(self, name: str) -> bool:
         """Whether a party's drivers may begin to charge now."""
@@ -112,7 +122,7 @@ class Parties:
         """Replace the providers that a party may bring as a hub."""
         former = self.by_name[name].hub_clients
         if clients != former:
-            self.change(name, hub_clients=clients, former_hub_clients=former, hub_clients_ms=self._core.clock.now_ms())
+            self.change(name, hub_clients=clients, former_hub_clients=former, hub_clients_ms=self._clock.now_ms())
 
     def acts_for(self, party: Party, owner: str) -> bool:
         """Whether a platform may act for a provider.
@@ -133,14 +143,14 @@ class Parties:
 
     def next_time_ms(self, name: str) -> int:
         """Return a ``last_updated`` that is later than any earlier value for the party, even if the clock went back."""
-        updated_ms = max(self._core.clock.now_ms(), self.by_name[name].updated_ms + 1)
+        updated_ms = max(self._clock.now_ms(), self.by_name[name].updated_ms + 1)
         self.change(name, updated_ms=updated_ms)
         return updated_ms
 
     def new_pass(self, name: str, token: Token, auth_method: str, reference: str | None) -> Pass:
         """Return a new pass, which records a party's consent to a charge. The pass isn't stored yet."""
         return Pass(
-            id=contract_id(self._core.random_bytes(12), name),
+            id=contract_id(self._random_bytes(12), name),
             partner=name,
             owner=token.owner,
             uid=token.uid,
@@ -149,5 +159,5 @@ class Parties:
             auth_method=auth_method,
             reference=reference or None,
             group_id=token.group_id or None,
-            created_ms=self._core.clock.now_ms(),
+            created_ms=self._clock.now_ms(),
         )

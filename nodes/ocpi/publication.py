@@ -8,14 +8,15 @@ from typing import NamedTuple
 
 import orjson
 
+from nodes.actors.node_actor import NodeActor
 from nodes.billing.cdr_export import connector_json, evse_id_of, standard_in
-from nodes.core import Core
 from nodes.domain.ocpi import Evse, PublishedLocation
 from nodes.domain.point import Point, PointStatus, StationState
 from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, party_members
+from nodes.node_events import NodeEvents
 from nodes.ocpi.messages import time_text
 from nodes.ocpi.prices import Price, price_of
-from nodes.ports import JournalEvent
+from nodes.ports import Clock, JournalEvent
 from nodes.responses.record_json import Json
 from nodes.stations.registry import StationRegistry
 from nodes.tariffs.catalog import TariffCatalog
@@ -48,7 +49,9 @@ class Publication:
 
     def __init__(
         self,
-        core: Core,
+        node_actor: NodeActor,
+        clock: Clock,
+        events: NodeEvents,
         tariffs: TariffCatalog,
         registry: StationRegistry,
         locations: Iterable[PublishedLocation],
@@ -61,7 +64,9 @@ class Publication:
         """The id of the point that holds each unique name from ``names_of``."""
         self.on_changed: Observers[[str]] = Observers()
         """Called with the key of a location that has changed."""
-        self._core = core
+        self._node_actor = node_actor
+        self._clock = clock
+        self._events = events
         self._tariffs = tariffs
         self._registry = registry
         self._states: dict[str, _State] = {}
@@ -70,7 +75,7 @@ class Publication:
         self._price_ms: dict[Price, int] = {}
         """Since when each public price is in use, oldest first."""
         self._price_uses: Counter[Price] = Counter()
-        self._last_ms = self._renewed_ms = core.clock.now_ms()
+        self._last_ms = self._renewed_ms = clock.now_ms()
         for location in sorted(locations, key=lambda location: location.number):
             self._index(location)
         for point_id in self.places:
@@ -93,7 +98,7 @@ class Publication:
             evses=tuple(by_point.values()),
         )
         if location != former:
-            self._core.actor.journal.register(location)
+            self._node_actor.journal.register(location)
             self._index(location)
             for evse in location.evses:
                 self.review(evse.point_id, is_changed=True)
@@ -101,7 +106,7 @@ class Publication:
 
     def review(self, point_id: str, *, is_changed: bool = False) -> None:
         """Note the present state of a point, if it is published."""
-        if point_id not in self.places or (point := self._core.actor.point(point_id)) is None:
+        if point_id not in self.places or (point := self._node_actor.point(point_id)) is None:
             return
         key, evse = self.places[point_id]
         state = self._state_of(point, evse)
@@ -203,7 +208,7 @@ class Publication:
         }
 
     def _state_of(self, point: Point, evse: Evse) -> _State:
-        status: str = point.status(self._core.clock.now_ms())
+        status: str = point.status(self._clock.now_ms())
         is_offline = point.station_state is StationState.OFFLINE and point.out_of_service is None
         if evse.is_removed or point.spec.retired_ms is not None:
             status = _REMOVED
@@ -223,8 +228,8 @@ class Publication:
     def _index(self, location: PublishedLocation) -> None:
         key = location.id.upper()
         if not self.locations:  # a node that publishes nothing pays nothing
-            self._core.events.durable.add(self._on_durable)
-            self._core.events.time_passed.add(self.review)
+            self._events.durable.add(self._on_durable)
+            self._events.time_passed.add(self.review)
             self._registry.on_point.add(self.review)
         for evse in self.locations[key].evses if key in self.locations else ():
             for name in names_of(evse):
@@ -239,7 +244,7 @@ class Publication:
             self.review(point_id)
 
     def _next_time_ms(self) -> int:
-        self._last_ms = max(self._core.clock.now_ms(), self._last_ms)
+        self._last_ms = max(self._clock.now_ms(), self._last_ms)
         return self._last_ms
 
 

@@ -1,15 +1,17 @@
 """The parts of a node that deal with outside parties, and their tasks."""
 
 import asyncio
-from collections.abc import Awaitable, Coroutine, Iterator, Sequence
+from collections.abc import Awaitable, Callable, Coroutine, Iterator, Sequence
 from contextlib import suppress
 from typing import Any
 
-from nodes.core import Core
+from nodes.actors.node_actor import NodeActor
+from nodes.cluster.lease import Lease
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.ocpi import Party, PartySession, PartyState
 from nodes.domain.partners.bills import PartnerBill
 from nodes.errors import StoreError, StoreUnreadable
+from nodes.node_events import NodeEvents
 from nodes.ocpi import queries
 from nodes.ocpi.cards import PartyCards
 from nodes.ocpi.cdrs import Cdrs
@@ -25,7 +27,8 @@ from nodes.ocpi.sessions import Sessions
 from nodes.ocpi.token_pull import TokenPull
 from nodes.ocpi.tokens import Tokens
 from nodes.partners.service import Partners
-from nodes.ports import Web
+from nodes.ports import Clock, Web
+from nodes.requests.request import Ask
 from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
 from nodes.tariffs.catalog import TariffCatalog
@@ -39,28 +42,37 @@ class Ocpi:
 
     def __init__(
         self,
-        core: Core,
+        node_actor: NodeActor,
+        clock: Clock,
+        events: NodeEvents,
+        ask: Ask,
+        random_bytes: Callable[[int], bytes],
+        lease: Lease | None,
         tariffs: TariffCatalog,
         stations: StationGateway,
         partners: Partners,
         web: Web | None,
         public_url: str,
     ) -> None:
-        loaded = core.actor.recovered(queries.load)
+        journal = node_actor.journal
+        loaded = node_actor.recovered(queries.load)
         registry = stations.registry
-        self.core = core
+        self._node_actor = node_actor
+        self._clock = clock
         self.tariffs = tariffs
         self.partners = partners
-        self.parties = parties = Parties(core, partners.agreements, loaded.parties)
-        self.client = client = Client(core, tariffs, web)
+        self.parties = parties = Parties(journal, clock, random_bytes, partners.agreements, loaded.parties)
+        self.client = client = Client(random_bytes, lease, tariffs, web)
         self.handshake = Handshake(parties, client, tariffs, public_url)
-        self.publication = publication = Publication(core, tariffs, registry, loaded.locations)
-        self.tokens = Tokens(core, parties, partners.books, stations)
-        self.cards = PartyCards(core, registry, partners, parties, client, publication, self.tokens)
-        self.late_consent = LateConsent(core, partners.books, parties, publication, self.tokens)
-        self.sessions = Sessions(core, tariffs, parties, publication, loaded.unsettled)
+        self.publication = publication = Publication(node_actor, clock, events, tariffs, registry, loaded.locations)
+        self.tokens = Tokens(journal, clock, parties, partners.books, stations)
+        self.cards = PartyCards(node_actor, clock, registry, partners, parties, client, publication, self.tokens)
+        self.late_consent = LateConsent(journal, clock, partners.books, parties, publication, self.tokens)
+        self.sessions = Sessions(node_actor, clock, tariffs, parties, publication, loaded.unsettled)
         self.cdrs = Cdrs(tariffs, parties, publication)
-        self.commands = Commands(core, stations, partners.books, parties, client, publication, self._spawn)
+        self.commands = Commands(
+            node_actor, clock, ask, stations, partners.books, parties, client, publication, self._spawn
+        )
         self.outboxes: dict[str, Outbox] = {}
         self.tasks: dict[asyncio.Task[None], None] = {}
         """The running tasks as an ordered set, so that a simulated crash cancels them in the same order every run."""
@@ -157,7 +169,7 @@ class Ocpi:
         cdrs = []
         for stored in await self.partners.books.read_long(queries.list_cdrs_of_bills, name, bill_ids):
             cdrs.append(await self.cdrs.json(stored, self.parties.by_name[name].version))
-            await self.core.clock.sleep_s(0)
+            await self._clock.sleep_s(0)
         return cdrs
 
     def _unconfirmed_cdrs(self, party: Party) -> int:
@@ -176,7 +188,7 @@ class Ocpi:
                 yield module, f"{len(lane.refused)} refused, such as {key}: {reason}"
 
     def _observe(self) -> None:
-        journal = self.core.actor.journal
+        journal = self._node_actor.journal
         if self.sessions.on_records not in journal.on_records:
             journal.on_records.add(self.sessions.on_records)
 
@@ -186,8 +198,8 @@ class Ocpi:
             self._spawn(self._sweep_daily())
         if name not in self.outboxes:
             parts = self.partners.books, self.parties, self.client, self.publication, self.sessions, self.cdrs
-            self.outboxes[name] = Outbox(name, self.core, *parts)
-            self._pulls[name] = pull = TokenPull(name, self.core.clock, self.parties, self.client, self.tokens)
+            self.outboxes[name] = Outbox(name, self._node_actor, self._clock, *parts)
+            self._pulls[name] = pull = TokenPull(name, self._clock, self.parties, self.client, self.tokens)
             self._lanes[name] = self.outboxes[name].lanes | {"tokens": pull.lane}
             self._spawn(pull.run())
             for lane in self._lanes[name].values():
@@ -211,7 +223,7 @@ class Ocpi:
         while True:
             with suppress(StoreUnreadable):
                 await self.tokens.sweep()
-            await self.core.clock.sleep_s(_SWEEP_S)
+            await self._clock.sleep_s(_SWEEP_S)
 
     def _spawn(self, work: Coroutine[Any, Any, None]) -> None:
         if not self._is_running:
@@ -227,4 +239,4 @@ class Ocpi:
             try:
                 task.result()
             except StoreError as error:
-                self.core.actor.journal.fail(error)
+                self._node_actor.journal.fail(error)

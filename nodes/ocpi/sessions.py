@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import orjson
 
-from nodes.core import Core
+from nodes.actors.node_actor import NodeActor
 from nodes.domain.billing.bill import Bill
 from nodes.domain.billing.usage import priced
 from nodes.domain.ids import point_of
@@ -19,6 +19,7 @@ from nodes.ocpi.messages import time_text
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.queries import StoredSession
+from nodes.ports import Clock
 from nodes.responses.record_json import Json
 from nodes.tariffs.catalog import TariffCatalog
 from nodes.util.hooks import Observers
@@ -52,14 +53,16 @@ class Sessions:
 
     def __init__(
         self,
-        core: Core,
+        node_actor: NodeActor,
+        clock: Clock,
         tariffs: TariffCatalog,
         parties: Parties,
         publication: Publication,
         unsettled: Iterable[PartySession],
     ) -> None:
         self.on_changed: Observers[[PartySession]] = Observers()
-        self._core = core
+        self._node_actor = node_actor
+        self._clock = clock
         self._tariffs = tariffs
         self._parties = parties
         self._publication = publication
@@ -87,7 +90,7 @@ class Sessions:
             del of_session[shown.pass_id]
             if not of_session:
                 del self._unsettled[shown.session_id]
-            self._core.actor.journal.register(replace(shown, is_settled=True))
+            self._node_actor.journal.register(replace(shown, is_settled=True))
 
     async def json(self, stored: StoredSession, version: str) -> Json:
         """Return OCPI's Session. The first bill completes a session, and later corrections don't change it."""
@@ -107,7 +110,7 @@ class Sessions:
             energy_wh = session.energy_wh
             flat = simple_tariff(session.price_per_kwh_minor, session.currency)
             tariff = flat if session.tariff_id is None else await self._tariffs.find(session.tariff_id)
-            cost = priced(session, tariff, self._core.clock.now_ms())
+            cost = priced(session, tariff, self._clock.now_ms())
         members = {
             **party_members(self._publication.own_id),
             "id": shown.id,
@@ -126,7 +129,7 @@ class Sessions:
         return given(members)
 
     def _driver_of(self, session_id: str) -> str | None:
-        point = self._core.actor.point(point_of(session_id))
+        point = self._node_actor.point(point_of(session_id))
         session = None if point is None else point.known_session(session_id)
         return None if session is None else session.driver_id
 
@@ -145,7 +148,7 @@ class Sessions:
                 updated_ms=self._parties.next_time_ms(name),
             )
             self._unsettled.setdefault(session_id, {})[pass_id] = shown
-            self._core.actor.journal.register(shown)
+            self._node_actor.journal.register(shown)
             self.on_changed(shown)
 
 

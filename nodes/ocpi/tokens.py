@@ -4,7 +4,6 @@ import asyncio
 from collections import defaultdict
 from dataclasses import replace
 
-from nodes.core import Core
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ocpi import Party, PartyState, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
@@ -12,8 +11,10 @@ from nodes.ocpi import queries
 from nodes.ocpi.messages import Refused, Status, Token, read, time_ms
 from nodes.ocpi.parties import Parties
 from nodes.partners.books import Books
+from nodes.ports import Clock
 from nodes.responses.record_json import Json
 from nodes.stations.gateway import StationGateway
+from nodes.store.journal import Journal
 
 TOKENS_MAX = 2_000_000
 """Maximum number of tokens per party. A token takes about 500 bytes."""
@@ -34,9 +35,11 @@ _SWEPT_AT_ONCE = 500
 class Tokens:
     """Stores and finds the tokens of all parties. Its methods raise ``Refused``."""
 
-    def __init__(self, core: Core, parties: Parties, books: Books, stations: StationGateway) -> None:
-        self._core = core
-        self._journal = core.actor.journal
+    def __init__(
+        self, journal: Journal, clock: Clock, parties: Parties, books: Books, stations: StationGateway
+    ) -> None:
+        self._journal = journal
+        self._clock = clock
         self._parties = parties
         self._books = books
         self._stations = stations
@@ -115,7 +118,7 @@ class Tokens:
         for party in list(self._parties.by_name.values()):
             while await self._sweep_tokens(party.id):
                 pass
-        before_ms = self._core.clock.now_ms() - _UNUSED_PASS_MS
+        before_ms = self._clock.now_ms() - _UNUSED_PASS_MS
         while passes := await self._books.read_long(queries.list_unused_passes, before_ms, _SWEPT_AT_ONCE):
             for unused in passes:
                 self._journal.register(replace(unused, is_deleted=True))
@@ -123,7 +126,7 @@ class Tokens:
     async def _sweep_tokens(self, name: str) -> bool:
         async with self._locks[name]:
             party = self._parties.by_name[name]
-            is_long_over = (party.ended_ms or 0) + LATE_REPORT_MS < self._core.clock.now_ms()
+            is_long_over = (party.ended_ms or 0) + LATE_REPORT_MS < self._clock.now_ms()
             before = party.registration + (party.state is not PartyState.CONNECTED and is_long_over)
             rows = await self._books.read(queries.list_old_tokens, name, before, _SWEPT_AT_ONCE)
             for row in rows:
@@ -141,7 +144,7 @@ class Tokens:
 
     def _is_older(self, token: Token, former: Token) -> bool:
         former_ms = time_ms(former.last_updated)
-        return time_ms(token.last_updated) < former_ms <= self._core.clock.now_ms() + _CLOCK_AHEAD_MS
+        return time_ms(token.last_updated) < former_ms <= self._clock.now_ms() + _CLOCK_AHEAD_MS
 
     def _count_one_more(self, name: str) -> None:
         count = self._parties.by_name[name].tokens
@@ -152,7 +155,7 @@ class Tokens:
     def _save(self, party: Party, key: str, token: Token, former_row: PushedToken | None) -> None:
         if former_row is None:
             self._count_one_more(party.id)
-        valid_from_ms, valid_until_ms = _validity(token, former_row, self._core.clock.now_ms())
+        valid_from_ms, valid_until_ms = _validity(token, former_row, self._clock.now_ms())
         row = PushedToken(
             id=key,
             partner=party.id,

@@ -34,7 +34,7 @@ async def cursor_moved_early(original: Callable[..., Awaitable[Reply]], outbox: 
 async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
     """A repeated CDR has the time of that attempt in its id, so the party may pay twice. Reported as ``cdr-invented``."""
     if outbox.lanes["cdrs"].problem is not None:
-        entry = replace(stored.entry, id=f"{stored.entry.bill_id} {outbox._core.clock.now_ms()}")
+        entry = replace(stored.entry, id=f"{stored.entry.bill_id} {outbox._parties._clock.now_ms()}")
         stored = stored._replace(entry=entry)
     return await original(outbox, stored)
 
@@ -76,10 +76,10 @@ async def pass_stored_late(
         return await original(cards, showing, decision)
 
     def store() -> None:
-        cards._core.actor.journal.register(decision)
+        cards._node_actor.journal.register(decision)
 
     cards._decided[showing.station_id, showing.id_tag] = decision
-    cards._core.clock.call_later_s(_LATE_S, store)
+    cards._clock.call_later_s(_LATE_S, store)
     return None
 
 

@@ -10,6 +10,7 @@ from fastapi import Request as HttpRequest
 from nodes.api.operations import OPERATORS, Operations
 from nodes.api.parameters import AskedNode, invalid
 from nodes.api.request_handler import RequestHandler, ok
+from nodes.core import Core
 from nodes.domain.ids import NODE_ID_PATTERN
 from nodes.domain.ocpi import VERSIONS, Party
 from nodes.ocpi.messages import Refused
@@ -35,7 +36,7 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
 
         async def answer(_: str) -> Answer:
             try:
-                secrets = await _connect(ocpi, name, body, operator(http))
+                secrets = await _connect(node, ocpi, name, body, operator(http))
             except Refused as error:
                 field = "versions_url" if body.endpoints is None else "endpoints"
                 raise invalid("body", field, str(error), None) from None
@@ -97,16 +98,16 @@ async def _renew(ocpi: Ocpi, name: str) -> None:
         raise invalid("path", "id", f"the party hasn't renewed its credentials ({error})", name) from None
 
 
-async def _connect(ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) -> Json:
+async def _connect(node: Core, ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) -> Json:
     """Connect a party in the way that the body asks for, and return the token that it needs. Raises ``Refused``."""
-    _check(ocpi, name, body)
+    _check(node, ocpi, name, body)
     secret = body.token_a or body.token or ""
     party = Party(id=name, origins=tuple(body.origins), secret=secret, version=body.version or VERSIONS[-1])
     secrets = {}
     company = None
     if body.versions_url is not None:
         party, company = await ocpi.handshake.register_at(party, body.versions_url)
-        _check(ocpi, name, body)  # time has passed
+        _check(node, ocpi, name, body)  # time has passed
     elif body.endpoints is not None:
         party, secrets["token"] = ocpi.handshake.without_handshake(party, tuple(body.endpoints.items()))
 
@@ -120,12 +121,11 @@ async def _connect(ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) 
     if body.hub_clients is not None:
         ocpi.allow_hub_clients(name, body.hub_clients)
     if body.group is not None:
-        put_in_group(ocpi.core, ocpi.tariffs, name, body.group, by)
+        put_in_group(node, ocpi.tariffs, name, body.group, by)
     return secrets
 
 
-def _check(ocpi: Ocpi, name: str, body: ConnectionBody) -> None:
-    node = ocpi.core
+def _check(node: Core, ocpi: Ocpi, name: str, body: ConnectionBody) -> None:
     is_partner = name in ocpi.partners.agreements.partners
     if name not in ocpi.parties.by_name and (name == node.id or name in node.view.nodes or is_partner):
         raise invalid("path", "id", "expected a name that no node has", name)

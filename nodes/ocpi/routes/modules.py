@@ -9,6 +9,7 @@ from fastapi import Request as HttpRequest
 from starlette.exceptions import HTTPException
 
 from nodes.api.middleware.body_limit import BodyLimit
+from nodes.core import Core
 from nodes.domain.ocpi import VERSIONS, PartyState
 from nodes.ocpi import queries
 from nodes.ocpi.commands import response
@@ -25,13 +26,13 @@ _KNOWN = (*_REGISTERED, PartyState.INVITED)
 _ANY = (*_KNOWN, PartyState.JOINING)
 
 
-def ocpi_application(ocpi: Ocpi) -> FastAPI:
+def ocpi_application(node: Core, ocpi: Ocpi) -> FastAPI:
     """Return the application. Every path may end with a slash."""
     app = FastAPI(
         openapi_url=None, redirect_slashes=False, telemetry={"tracing": False, "metrics": False, "logs": False}
     )
-    app.add_middleware(BodyLimit, bytes_max=ocpi.core.config.limits.body_bytes_max)
-    transport = Transport(ocpi)
+    app.add_middleware(BodyLimit, bytes_max=node.config.limits.body_bytes_max)
+    transport = Transport(node, ocpi)
     modules = _Modules(ocpi, transport)
     routes = (
         ("GET", "versions", modules.versions, _ANY),

@@ -12,6 +12,7 @@ from fastapi import Request as HttpRequest
 from fastapi import Response
 
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
+from nodes.core import Core
 from nodes.domain.fields import MS_MAX
 from nodes.domain.ocpi import VERSIONS, Party, PartyState
 from nodes.errors import RecargaError
@@ -101,10 +102,10 @@ Handler = Callable[[Call], Awaitable[Any]]
 class Transport:
     """Turns handlers into endpoints."""
 
-    def __init__(self, ocpi: Ocpi) -> None:
+    def __init__(self, core: Core, ocpi: Ocpi) -> None:
         self._ocpi = ocpi
-        self._core = ocpi.core
-        self._rates = RateLimiter(ocpi.core.clock, ocpi.core.config.limits.rate_names_max)
+        self._core = core
+        self._rates = RateLimiter(core.clock, core.config.limits.rate_names_max)
 
     def endpoint(self, handle: Handler, *states: PartyState) -> Callable[[HttpRequest], Awaitable[Response]]:
         """Wrap a handler as an endpoint for parties in these states. A success is sent only after the commit."""
