@@ -34,7 +34,7 @@ _REFUSALS = {"EXPIRED": CardStatus.EXPIRED}
 _REMEMBERED_MAX = 20_000
 
 
-class Showing(NamedTuple):
+class CardPresentation(NamedTuple):
     """A card that is presented at a station. The fields are the arguments of ``OtherCards.check``."""
 
     id_tag: str
@@ -98,79 +98,84 @@ class PartyCards:
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
         """See ``OtherCards.check``."""
         if self._parties.by_name:
-            showing = Showing(id_tag, has_begun, point_id, station_id)
-            if (started := await self._start_by_app(showing)) is not None:
-                self._remember(showing, started)
+            presentation = CardPresentation(id_tag, has_begun, point_id, station_id)
+            if (started := await self._start_by_app(presentation)) is not None:
+                self._remember(presentation, started)
             else:
-                await self._keep(showing, await self._decide_known(showing))
+                await self._keep(presentation, await self._decide_known(presentation))
 
-    async def ask_all(self, showing: Showing) -> None:
+    async def ask_all(self, presentation: CardPresentation) -> None:
         """Ask all parties that send drivers about a card that nobody else claims."""
-        place = self._place_of(showing)
+        place = self._place_of(presentation)
         senders = [party for name, party in self._parties.by_name.items() if self._parties.sends_drivers(name)]
         if place is None or not senders:
             return
-        answers = await self._answers_of(senders, showing.id_tag, place)
+        answers = await self._answers_of(senders, presentation.id_tag, place)
         passes = [answer for answer in answers if isinstance(answer, Pass)]
         if len({consent.owner for consent in passes}) > 1:
-            await self._keep(showing, self._refuse_doubled(showing.id_tag, [consent.partner for consent in passes]))
+            await self._keep(
+                presentation, self._refuse_doubled(presentation.id_tag, [consent.partner for consent in passes])
+            )
         else:
             refusals = (answer for answer in answers if answer not in (None, CardStatus.INVALID))
-            await self._keep(showing, passes[0] if passes else next(refusals, None))
+            await self._keep(presentation, passes[0] if passes else next(refusals, None))
 
-    async def _start_by_app(self, showing: Showing) -> Pass | None:
+    async def _start_by_app(self, presentation: CardPresentation) -> Pass | None:
         """Return the pass of a session here that the card's provider started by app with the same card."""
-        for consent in await self._passes_of_sessions(showing):
-            is_same_card = consent.uid.upper() == showing.id_tag and consent.token_type.upper() in CARD_TYPES
+        for consent in await self._passes_of_sessions(presentation):
+            is_same_card = consent.uid.upper() == presentation.id_tag and consent.token_type.upper() in CARD_TYPES
             if consent.auth_method == "COMMAND" and is_same_card:
-                claims = await self._tokens.claims(showing.id_tag)
+                claims = await self._tokens.claims(presentation.id_tag)
                 is_blocked = any(token.owner == consent.owner and not token.valid for _, token in claims)
                 return None if is_blocked else consent
         return None
 
-    async def _of_same_group(self, showing: Showing, consent: Pass) -> Pass | None:
+    async def _of_same_group(self, presentation: CardPresentation, consent: Pass) -> Pass | None:
         """Return the pass of a session here whose token is in the same group as an accepted card."""
-        for other in await self._passes_of_sessions(showing) if consent.group_id else ():
+        for other in await self._passes_of_sessions(presentation) if consent.group_id else ():
             is_same_provider = (other.partner, other.owner) == (consent.partner, consent.owner)
             if is_same_provider and (other.group_id or "").upper() == (consent.group_id or "").upper():
                 return other
         return None
 
-    async def _passes_of_sessions(self, showing: Showing) -> list[Pass]:
+    async def _passes_of_sessions(self, presentation: CardPresentation) -> list[Pass]:
         """Return the passes of the sessions that a card could begin or stop where it is shown.
 
         A transaction that has begun can only belong to a session which still waits for its station.
         """
-        point_ids = self._points_of(showing.station_id) if showing.point_id is None else [showing.point_id]
+        point_ids = (
+            self._points_of(presentation.station_id) if presentation.point_id is None else [presentation.point_id]
+        )
         sessions = (point.session for point in filter(None, map(self._node_actor.point, point_ids)))
         pass_ids = [
             session.driver_id
             for session in filter(None, sessions)
-            if home_of(session.driver_id) in self._parties.by_name and not (showing.has_begun and session.station_id)
+            if home_of(session.driver_id) in self._parties.by_name
+            and not (presentation.has_begun and session.station_id)
         ]
         found = [await self._partners.books.read(queries.find_pass, pass_id) for pass_id in pass_ids]
         return list(filter(None, found))
 
-    async def _decide_known(self, showing: Showing) -> Decision | None:
+    async def _decide_known(self, presentation: CardPresentation) -> Decision | None:
         """Decide by the pass of the card's ``Authorize``, or else by its pushed token."""
-        if (place := self._place_of(showing)) is None:
+        if (place := self._place_of(presentation)) is None:
             return None
-        claims = await self._tokens.claims(showing.id_tag)
-        consent = await self._take_open_pass(showing, place)
+        claims = await self._tokens.claims(presentation.id_tag)
+        consent = await self._take_open_pass(presentation, place)
         is_withdrawn = consent is not None and consent.auth_method == "WHITELIST" and not _is_any_valid(claims)
-        if consent is not None and showing.has_begun and not is_withdrawn:
+        if consent is not None and presentation.has_begun and not is_withdrawn:
             return consent
         # An invalid token stands back, so that a party can't block the tokens of another.
         claims = [claim for claim in claims if claim[1].valid] or claims[:1]
         if len({token.owner for _, token in claims}) > 1:
-            return self._refuse_doubled(showing.id_tag, [party.id for party, _ in claims])
+            return self._refuse_doubled(presentation.id_tag, [party.id for party, _ in claims])
         return await self._decide_pushed(*claims[0], place) if claims else None
 
-    async def _take_open_pass(self, showing: Showing, place: Json) -> Pass | None:
+    async def _take_open_pass(self, presentation: CardPresentation, place: Json) -> Pass | None:
         """Close the card's open passes at the station, and return a pass that is still usable, if any."""
         usable = None
-        for consent in await self._partners.books.read(queries.list_open_passes, showing.id_tag):
-            if consent.station_id == showing.station_id:
+        for consent in await self._partners.books.read(queries.list_open_passes, presentation.id_tag):
+            if consent.station_id == presentation.station_id:
                 self._node_actor.journal.register(replace(consent, is_open=False))
                 is_recent = abs(self._clock.now_ms() - consent.created_ms) < CARD_GRACE_MS
                 if is_recent and self._parties.sends_drivers(consent.partner) and _covers(consent, place):
@@ -238,18 +243,20 @@ class PartyCards:
         is_here = info.location.location_id.upper() == place["location_id"].upper() and _covers(consent, place)
         return consent if is_here else CardStatus.BLOCKED
 
-    async def _keep(self, showing: Showing, decision: Decision | None) -> None:
+    async def _keep(self, presentation: CardPresentation, decision: Decision | None) -> None:
         """Remember a decision. A pass is committed before the station gets its response."""
         if isinstance(decision, Pass):
-            is_open = not showing.has_begun
-            decision = replace(decision, id_tag=showing.id_tag, station_id=showing.station_id, is_open=is_open)
+            is_open = not presentation.has_begun
+            decision = replace(
+                decision, id_tag=presentation.id_tag, station_id=presentation.station_id, is_open=is_open
+            )
             journal = self._node_actor.journal
             await journal.flushed(journal.register(decision))
-            decision = await self._of_same_group(showing, decision) or decision
-        self._remember(showing, decision)
+            decision = await self._of_same_group(presentation, decision) or decision
+        self._remember(presentation, decision)
 
-    def _remember(self, showing: Showing, decision: Decision | None) -> None:
-        key = showing.station_id, showing.id_tag
+    def _remember(self, presentation: CardPresentation, decision: Decision | None) -> None:
+        key = presentation.station_id, presentation.id_tag
         self._decided[key] = decision
         self._decided.move_to_end(key)
         if len(self._decided) > _REMEMBERED_MAX:
@@ -263,9 +270,11 @@ class PartyCards:
         station = self._registry.stations.get(station_id or "")
         return [] if station is None else [connector.point_id for connector in station.connectors]
 
-    def _place_of(self, showing: Showing) -> Json | None:
+    def _place_of(self, presentation: CardPresentation) -> Json | None:
         """Return OCPI's LocationReferences; None: the card isn't at a published point."""
-        point_ids = self._points_of(showing.station_id) if showing.point_id is None else [showing.point_id]
+        point_ids = (
+            self._points_of(presentation.station_id) if presentation.point_id is None else [presentation.point_id]
+        )
         places = [
             self._publication.places[point_id] for point_id in point_ids if self._publication.is_published(point_id)
         ]
@@ -298,7 +307,7 @@ class AskedCards:
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
         """See ``OtherCards.check``."""
-        await self._cards.ask_all(Showing(id_tag, has_begun, point_id, station_id))
+        await self._cards.ask_all(CardPresentation(id_tag, has_begun, point_id, station_id))
 
 
 def _is_any_valid(claims: Sequence[tuple[Party, Token]]) -> bool:

@@ -9,15 +9,15 @@ from nodes.actors.node_actor import NodeActor
 from nodes.domain.ocpi import Party, PartyState
 from nodes.domain.tariffs.pricing.tariff_output import party_members
 from nodes.ocpi.client import Client, Reply, url_of
-from nodes.ocpi.lane import DONE, Lane
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.prices import Price
 from nodes.ocpi.publication import Publication
+from nodes.ocpi.retry_queue import DONE, RetryQueue
 from nodes.ports import Clock
 from nodes.responses.record_json import Json
 
 _UNUSED_TARIFFS = ""
-"""Special key in the lane of tariffs: delete the unused tariffs. All other keys identify locations."""
+"""Special key in the queue of tariffs: delete the unused tariffs. All other keys identify locations."""
 _SINGLE_EVSES_MAX = 5
 """Maximum number of changed EVSEs that are sent one by one. With more, the whole location is sent."""
 _GONE = (404, 405, 501)
@@ -36,14 +36,14 @@ class _Known:
 class LocationPushes:
     """Pushes locations and their tariffs to one party.
 
-    Tariffs have a lane of their own, so that a failing tariff holds back no point's status.
+    Tariffs have a queue of their own, so that a failing tariff holds back no point's status.
     """
 
     def __init__(
         self, name: str, node_actor: NodeActor, clock: Clock, parties: Parties, client: Client, publication: Publication
     ) -> None:
-        self.locations = Lane(f"locations for {name}", clock, self._send_location)
-        self.tariffs = Lane(f"tariffs for {name}", clock, self._repeat_tariffs)
+        self.locations = RetryQueue(f"locations for {name}", clock, self._send_location)
+        self.tariffs = RetryQueue(f"tariffs for {name}", clock, self._repeat_tariffs)
         self._name = name
         self._node_actor = node_actor
         self._parties = parties

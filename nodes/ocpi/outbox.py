@@ -1,4 +1,4 @@
-"""The outgoing pushes to one party. Each module has its own lane, so that no module waits for another."""
+"""The outgoing pushes to one party. Each module has its own queue, so that no module waits for another."""
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.ocpi import Party, PartyState
@@ -6,11 +6,11 @@ from nodes.domain.partners.bills import PartnerBill
 from nodes.ocpi import queries
 from nodes.ocpi.cdrs import Cdrs
 from nodes.ocpi.client import Client, Reply, url_of
-from nodes.ocpi.lane import DONE, Lane
 from nodes.ocpi.location_pushes import LocationPushes
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.queries import StoredCdr
+from nodes.ocpi.retry_queue import DONE, RetryQueue
 from nodes.ocpi.sessions import LAST_STATES, Sessions
 from nodes.partners.books import Books
 from nodes.partners.messages import REASON_CHARS_MAX
@@ -18,9 +18,9 @@ from nodes.ports import Clock
 from nodes.responses.record_json import Json
 
 NEXT_CDR = ""
-"""Special key in the lane of CDRs: send the first unconfirmed CDR.
+"""Special key in the queue of CDRs: send the first unconfirmed CDR.
 
-All other keys of that lane are ids of bills whose CDRs were refused or set aside.
+All other keys of that queue are ids of bills whose CDRs were refused or set aside.
 """
 _KNOWN_ID = 409
 _OF_ALL_CALLS = (0, 401, 429)
@@ -47,11 +47,11 @@ class Outbox:
         cdrs: Cdrs,
     ) -> None:
         self._location_pushes = LocationPushes(name, node_actor, clock, parties, client, publication)
-        self.lanes = {
+        self.queues = {
             "locations": self._location_pushes.locations,
             "tariffs": self._location_pushes.tariffs,
-            "sessions": Lane(f"sessions for {name}", clock, self._send_session),
-            "cdrs": Lane(f"cdrs for {name}", clock, self._send_cdr),
+            "sessions": RetryQueue(f"sessions for {name}", clock, self._send_session),
+            "cdrs": RetryQueue(f"cdrs for {name}", clock, self._send_cdr),
         }
         self._name = name
         self._books = books
@@ -67,16 +67,16 @@ class Outbox:
     def catch_up(self) -> None:
         """Queue everything that the party may lack."""
         self._location_pushes.catch_up()
-        self.lanes["cdrs"].catch_up(self._party.set_aside)
-        self.lanes["sessions"].catch_up(shown.id for shown in self._sessions.unsettled_of(self._name))
-        self.lanes["cdrs"].add(NEXT_CDR)
+        self.queues["cdrs"].catch_up(self._party.set_aside)
+        self.queues["sessions"].catch_up(shown.id for shown in self._sessions.unsettled_of(self._name))
+        self.queues["cdrs"].add(NEXT_CDR)
 
     def repeat_refused(self) -> None:
         """Send the refused CDRs and locations again, the oldest CDR first."""
         entry_ids = sorted(self._books.disputes.of(self._name), key=lambda key: int(key.rpartition(" ")[2]))
-        self.lanes["cdrs"].catch_up(key.partition(" ")[0] for key in entry_ids)
+        self.queues["cdrs"].catch_up(key.partition(" ")[0] for key in entry_ids)
         for module in ("tariffs", "locations"):
-            self.lanes[module].catch_up(self.lanes[module].refused)
+            self.queues[module].catch_up(self.queues[module].refused)
 
     async def _send_session(self, key: str) -> Reply:
         stored = await self._books.read(queries.find_party_session, key)
@@ -120,21 +120,21 @@ class Outbox:
     def _note_failure(self, key: str, entry: PartnerBill, reply: Reply) -> Reply:
         """Handle a failed CDR. The next CDR in order is set aside if the fault may be in that CDR.
 
-        The lane then retries the CDR under its bill's id.
+        The queue then retries the CDR under its bill's id.
         """
-        lane = self.lanes["cdrs"]
-        attempts = lane.failing[key].attempts + 1 if key in lane.failing else 1
+        queue = self.queues["cdrs"]
+        attempts = queue.failing[key].attempts + 1 if key in queue.failing else 1
         may_be_its_fault = reply.http_status not in _OF_ALL_CALLS or attempts >= _ATTEMPTS_IN_ORDER
         if key != NEXT_CDR or not may_be_its_fault or len(self._party.set_aside) >= _SET_ASIDE_MAX:
             return Reply(f"{entry.bill_id}: {reply.problem}")
         self._parties.change(self._name, set_aside=(*self._party.set_aside, entry.bill_id))
         self._go_on_after(entry)
-        lane.retry_later(entry.bill_id, f"{entry.bill_id}: {reply.problem}")
+        queue.retry_later(entry.bill_id, f"{entry.bill_id}: {reply.problem}")
         return DONE
 
     def _go_on_after(self, entry: PartnerBill) -> None:
         self._parties.change(self._name, confirmed=entry.sequence)
-        self.lanes["cdrs"].add(NEXT_CDR)
+        self.queues["cdrs"].add(NEXT_CDR)
 
     async def _find_cdr(self, key: str) -> StoredCdr | None:
         if key == NEXT_CDR:

@@ -18,11 +18,11 @@ from nodes.ocpi.cdrs import Cdrs
 from nodes.ocpi.client import Client
 from nodes.ocpi.commands import Commands
 from nodes.ocpi.handshake import Handshake
-from nodes.ocpi.lane import Lane
 from nodes.ocpi.late_consent import LateConsent
 from nodes.ocpi.outbox import NEXT_CDR, Outbox
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
+from nodes.ocpi.retry_queue import RetryQueue
 from nodes.ocpi.sessions import Sessions
 from nodes.ocpi.token_pull import TokenPull
 from nodes.ocpi.tokens import Tokens
@@ -76,8 +76,8 @@ class Ocpi:
         self.outboxes: dict[str, Outbox] = {}
         self.tasks: dict[asyncio.Task[None], None] = {}
         """The running tasks as an ordered set, so that a simulated crash cancels them in the same order every run."""
-        self._lanes: dict[str, dict[str, Lane]] = {}
-        """Lanes by party and module: the outbox's lanes, and the lane that pulls the party's tokens."""
+        self._queues: dict[str, dict[str, RetryQueue]] = {}
+        """Queues by party and module: the outbox's queues, and the queue that pulls the party's tokens."""
         self._pulls: dict[str, TokenPull] = {}
         self._is_running = False
         self._groups: list[tuple[str, str]] = []
@@ -103,7 +103,7 @@ class Ocpi:
     def on_bill(self, name: str) -> None:
         """Queue the next CDR of a party that has a new bill."""
         if name in self.outboxes:
-            self.outboxes[name].lanes["cdrs"].add(NEXT_CDR)
+            self.outboxes[name].queues["cdrs"].add(NEXT_CDR)
 
     def allow_hub_clients(self, name: str, clients: Sequence[str]) -> None:
         """Set the providers that a party may bring as a hub, and read the tokens that the node has ignored so far."""
@@ -121,17 +121,17 @@ class Ocpi:
 
     def conditions(self, now_ms: int) -> Iterator[Condition]:
         """Yield alert conditions for parties with a long-failing module, or that unregistered with unconfirmed CDRs."""
-        for name, lanes in self._lanes.items():
+        for name, queues in self._queues.items():
             party = self.parties.by_name[name]
             lacks_cdrs = self._unconfirmed_cdrs(party) > 0
             if party.state is PartyState.UNREGISTERED and lacks_cdrs and now_ms - party.updated_ms >= _FAILING_MS:
                 details = AlertDetails(fault="it has unregistered, and hasn't confirmed all its CDRs")
                 yield Condition(AlertKind.PARTY_FAILING, name, party.updated_ms, details)
                 continue
-            for module, lane in lanes.items():
-                if lane.failing_since_ms is not None and now_ms - lane.failing_since_ms >= _FAILING_MS:
-                    details = AlertDetails(fault=f"{module}: {lane.problem}")
-                    yield Condition(AlertKind.PARTY_FAILING, name, lane.failing_since_ms, details)
+            for module, queue in queues.items():
+                if queue.failing_since_ms is not None and now_ms - queue.failing_since_ms >= _FAILING_MS:
+                    details = AlertDetails(fault=f"{module}: {queue.problem}")
+                    yield Condition(AlertKind.PARTY_FAILING, name, queue.failing_since_ms, details)
                     break
 
     def has_parties(self) -> bool:
@@ -179,13 +179,13 @@ class Ocpi:
         party = self.parties.by_name[name]
         if party.hub is not None and not party.hub_clients and self.parties.sends_drivers(name):
             yield "credentials", "it says that it is a hub, and brings no other provider until you set its hub_clients"
-        for module, lane in self._lanes.get(name, {}).items():
-            if lane.problem is not None:
-                others = len(lane.failing) - 1
-                yield module, f"{lane.problem}; {others} more are failing" if others else lane.problem
-            elif lane.refused:
-                key, reason = next(iter(lane.refused.items()))
-                yield module, f"{len(lane.refused)} refused, such as {key}: {reason}"
+        for module, queue in self._queues.get(name, {}).items():
+            if queue.problem is not None:
+                others = len(queue.failing) - 1
+                yield module, f"{queue.problem}; {others} more are failing" if others else queue.problem
+            elif queue.refused:
+                key, reason = next(iter(queue.refused.items()))
+                yield module, f"{len(queue.refused)} refused, such as {key}: {reason}"
 
     def _observe(self) -> None:
         journal = self._node_actor.journal
@@ -200,20 +200,20 @@ class Ocpi:
             parts = self.partners.books, self.parties, self.client, self.publication, self.sessions, self.cdrs
             self.outboxes[name] = Outbox(name, self._node_actor, self._clock, *parts)
             self._pulls[name] = pull = TokenPull(name, self._clock, self.parties, self.client, self.tokens)
-            self._lanes[name] = self.outboxes[name].lanes | {"tokens": pull.lane}
+            self._queues[name] = self.outboxes[name].queues | {"tokens": pull.queue}
             self._spawn(pull.run())
-            for lane in self._lanes[name].values():
-                self._spawn(lane.run())
+            for queue in self._queues[name].values():
+                self._spawn(queue.run())
         self.outboxes[name].catch_up()
         self._pulls[name].begin_anew()
 
     def _on_location(self, key: str) -> None:
         for outbox in self.outboxes.values():
-            outbox.lanes["locations"].add(key)
+            outbox.queues["locations"].add(key)
 
     def _on_session(self, shown: PartySession) -> None:
         if shown.partner in self.outboxes:
-            self.outboxes[shown.partner].lanes["sessions"].add(shown.id)
+            self.outboxes[shown.partner].queues["sessions"].add(shown.id)
 
     def _groups_of_parties(self) -> list[tuple[str, str]]:
         groups = self.tariffs.catalog.groups

@@ -9,9 +9,9 @@ from urllib.parse import urlencode
 
 from nodes.domain.ocpi import Party
 from nodes.ocpi.client import Client, Reply
-from nodes.ocpi.lane import DONE, Lane
 from nodes.ocpi.messages import Refused, Status, Token, read, time_text
 from nodes.ocpi.parties import Parties
+from nodes.ocpi.retry_queue import DONE, RetryQueue
 from nodes.ocpi.tokens import TOKENS_MAX, Tokens
 from nodes.ports import Clock
 
@@ -40,11 +40,11 @@ class _Progress:
 class TokenPull:
     """Reads all tokens after the node's start or the party's registration, and from then on the tokens that have changed.
 
-    The keys of its lane are the ids that are asked on the party's platform: its hub's, or else those of its providers.
+    The keys of its queue are the ids that are asked on the party's platform: its hub's, or else those of its providers.
     """
 
     def __init__(self, name: str, clock: Clock, parties: Parties, client: Client, tokens: Tokens) -> None:
-        self.lane = Lane(f"tokens of {name}", clock, self._pull_page)
+        self.queue = RetryQueue(f"tokens of {name}", clock, self._pull_page)
         self._name = name
         self._clock = clock
         self._parties = parties
@@ -65,7 +65,7 @@ class TokenPull:
 
     def _make_due(self) -> None:
         party = self._parties.by_name[self._name]
-        self.lane.catch_up([party.hub] if party.hub else party.providers)
+        self.queue.catch_up([party.hub] if party.hub else party.providers)
 
     async def _pull_page(self, receiver: str) -> Reply:
         party = self._parties.by_name[self._name]
@@ -97,7 +97,7 @@ class TokenPull:
         if has_ended or is_repeated or progress.offset >= TOKENS_MAX:
             return self._finish(receiver, progress, reply.total_count)
         progress.next_url = reply.next_url
-        self.lane.catch_up([receiver])
+        self.queue.catch_up([receiver])
         return DONE
 
     async def _take(self, party: Party, page: list[object], progress: _Progress) -> None:

@@ -12,7 +12,7 @@ if TYPE_CHECKING:
     from sqlalchemy import Connection
 
     from nodes.domain.partners.bills import PartnerBill
-    from nodes.ocpi.cards import Decision, PartyCards, Showing
+    from nodes.ocpi.cards import CardPresentation, Decision, PartyCards
     from nodes.ocpi.client import Client, Reply
     from nodes.ocpi.outbox import Outbox
     from nodes.ocpi.queries import PageQuery, StoredCdr, StoredSession
@@ -33,7 +33,7 @@ async def cursor_moved_early(original: Callable[..., Awaitable[Reply]], outbox: 
 @planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
 async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
     """A repeated CDR has the time of that attempt in its id, so the party may pay twice. Reported as ``cdr-invented``."""
-    if outbox.lanes["cdrs"].problem is not None:
+    if outbox.queues["cdrs"].problem is not None:
         entry = replace(stored.entry, id=f"{stored.entry.bill_id} {outbox._parties._clock.now_ms()}")
         stored = stored._replace(entry=entry)
     return await original(outbox, stored)
@@ -67,18 +67,21 @@ async def blocked_accepted(original: Callable[..., Awaitable[Reply]], client: Cl
     settings={"random_faults": {"crash": {"per_hour": 20, "for_s": 5}}},
 )
 async def pass_stored_late(
-    original: Callable[..., Awaitable[None]], cards: PartyCards, showing: Showing, decision: Decision | None
+    original: Callable[..., Awaitable[None]],
+    cards: PartyCards,
+    presentation: CardPresentation,
+    decision: Decision | None,
 ) -> None:
     """A pass is written minutes after its station has heard of it, so a crash loses it. Reported as ``pass-lost``."""
     from nodes.domain.ocpi import Pass
 
     if not isinstance(decision, Pass):
-        return await original(cards, showing, decision)
+        return await original(cards, presentation, decision)
 
     def store() -> None:
         cards._node_actor.journal.register(decision)
 
-    cards._decided[showing.station_id, showing.id_tag] = decision
+    cards._decided[presentation.station_id, presentation.id_tag] = decision
     cards._clock.call_later_s(_LATE_S, store)
     return None
 

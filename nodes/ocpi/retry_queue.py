@@ -28,7 +28,7 @@ class Failure(NamedTuple):
     attempts: int
 
 
-class Lane:
+class RetryQueue:
     """A send queue with retries, for one module of one party.
 
     The queue holds keys, not messages. Each attempt sends the object's present state, so repeated changes during an
