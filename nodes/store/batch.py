@@ -153,7 +153,7 @@ def _trim(table: Table, *columns: str) -> Statement:
 def _save(record: type, model: type[Row]) -> Statement:
     columns = row_format(record).columns
     if missing := [name for name in columns if name not in model.model_fields]:
-        raise TypeError(f"{record.__name__}.{missing[0]} has no column in {model.__name__} (nodes/store/models.py)")
+        raise TypeError(f"{record.__name__}.{missing[0]} has no column in {model.__name__} (nodes/store/models)")
     if model is BillRow:
         return _insert(model.__table__, (*columns, "folded_driver"))  # no bill is ever written twice
     return _upsert(model.__table__, columns)
@@ -294,7 +294,7 @@ def rows_of(batch: Batch, node_id: str, *, answer_retention_ms: int) -> Rows:
     for statement, parameters in dict.fromkeys(_trims(batch.registered.values())):
         rows[statement].append(parameters)
     for kind, values in states:
-        assert kind in _SAVE, f"{kind.__name__} has no model in nodes/store/models.py"
+        assert kind in _SAVE, f"{kind.__name__} has no model in nodes/store/models"
         row = row_format(kind).row(values)
         if kind is Session and row[0] not in whole:
             rows[_METER_SESSION].append(_metered_values(row))

@@ -1,0 +1,62 @@
+"""The tables of the node itself: its identity, its journal of events, and its cached responses."""
+
+from sqlalchemy import INTEGER, Index, text
+from sqlmodel import Field
+
+from nodes.store.models.base import JSON_TEXT, SERIAL, Row, counter_key
+
+
+class NodeRow(Row, table=True):
+    """The node itself; one row."""
+
+    __tablename__ = "node"
+
+    id: str = Field(primary_key=True)
+    schema_version: int = Field(sa_type=INTEGER)
+    epoch: int
+    ver: int
+    """The ``ver`` of the last event."""
+    created_ms: int
+    started_ms: int
+
+
+OF_SETTINGS = text("type in ('point.created', 'point.changed')")
+"""Condition for events with a point's settings.
+
+It is literal SQL, because a database uses a partial index only if the query has the same condition word for word.
+"""
+
+
+class JournalRow(Row, table=True):
+    """An event of a point or, under the trip's id, of a trip. ``(epoch, point_seq)`` orders the events of each."""
+
+    __tablename__ = "journal"
+    __table_args__ = (Index("journal_settings", "point_id", "ver", sqlite_where=OF_SETTINGS),)
+
+    ver: int = counter_key()
+    """Counts the node's events, without gaps after ``RetentionRow.removed_ver``."""
+    node: str
+    epoch: int
+    point_id: str
+    point_seq: int
+    type: str
+    at_ms: int
+    data: str = Field(sa_type=JSON_TEXT)
+
+
+class AnswerRow(Row, table=True):
+    """A response that is cached under an idempotency key."""
+
+    __tablename__ = "idempotency_key"
+    __table_args__ = (Index("idempotency_key_key", "key", unique=True),)
+
+    id: int | None = Field(default=None, sa_type=SERIAL, primary_key=True)
+    """Grows with time, so that expired responses have the lowest ids."""
+    key: str
+    fingerprint: str
+    status: int = Field(sa_type=INTEGER)
+    body: str = Field(sa_type=JSON_TEXT)
+    location: str | None = None
+    epoch: int | None = None
+    seq: int | None = None
+    created_ms: int

@@ -1,0 +1,34 @@
+"""The tables of drivers' mail addresses and of sent mails."""
+
+from sqlmodel import Field
+
+from nodes.domain.mail import Contact, SentMail
+from nodes.store.models.base import JSON_TEXT, Row
+
+
+class ContactRow(Row, table=True):
+    """A driver's address for mail."""
+
+    record = Contact
+    __tablename__ = "contact"
+
+    id: str = Field(primary_key=True)
+    email: str
+    language: str
+    muted: str = Field(sa_type=JSON_TEXT)
+    last_error: str | None = None
+    created_ms: int
+    staff_number: str | None = None
+
+
+class SentMailRow(Row, table=True):
+    """A sent mail that is recent, or that is about a booking that isn't over."""
+
+    record = SentMail
+    __tablename__ = "sent_mail"
+
+    id: str = Field(primary_key=True)
+    driver_id: str
+    booking_id: str
+    sent_ms: int
+    is_refused: bool
