@@ -1,9 +1,7 @@
 """What a node needs of each of its features. ``CONTRIBUTING.md`` shows how one is added."""
 
 from collections.abc import Callable, Iterable, Mapping
-from typing import TYPE_CHECKING, ClassVar
-
-from nodes.ports import Loader
+from typing import TYPE_CHECKING
 
 if TYPE_CHECKING:
     from fastapi import APIRouter
@@ -27,9 +25,6 @@ class Feature:
 
     A node in virtual time mostly has no HTTP API. So ``routers`` and ``metrics`` import their modules when they are called.
     """
-
-    loaders: ClassVar[tuple[Loader, ...]] = ()
-    """Queries that run when the store is opened. The constructor gets their results from ``NodeActor.recovered``."""
 
     def routers(self, _handler: "RequestHandler", /) -> "Iterable[APIRouter]":
         """Return the feature's routes."""

@@ -7,7 +7,9 @@ from typing import TypeVar
 
 from nodes.actors.strategies import MakeTransactions
 from nodes.alerts.feature import AlertsFeature
+from nodes.alerts.queries import load as load_alerts
 from nodes.billing.feature import BillingFeature
+from nodes.billing.queries import load as load_billing
 from nodes.cells.feature import CellsFeature
 from nodes.cluster.lease import Lease
 from nodes.cluster.rivals import KeyLimits
@@ -16,38 +18,48 @@ from nodes.core import Core
 from nodes.domain.point import PointSpec
 from nodes.drivers.directory.feature import DirectoryFeature
 from nodes.drivers.feature import DriversFeature
+from nodes.drivers.queries import load as load_drivers
 from nodes.feature import Feature
 from nodes.history.feature import HistoryFeature
+from nodes.history.queries import load as load_history
 from nodes.mail.feature import MailFeature
+from nodes.mail.queries import load as load_mail
 from nodes.ocpi.feature import OcpiFeature
+from nodes.ocpi.queries import load as load_ocpi
 from nodes.partners.feature import PartnersFeature
+from nodes.partners.queries import load as load_partners
 from nodes.points.importer import PointsImporter
 from nodes.points.site_entries import SiteEntry, import_sites
 from nodes.points.tariff_entries import CatalogEntries
-from nodes.ports import Buggify, Bus, Clock, Mailer, Peers, Store, Web, never
+from nodes.ports import Buggify, Bus, Clock, Loader, Mailer, Peers, Store, Web, never
 from nodes.sites.feature import PowerFeature, SitesFeature
+from nodes.sites.queries import load as load_sites
 from nodes.stations.feature import StationsFeature
+from nodes.stations.queries import load as load_stations
 from nodes.tariffs.feature import TariffsFeature
+from nodes.tariffs.queries import load as load_tariffs
 from nodes.trips.feature import TripsFeature
+from nodes.trips.queries import load as load_trips
 from nodes.waiting.feature import WaitingFeature
+from nodes.waiting.queries import load as load_waiting
 
 F = TypeVar("F", bound=Feature)
 
-LOADERS = (
-    *SitesFeature.loaders,
-    *TariffsFeature.loaders,
-    *TripsFeature.loaders,
-    *DriversFeature.loaders,
-    *StationsFeature.loaders,
-    *BillingFeature.loaders,
-    *HistoryFeature.loaders,
-    *WaitingFeature.loaders,
-    *PartnersFeature.loaders,
-    *OcpiFeature.loaders,
-    *MailFeature.loaders,
-    *AlertsFeature.loaders,
+LOADERS: tuple[Loader, ...] = (
+    load_sites,
+    load_tariffs,
+    load_trips,
+    load_drivers,
+    load_stations,
+    load_billing,
+    load_history,
+    load_waiting,
+    load_partners,
+    load_ocpi,
+    load_mail,
+    load_alerts,
 )
-"""The functions that read the features' state when the store is opened."""
+"""The queries that read the features' state when the store is opened. ``NodeActor.recovered`` returns their results."""
 
 
 class Node(Core):

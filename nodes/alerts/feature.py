@@ -5,7 +5,6 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from nodes.alerts import queries
 from nodes.alerts.broker import BrokerConditions
 from nodes.alerts.conditions import Conditions
 from nodes.alerts.monitor import AlertMonitor
@@ -26,8 +25,6 @@ if TYPE_CHECKING:
 
 class AlertsFeature(AlertMonitor, Feature):
     """A node's alerts and webhooks. Only a live process checks at intervals, so they start when that serves."""
-
-    loaders = (queries.load,)
 
     def __init__(
         self, core: Core, stations: StationsFeature, power: PowerControl, billing: Billing, history: HistoryFeature

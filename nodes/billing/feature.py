@@ -3,7 +3,6 @@
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from nodes.billing import queries
 from nodes.billing.service import Billing
 from nodes.core import Core
 from nodes.feature import Feature
@@ -20,8 +19,6 @@ if TYPE_CHECKING:
 
 class BillingFeature(Billing, Feature):
     """A node's bills. The issuer learns from the node's actor of each booking that is over."""
-
-    loaders = (queries.load,)
 
     def __init__(self, core: Core, sites: SiteRegistry, tariffs: TariffCatalog, stations: StationGateway) -> None:
         ask = core.dispatcher.ask

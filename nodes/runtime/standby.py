@@ -11,7 +11,6 @@ from importlib import import_module
 
 import aiohttp
 import orjson
-from sqlalchemy import NullPool, create_engine
 from sqlalchemy.orm import configure_mappers
 from starlette.responses import Response
 from starlette.types import ASGIApp, Message, Receive, Scope, Send
@@ -22,10 +21,10 @@ from nodes.domain.tariffs.catalog import Catalog
 from nodes.errors import Draining, RecargaError, StoreError
 from nodes.node import LOADERS, Node
 from nodes.points import PointsFile, files_of
-from nodes.ports import Loader, Outcome, Receiver, Recovered, Start
+from nodes.ports import Loader, Outcome, Receiver, Recovered
 from nodes.responses.problems import error_answer
 from nodes.runtime.assembly import Settings, clock_of
-from nodes.store.models import Row
+from nodes.store.empty import load_empty
 from nodes.store.postgres.election import Election, LockSession
 from nodes.store.sql_store import SqlStore
 from nodes.util.files import versions_of
@@ -48,12 +47,9 @@ _log = logging.getLogger(__name__)
 
 
 class _EmptyStore(SqlStore):
-    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
+    def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:  # noqa: ARG002 - overrides
         """Connect to nothing: the loaders read empty tables in memory."""
-        with create_engine("sqlite://", poolclass=NullPool).connect() as connection:
-            Row.metadata.create_all(connection, checkfirst=False)
-            start = Start(connection, now_ms, {})
-            return Recovered(0, 0, {}, [], Catalog(), {load: load(start) for load in loaders})
+        return Recovered(0, 0, {}, [], Catalog(), load_empty(loaders))
 
 
 class Standby:

@@ -10,7 +10,6 @@ from nodes.core import Core
 from nodes.domain.commands import Meter
 from nodes.feature import Feature
 from nodes.requests.request import FollowPower, ReadSession
-from nodes.sites import queries
 from nodes.sites.registry import SiteRegistry
 from nodes.sites.service import PowerControl
 from nodes.sites.slot import Stations
@@ -27,8 +26,6 @@ POWER_KINDS = (ReadSession, FollowPower, Meter)
 
 class SitesFeature(SiteRegistry, Feature):
     """The records of a node's sites."""
-
-    loaders = (queries.load,)
 
     def __init__(self, core: Core) -> None:
         super().__init__(core.actor)

@@ -5,8 +5,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
-from nodes.alerts import queries as alert_queries
-from nodes.billing import queries as billing_queries
 from nodes.domain.apply import apply
 from nodes.domain.billing.bill import Bill, BillQuery, DueBill
 from nodes.domain.events import PointChanged, PointCreated
@@ -17,21 +15,14 @@ from nodes.domain.sites.allotment import Allotment
 from nodes.domain.sites.site import Site
 from nodes.domain.stations.station import Card, Station
 from nodes.domain.tariffs.catalog import Catalog
-from nodes.drivers import queries as driver_queries
 from nodes.errors import StoreError, StoreFailed
-from nodes.history import queries as history_queries
-from nodes.mail import queries as mail_queries
-from nodes.ocpi import queries as ocpi_queries
-from nodes.partners import queries as partner_queries
 from nodes.ports import Batch, DriverBooking, JournalEvent, Loader, Recovered
 from nodes.requests.request import ReadBookings
 from nodes.responses.answer import CachedResponse
 from nodes.sites import queries as site_queries
 from nodes.stations import queries as station_queries
 from nodes.store.codec import decode_event, encode_event
-from nodes.tariffs import queries as tariff_queries
-from nodes.trips import queries as trip_queries
-from nodes.waiting import queries as waiting_queries
+from nodes.store.empty import load_empty
 
 
 @dataclass
@@ -82,20 +73,9 @@ class GatedStore:
         cards = list(self.disk.cards.values())
         sites = list(self.disk.sites.values())
         allotments = list(self.disk.allotments.values())
-        loaded: dict[Loader, Any] = {
-            alert_queries.load: alert_queries.Loaded([], []),
-            billing_queries.load: billing_queries.Loaded(0, []),
-            driver_queries.load: driver_queries.Loaded({}, []),
-            history_queries.load: [],
-            mail_queries.load: mail_queries.Loaded([], []),
-            ocpi_queries.load: ocpi_queries.Loaded([], [], []),
-            partner_queries.load: partner_queries.Loaded([], [], []),
-            site_queries.load: site_queries.Loaded(sites, allotments),
-            station_queries.load: station_queries.Loaded(stations, cards, []),
-            tariff_queries.load: None,
-            trip_queries.load: [],
-            waiting_queries.load: waiting_queries.Loaded([], []),
-        }
+        loaded = load_empty(loaders)
+        loaded[site_queries.load] = site_queries.Loaded(sites, allotments)
+        loaded[station_queries.load] = station_queries.Loaded(stations, cards, [])
         asked = {load: loaded[load] for load in loaders}
         return Recovered(self.disk.epoch, ver, points, list(self.disk.answers), Catalog(), asked)
 

@@ -105,15 +105,7 @@ def add_released_fields(ports: Any) -> None:
         recovered = given.pop("self")
         fields = {name: given.pop(name) for name in _FIELDS if name in given}
         if "loaded" not in given:
-            fields = {name: _FIELDS[name][1]() for name in _LOADED} | fields
-            partners = resolve_name("nodes.partners.queries")  # no released store has any
-            given["loaded"] = {partners.load: partners.Loaded([], [], [])}
-            waiting = resolve_name("nodes.waiting.queries")
-            given["loaded"][waiting.load] = waiting.Loaded([], [])
-            mail = resolve_name("nodes.mail.queries")
-            given["loaded"][mail.load] = mail.Loaded([], [])
-            ocpi = resolve_name("nodes.ocpi.queries")
-            given["loaded"][ocpi.load] = ocpi.Loaded([], [], [])
+            given["loaded"] = resolve_name("nodes.store.empty:load_empty")(resolve_name("nodes.node:LOADERS"))
         elif fields:  # from ``dataclasses.replace``, which must leave the original as it is
             given["loaded"] = dict(given["loaded"])
             fields = {"groups": given["catalog"].groups.values()} | fields
