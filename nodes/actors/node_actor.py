@@ -39,6 +39,9 @@ _READS_MAX = 4
 Another read is needed only if the point changed within milliseconds.
 """
 
+before_opening_store: Observers[[Store]] = Observers()
+"""Called with each store before a ``NodeActor`` opens it. ``nodes.deprecated`` adapts stores of released versions here."""
+
 
 class NodeActor:
     """Executes requests about the points that this node owns. ``nodes.dispatcher`` forwards all others."""
@@ -91,6 +94,7 @@ class NodeActor:
         self._on_time = on_time
         self._on_failed = on_failed
         self._buggify = buggify
+        before_opening_store(store)
         recovered = store.open(now_ms := clock.now_ms(), loaders)
         self._loaded = recovered.loaded
         self.tariffs = recovered.catalog

@@ -2,7 +2,6 @@
 
 PORTS: dict[str, dict[str, dict[str, str]]] = {
     "nodes.auth.authenticator": {"Authenticator.__init__": {"source": "nodes.auth.key_file:KeySource"}},
-    "nodes.node": {"Node.__init__": {"store": "nodes.ports:Store"}},
     "nodes.store.database": {"Database.__init__": {"medium": "nodes.store.medium:Medium"}},
 }
 """By present module and function: the argument and its port. ``name[]`` is a mapping of such objects, ``name()`` a function

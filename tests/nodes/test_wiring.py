@@ -10,10 +10,11 @@ from nodes.config import NodeConfig
 from nodes.dispatcher import KINDS
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.partners.contract import contract_id
-from nodes.errors import Forbidden, NoAgreement
+from nodes.errors import Forbidden, NoAgreement, StoreError
 from nodes.feature import Feature
 from nodes.node import Node
 from nodes.requests.request import ReadPoint, Request
+from nodes.store.sql_store import SqlStore
 from nodes.util.hooks import ExtensionPoint, Hook
 from tests.nodes.drivers.companies import companies
 from tests.nodes.gated_store import GatedStore
@@ -90,6 +91,14 @@ async def test_an_observer_of_the_journal_that_raises_stops_the_node(tmp_path, c
         await client.create("a")
         assert "IndexError in an observer" in str(await asyncio.wait_for(client.node.failed, 60))
     assert "events[99]" in caplog.text
+
+
+async def test_the_traceback_of_a_failed_start_has_no_adapter_for_released_programs(tmp_path):
+    (tmp_path / "server1.db").write_text("no database" * 100)
+    store = SqlStore(tmp_path, "server1", answer_retention_s=60)
+    with pytest.raises(StoreError) as raised:
+        Node(NodeConfig("server1"), ManualClock(), store, None, NoPeers(), url="http://server1")
+    assert [entry.path for entry in raised.traceback if "deprecated" in str(entry.path)] == []
 
 
 async def test_a_second_handler_is_refused():

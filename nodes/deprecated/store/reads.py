@@ -5,10 +5,12 @@ instance gets a ``read`` that calls the method in place of the query.
 """
 
 import warnings
-from collections.abc import Callable
-from functools import cache, partial, partialmethod, wraps
-from inspect import getattr_static, iscoroutinefunction, signature
+from collections.abc import Callable, Iterator
+from functools import cache, partial, partialmethod
+from inspect import Parameter, currentframe, getattr_static, iscoroutinefunction, signature
+from itertools import takewhile
 from pkgutil import resolve_name
+from traceback import walk_stack
 from types import MethodType
 from typing import Any
 
@@ -56,34 +58,37 @@ def add_released_methods(store_class: Any) -> None:
     for name in QUERIES:
         setattr(store_class, name, _ReleasedRead(name, is_async=iscoroutinefunction(store_class.read)))
     for name in {"open", "open_ahead"} & vars(store_class).keys():
-        setattr(store_class, name, with_default_loaders(getattr(store_class, name)))
+        add_default_loaders(getattr(store_class, name))
 
 
-def with_default_loaders(function: Callable[..., Any]) -> Callable[..., Any]:
-    """Return the function, which loads all features if it is given no ``loaders``."""
-    present = signature(function)
-    parameters = [
-        parameter.replace(default=None) if parameter.name == "loaders" else parameter
-        for parameter in present.parameters.values()
-    ]
-    released = present.replace(parameters=parameters)
+def add_default_loaders(function: Any) -> None:
+    """Let a function load all features if it is given no ``loaders``, which is its last or a keyword-only argument.
 
-    def completed(positional: tuple[Any, ...], named: dict[str, Any]) -> dict[str, Any]:
-        if "loaders" in released.bind(*positional, **named).arguments:
-            return named
-        message = f"{function.__qualname__}() without loaders is deprecated: pass nodes.node.LOADERS"
-        warnings.warn(message, DeprecationWarning, stacklevel=3)
-        return named | {"loaders": resolve_name("nodes.node:LOADERS")}
+    The function gets a default value and no wrapper, so a node's tracebacks show nothing of this package.
+    """
+    default = _DefaultLoaders(function.__qualname__)
+    if signature(function).parameters["loaders"].kind is Parameter.KEYWORD_ONLY:
+        function.__kwdefaults__ = {"loaders": default} | (function.__kwdefaults__ or {})
+    else:
+        function.__defaults__ = (default,)
 
-    def call(*positional: Any, **named: Any) -> Any:
-        return function(*positional, **completed(positional, named))
 
-    async def call_async(*positional: Any, **named: Any) -> Any:
-        return await function(*positional, **completed(positional, named))
+class _DefaultLoaders:
+    """Stands for ``nodes.node.LOADERS``, which can't be imported yet when a store's module is. Warns when it is used."""
 
-    wrapper: Any = wraps(function)(call_async if iscoroutinefunction(function) else call)
-    wrapper.__signature__ = released
-    return wrapper  # type: ignore[no-any-return]
+    def __init__(self, function_name: str) -> None:
+        self._function_name = function_name
+
+    def __iter__(self) -> Iterator[Any]:
+        message = f"{self._function_name}() without loaders is deprecated: pass nodes.node.LOADERS"
+        warnings.warn(message, DeprecationWarning, stacklevel=_level_of_program())
+        return iter(resolve_name("nodes.node:LOADERS"))
+
+
+def _level_of_program() -> int:
+    """Return the ``stacklevel`` at which the caller's warning names the first frame outside of Recarga."""
+    modules = (frame.f_globals.get("__name__", "") for frame, _line in walk_stack(currentframe()))
+    return sum(1 for _ in takewhile(lambda module: module.startswith(("nodes.", "sim.")), modules))
 
 
 def accept_released_store(store: Any) -> None:

@@ -7,7 +7,8 @@ from inspect import Parameter, Signature
 from pkgutil import resolve_name
 from typing import Any
 
-from nodes.deprecated.store.reads import accept_released_store, with_default_loaders
+from nodes.deprecated.import_hook import accept_released_methods
+from nodes.deprecated.store.reads import accept_released_store, add_default_loaders
 
 _FIELDS: dict[str, tuple[str, Callable[[], object]]] = {
     "trips": ("trips", list),
@@ -121,12 +122,10 @@ def add_released_fields(ports: Any) -> None:
 
 def add_released_attributes(module: Any) -> None:
     """Let ``NodeActor`` take no loaders and a store with released methods, and have its attributes ``recovered_*``."""
-    present = module.NodeActor.__init__
 
-    @wraps(present)
-    def init(self: Any, config: Any, clock: Any, store: Any, **options: Any) -> None:
+    def accept_store(store: Any) -> None:
+        accept_released_methods(store.__class__, module.Store)
         accept_released_store(store)
-        present(self, config, clock, store, **options)
 
     def get(actor: Any, name: str) -> Any:
         return _part(actor.recovered(_queries(name).load), name)
@@ -134,7 +133,8 @@ def add_released_attributes(module: Any) -> None:
     def put(actor: Any, name: str, value: object) -> None:
         _put(actor._loaded, name, value)  # noqa: SLF001 - completes that class
 
-    module.NodeActor.__init__ = with_default_loaders(init)
+    module.before_opening_store.add(accept_store)
+    add_default_loaders(module.NodeActor.__init__)
     for name in _LOADED:
         setattr(module.NodeActor, f"recovered_{name}", _property(f"recovered_{name}", name, get, put))
 

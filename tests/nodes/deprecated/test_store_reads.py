@@ -109,8 +109,9 @@ async def test_a_list_of_bills_takes_the_slow_readers_unless_it_is_a_lookup(tmp_
 @pytest.mark.usefixtures("canceled")
 async def test_a_store_that_is_opened_without_loaders_loads_everything(tmp_path):
     store = store_in(tmp_path)
-    with pytest.warns(DeprecationWarning, match=r"SqlStore.open\(\) without loaders"):
+    with pytest.warns(DeprecationWarning, match=r"SqlStore.open\(\) without loaders") as warned:
         recovered = store.open(now_ms=NOW)
+    assert warned[0].filename == __file__
     await store.close()
     assert (recovered.stations, recovered.cards, recovered.company) == ([STATION], [CARD], COMPANY)
     assert (recovered.groups, recovered.tariffs, recovered.trips, recovered.bill_number) == ([GROUP], [], [], 0)
