@@ -57,7 +57,7 @@ def test_a_release_adds_only_the_python_names_that_the_reference_documents(tmp_p
 
 
 def test_nothing_more_is_ever_removed():
-    assert REMOVED.keys() <= {"sim.audit.planted_bugs.bug:PlantedBug.edits", "sim.engine.pacing:Pacer.lateness_ns"}
+    assert REMOVED.keys() <= {"sim.audit.planted_bugs.bug:PlantedBug.edits"}
 
 
 def test_every_released_module_can_be_imported():

@@ -9,6 +9,7 @@ loop's thread while it sleeps.)
 
 import asyncio
 import time
+from array import array
 from collections import Counter
 from collections.abc import Coroutine
 from functools import partial
@@ -109,10 +110,14 @@ class Pacer:
     time 0.
     """
 
-    def __init__(self, environment: Environment, scale: float, start_ns: int) -> None:
+    def __init__(self, environment: Environment, scale: float, start_ns: int, *, records_lateness: bool = True) -> None:
+        """``records_lateness`` fills ``lateness_ns``, which grows with every event. Long runs must turn it off."""
         self.environment = environment
         self.scale = scale
         self.start_ns = start_ns
+        self.lateness_ns = array("q")
+        """Wall-clock time by which each SimPy event was processed late."""
+        self._records_lateness = records_lateness
         self._tasks: dict[asyncio.Task[Any], Event] = {}
         self._awaited: dict[Event, asyncio.Future[Any]] = {}
         """The future that each coroutine without a task awaits, keyed by the coroutine's event."""
@@ -190,6 +195,8 @@ class Pacer:
             for _ in range(_STEPS_PER_TURN):
                 if until.processed or environment.peek() > now_s:
                     break
+                if self._records_lateness:
+                    self.lateness_ns.append(max(0, self.elapsed_ns() - self.due_ns(environment.peek())))
                 environment.step()
         except Exception as error:  # noqa: BLE001 - ``run`` raises it
             ended.set_exception(error)

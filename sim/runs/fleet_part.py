@@ -82,7 +82,7 @@ class _Run:
         self._fleet = assignment.fleet
         self._file = BytesIO()
         self._target = HttpTarget(assignment.urls, scenario.client.connections_max, assignment.credentials)
-        self._pacer = Pacer(environment, scenario.time.scale, start_ns)
+        self._pacer = Pacer(environment, scenario.time.scale, start_ns, records_lateness=False)
         self._client = PooledClient(
             scenario=scenario,
             environment=environment,

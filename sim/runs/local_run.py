@@ -199,7 +199,7 @@ class LocalRun:
         wall_ms = time.time_ns() // 1_000_000 + int(head_start_s * 1000)
         start_ns = time.monotonic_ns() + int(head_start_s * 1e9)
         self._world.start_clock(wall_ms=wall_ms, civil_ms=start_ms, factor=scale)
-        pacer = Pacer(environment, scale, start_ns)
+        pacer = Pacer(environment, scale, start_ns, records_lateness=False)
         closing = environment.event()
         client = PooledClient(
             scenario=scenario,

@@ -235,3 +235,12 @@ async def test_a_coroutine_without_a_task_begins_at_once_and_ends_with_the_pacer
         assert await run(pacer, process()) == "reserved"
     await asyncio.sleep(0)
     assert steps[3:] == ["ended 0", "ended 1", "ended 2"]
+
+
+@pytest.mark.parametrize(("records_lateness", "count"), [(True, 1), (False, 0)])
+async def test_the_lateness_of_each_event_is_recorded_unless_that_is_turned_off(records_lateness, count):
+    environment = Environment()
+    pacer = Pacer(environment, 1, time.monotonic_ns() - 10**10, records_lateness=records_lateness)
+    await pacer.run(environment.timeout(4))
+    assert len(pacer.lateness_ns) == count
+    assert all(late_ns >= 6 * 10**9 for late_ns in pacer.lateness_ns)
