@@ -21,8 +21,8 @@ from sim.audit.p11_energy import check_energy
 from sim.audit.p12_privacy import check_privacy
 from sim.audit.p13_power import check_power
 from sim.audit.p14_partners import check_partners
-from sim.audit.p15_line import check_line
-from sim.audit.p16_parties import check_parties
+from sim.audit.p15_waiting import check_waiting
+from sim.audit.p16_ocpi import check_ocpi
 from sim.audit.run_metadata import has_nodes, mode_of
 from sim.audit.trimmed import TrimmedFindings
 from sim.audit.verdicts import Findings, PromiseResult, Verdict
@@ -45,8 +45,8 @@ CHECKS: dict[str, Check] = {
     "P12": check_privacy,
     "P13": check_power,
     "P14": check_partners,
-    "P15": check_line,
-    "P16": check_parties,
+    "P15": check_waiting,
+    "P16": check_ocpi,
 }
 """The check function of every promise."""
 

@@ -10,7 +10,7 @@ from sim.audit.companies import Companies, read_companies, without_searches
 from sim.audit.databases import Database, node_of, read_databases
 from sim.audit.erasures import with_names
 from sim.audit.history import History, OnLine, Operation, read_operations
-from sim.audit.parties import Parties, read_parties
+from sim.audit.ocpi import OcpiEvidence, read_ocpi
 from sim.audit.point_model import PointLog, point_logs
 from sim.audit.requests import Callers, Request, requests_of, under_clients_keys
 from sim.audit.rows import Event, ReservationRow, SessionRow, TripRow
@@ -36,7 +36,7 @@ class AuditInput:
     """
     raw_books: dict[str, Books] = field(default_factory=dict)
     """Tariffs and bills by node, exactly as stored."""
-    parties: Parties = field(default_factory=Parties)
+    ocpi: OcpiEvidence = field(default_factory=OcpiEvidence)
     requests: list[Request] = field(init=False)
     callers: Callers = field(init=False)
     logs: dict[str, PointLog] = field(init=False)
@@ -128,5 +128,5 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}
     sites = read_sites(folder, history.metadata.civil_start_ms)
-    parties = read_parties(folder, databases)
+    parties = read_ocpi(folder, databases)
     return AuditInput(history, databases, read_stations(folder), sites, companies, raw_books, parties)

@@ -104,9 +104,9 @@ def _lacks_consent(audit_input: AuditInput, transaction: Transaction, row: Sessi
     What happened to the card before the station reported the charge is no excuse. The node knows the beginning only by the
     station's clock, and takes a report that comes at once for the beginning itself.
     """
-    if row.driver_id != f"card:{row.id_tag}" or row.id_tag not in audit_input.parties.drivers:
+    if row.driver_id != f"card:{row.id_tag}" or row.id_tag not in audit_input.ocpi.drivers:
         return False
-    span_s = audit_input.parties.whitelisted_span_s(row.id_tag)
+    span_s = audit_input.ocpi.whitelisted_span_s(row.id_tag)
     if span_s is None:
         return True
     metadata = audit_input.history.metadata
@@ -145,7 +145,7 @@ def _has_two_claimants(audit_input: AuditInput, transaction: Transaction, row: S
 
 def _follows_timeout(audit_input: AuditInput, transaction: Transaction, row: SessionRow) -> bool:
     """Whether no driver pays because the station has begun an outside party's start after the node had called it off."""
-    parties = audit_input.parties
+    parties = audit_input.ocpi
     starts = _called_off_starts(audit_input, transaction, row)
     is_by_app = row.id_tag not in parties.drivers
     called_off_ms = [start.ended_ms or 0 for start in starts if start.driver_id in parties.passes]
@@ -164,7 +164,7 @@ def _called_off_starts(audit_input: AuditInput, transaction: Transaction, row: S
     """Return the driver's earlier starts at the charge's point that no station had begun. Empty if a driver pays."""
     if row.driver_id != f"card:{row.id_tag}":
         return []
-    name_of = audit_input.parties.name_of
+    name_of = audit_input.ocpi.name_of
     return [
         session
         for session in audit_input.sessions.values()
@@ -238,7 +238,7 @@ def _check(
     for row in paying:
         excuses = _lacks_consent, _may_be_next_car, _has_two_claimants, _follows_timeout
         is_unknown = _is_unvouched(audit_input, row) or any(holds(audit_input, transaction, row) for holds in excuses)
-        if driver is not None and audit_input.parties.name_of(row.driver_id) != driver and not is_unknown:
+        if driver is not None and audit_input.ocpi.name_of(row.driver_id) != driver and not is_unknown:
             violated("wrong-driver", f"which {driver} took, but {row.driver_id} pays for {_billed_wh(row)} Wh")
 
 

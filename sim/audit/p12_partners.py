@@ -45,7 +45,7 @@ def confined_words(audit_input: AuditInput, companies: Companies) -> Confined:
 
 def check_party_privacy(audit_input: AuditInput, findings: Findings) -> None:
     """Check that an outside party learns no name, and the cards and passes of its own drivers only."""
-    parties = audit_input.parties
+    parties = audit_input.ocpi
     cards = {} if audit_input.stations is None else audit_input.stations.cards
     secrets = {*cards, *cards.values(), *parties.drivers, *parties.drivers.values(), *parties.passes}
     for connection in parties.connections:

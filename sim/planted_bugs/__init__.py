@@ -11,7 +11,7 @@ from sim.planted_bugs import (
     durability,
     history,
     moves,
-    parties,
+    ocpi,
     partners,
     points,
     privacy,
@@ -42,7 +42,7 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
         standby,
         partners,
         waiting,
-        parties,
+        ocpi,
     )
     for value in vars(module).values()
     if isinstance(value, PlantedBug)

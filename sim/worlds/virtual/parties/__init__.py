@@ -1,1 +1,1 @@
-"""Outside parties of OCPI in a virtual run. ``sim.audit.parties`` describes their record."""
+"""Outside parties of OCPI in a virtual run. ``sim.audit.ocpi`` describes their record."""

@@ -14,12 +14,12 @@ from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
-from sim.audit.line_model import LineModel, Pair
 from sim.audit.p15_relocations import check_relocations
 from sim.audit.requests import IN_LINE
 from sim.audit.rows import EntryRow, Event
 from sim.audit.verdicts import Findings
 from sim.audit.violation_story import civil, span
+from sim.audit.waiting_model import Pair, WaitingModel
 
 SERVED_WITHIN_MS = 5_000
 _RECOVERY_MS = 90_000
@@ -27,7 +27,7 @@ _RECOVERY_MS = 90_000
 _BOOKED = ("reservation.reserved", "reservation.prepared", "reservation.moved")
 
 
-def check_line(audit_input: AuditInput, findings: Findings) -> None:
+def check_waiting(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P15."""
     _check_acknowledged(audit_input, findings)
     for database in audit_input.databases.values():
@@ -92,7 +92,7 @@ class _Replay:
         metadata = audit_input.history.metadata
         self._database = database
         self._findings = findings
-        self._model = LineModel()
+        self._model = WaitingModel()
         self._allowed_ms = int(SERVED_WITHIN_MS * max(1.0, metadata.scale))
         self._fits_since: dict[Pair, int] = {}
         self._ended_ms = metadata.clocks_ms.get(database.node.id) if metadata.ended else None

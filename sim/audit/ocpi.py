@@ -56,7 +56,7 @@ class Connection:
 
 
 @dataclass(frozen=True, slots=True)
-class Parties:
+class OcpiEvidence:
     """All parties of a run."""
 
     connections: list[Connection] = field(default_factory=list)
@@ -85,7 +85,7 @@ class Parties:
         return None
 
 
-def read_parties(folder: Path, databases: dict[str, Database]) -> Parties:
+def read_ocpi(folder: Path, databases: dict[str, Database]) -> OcpiEvidence:
     """Read ``parties.jsonl`` from a run's folder, if the file exists. Raises ``AuditError``."""
     path = folder / FILE
     connections: dict[tuple[str, str], Connection] = {}
@@ -95,8 +95,8 @@ def read_parties(folder: Path, databases: dict[str, Database]) -> Parties:
             connections.setdefault(key, Connection(*key)).lines.append(line)
         drivers = {line["uid"]: line["id"] for connection in connections.values() for line in connection.of("driver")}
     except FileNotFoundError:
-        return Parties()
+        return OcpiEvidence()
     except (OSError, ValueError, TypeError, KeyError) as error:
         raise AuditError(f"{path}: {type(error).__name__}: {error}") from error
     passes = {row.id: row for database in databases.values() for row in database.passes}
-    return Parties(list(connections.values()), drivers, passes)
+    return OcpiEvidence(list(connections.values()), drivers, passes)

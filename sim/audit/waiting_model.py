@@ -17,7 +17,7 @@ class Pair(NamedTuple):
     entry: EntryRow
 
 
-class LineModel:
+class WaitingModel:
     """The state of a node after some of its events."""
 
     def __init__(self) -> None:

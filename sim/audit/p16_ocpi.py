@@ -16,7 +16,7 @@ from hashlib import sha256
 from sim.audit.audit_input import AuditInput
 from sim.audit.bill_rows import BillRow
 from sim.audit.calculator import minor_digits
-from sim.audit.parties import Connection, Json
+from sim.audit.ocpi import Connection, Json
 from sim.audit.rows import PassRow
 from sim.audit.verdicts import Findings
 
@@ -28,11 +28,11 @@ _STATES = {"locations": ("evses",), "sessions": ("status", "kwh")}
 """The members that are compared. A running session's cost grows without a change."""
 
 
-def check_parties(audit_input: AuditInput, findings: Findings) -> None:
+def check_ocpi(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P16."""
-    if not audit_input.parties.connections:
+    if not audit_input.ocpi.connections:
         findings.notes.append("there were no outside parties")
-    for connection in audit_input.parties.connections:
+    for connection in audit_input.ocpi.connections:
         rows = audit_input.databases[connection.node].books.bills or []
         bills = {_cdr_id(bill): bill for bill in rows if connection.is_pass(bill.driver_id)}
         _check_contents(connection, bills, findings)
@@ -128,7 +128,7 @@ def _check_consent(audit_input: AuditInput, connection: Connection, findings: Fi
         if not connection.is_pass(session.driver_id):
             continue
         findings.checked += 1
-        row = audit_input.parties.passes.get(session.driver_id)
+        row = audit_input.ocpi.passes.get(session.driver_id)
         if row is None:
             message = f"the pass of session {session.id} isn't stored, so {connection} can't tell who has charged"
             findings.violated("pass-lost", session.point_id, message, rows=[session])
