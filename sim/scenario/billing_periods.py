@@ -16,9 +16,9 @@ class BillingPeriod(NamedTuple):
     """The part of a billing period that a run covers."""
 
     until_s: float
-    """Its end, in seconds after the scenario's start."""
+    """End of the covered part, in seconds after the scenario's start."""
     share: float
-    """Its length, divided by that of the whole month or year."""
+    """Length of the covered part, divided by the length of the whole month or year."""
 
 
 def billing_periods(time: Time, length: str, from_s: float = 0.0) -> list[BillingPeriod]:

@@ -1,4 +1,6 @@
-"""The key ``network.companies`` of a scenario: who runs which nodes, and whose drivers may charge where."""
+"""The key ``network.companies`` of a scenario: each company's nodes, and the partners at which its drivers may
+charge.
+"""
 
 from collections.abc import Sequence
 from typing import Annotated, Literal
@@ -11,31 +13,44 @@ Lie = Literal["inflates", "invents", "repeats", "reprices", "pads", "epochs", "h
 
 
 class Company(ScenarioModel):
-    """A company with its own nodes and drivers. Its drivers send all requests to its nodes, which vouch for them at partners."""
+    """A company with its own nodes and drivers.
+
+    The drivers send all requests to the company's nodes, which vouch for the drivers at partners.
+    """
 
     name: Annotated[str, Field(min_length=1, max_length=100)]
-    """Its name in the report."""
+    """Name of the company in the report."""
     nodes: Annotated[list[NodeId], Field(min_length=1, max_length=50)]
-    """Its nodes. Every node belongs to exactly one company."""
+    """Ids of the company's nodes. Every node belongs to exactly one company."""
     share: Annotated[float, Field(gt=0, allow_inf_nan=False)] = 1
-    """Weight of this company among the drivers."""
+    """Relative weight of this company when drivers are assigned to companies."""
     partners: Annotated[list[str], Field(max_length=50)] | None = None
-    """Names of the companies to which it offers an agreement. Drivers charge at each other's points if both sides offer one.
-    Default: all others."""
+    """Names of the companies to which this company offers an agreement.
+
+    Drivers charge at each other's points if both sides offer an agreement. Default: all other companies.
+    """
     lies: list[Lie] = []
-    """How it lies to other companies: five ways about half of its bills, and false replies about their nodes' epochs, their
-    history, and their searches in a large network (docs/guides/simulate_companies.md). Explorations draw a liar unless some company has this key."""
+    """Ways in which this company lies to other companies.
+
+    Five lies falsify half of the company's bills. The others are false replies about nodes' epochs and history, and to
+    searches in a large network (docs/guides/simulate_companies.md). Explorations draw a lying company unless some
+    company has this key.
+    """
     restored_after_bills: Annotated[int, Field(ge=1, le=20)] | None = None
-    """After so many bills and credits from one of its nodes, a partner's node sees that one restored from a backup: the
-    later half of them is lost, and their ids are used again. Explorations draw that unless some company has this key."""
+    """Number of bills and credits from a node of this company after which a partner's node sees the sender restored
+    from a backup.
+
+    The later half of these bills and credits is lost, and their ids are used again. Explorations draw this number
+    unless some company has this key.
+    """
 
     @property
     def has_proxy(self) -> bool:
-        """Whether its partners get other replies than its nodes give."""
+        """Whether a proxy alters the replies of the company's nodes before partners receive them."""
         return bool(self.lies) or self.restored_after_bills is not None
 
     def offers_to(self, other: "Company") -> bool:
-        """Whether it offers an agreement to another company."""
+        """Whether this company offers an agreement to ``other``."""
         return other.name != self.name and (self.partners is None or other.name in self.partners)
 
 

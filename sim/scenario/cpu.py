@@ -1,4 +1,4 @@
-"""CPU profiles: what each kind of work costs a node on one machine. ``recarga calibrate`` measures them."""
+"""CPU profiles: the CPU time of each kind of a node's work on a given machine, measured by ``recarga calibrate``."""
 
 from functools import cache
 from pathlib import Path
@@ -12,9 +12,9 @@ from sim.scenario.distribution import DurationMs
 from sim.scenario.quantities import ScenarioModel
 
 PROFILE_VERSION: Literal[1] = 1
-"""Raise it when a cost is added or changes its meaning."""
+"""Version of the profile format. Must be raised when a cost is added or changes its meaning."""
 NAMED_PROFILES = ("none", "default")
-"""Values of ``virtual.cpu`` that are no file."""
+"""Values of ``virtual.cpu`` that are keywords instead of file paths."""
 _DEFAULT_PROFILE = Path(__file__).with_name("default_cpu.yaml")
 
 Microseconds = Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)]
@@ -24,54 +24,54 @@ class LoopCosts(ScenarioModel):
     """CPU time of a node's process, in microseconds. Its event loop and its reader thread share one interpreter lock."""
 
     wake: Microseconds
-    """Waking an idle event loop."""
+    """Cost of waking an idle event loop."""
     read: Microseconds
-    """A request that changes nothing: a point, a ping."""
+    """Cost of a read-only request, such as reading a point or a ping."""
     reserve: Microseconds
-    """A request to reserve, granted or not."""
+    """Cost of a reservation request, granted or not."""
     change: Microseconds
-    """Any other command: start, meter reading, stop, cancellation."""
+    """Cost of any other command: start, meter reading, stop, cancellation."""
     search: Microseconds
-    """A search for points."""
+    """Cost of a search for points."""
     search_point: Microseconds
-    """Each point within the radius of a search."""
+    """Added cost for each point within the radius of a search."""
     trip: Microseconds
-    """A request to plan or cancel a trip, at its coordinator."""
+    """The coordinator's cost of a request to plan or cancel a trip."""
     trip_stop: Microseconds
-    """Each stop of a planned trip."""
+    """Added cost for each stop of a planned trip."""
     stop_call: Microseconds
-    """A coordinator's call to prepare, commit or abort a stop, for the stop's owner."""
+    """Cost, at a stop's owner, of a coordinator's call to prepare, commit or abort the stop."""
     response_kb: Microseconds
-    """Each 1,000 bytes of a response."""
+    """Added cost for each 1,000 bytes of a response."""
     forward: Microseconds
-    """A call to another node, for the caller."""
+    """The caller's cost of a call to another node."""
     query: Microseconds
-    """A read from the database."""
+    """Cost of a database query."""
     row: Microseconds
-    """Each row that it returns."""
+    """Added cost for each row that a query returns."""
     gossip_sent: Microseconds
-    """A message to the broker."""
+    """Cost of sending a message to the broker."""
     gossip_sent_kb: Microseconds
-    """Each 1,000 bytes of it."""
+    """Added cost for each 1,000 bytes of a message sent to the broker."""
     gossip_received: Microseconds
-    """A message from the broker."""
+    """Cost of receiving a message from the broker."""
     gossip_received_kb: Microseconds
-    """Each 1,000 bytes of it, if it updates the view of another node."""
+    """Added cost for each 1,000 bytes of a received message, if the message updates the view of another node."""
     ocpp: Microseconds
-    """A message from a charging station, with its response."""
+    """Cost of a message from a charging station, including the response."""
     batch: Microseconds
-    """A group commit."""
+    """Cost of a group commit."""
     record: Microseconds
-    """Each event and cached response in it."""
+    """Added cost for each event and cached response in a group commit."""
 
 
 class WriterCosts(ScenarioModel):
     """CPU time of a node's writer process, in microseconds."""
 
     batch: Microseconds
-    """A group commit, without the wait for the disk."""
+    """Cost of a group commit, without the wait for the disk."""
     record: Microseconds
-    """Each event and cached response in it."""
+    """Added cost for each event and cached response in a group commit."""
 
 
 class CpuProfile(ScenarioModel):
@@ -80,16 +80,19 @@ class CpuProfile(ScenarioModel):
     version: Literal[1]
     """Version of the format."""
     name: Annotated[str, Field(min_length=1, max_length=200)]
-    """The machine, as reports name it."""
+    """Name of the machine in reports."""
     loop_us: LoopCosts
     writer_us: WriterCosts
     fsync_ms: DurationMs | None = None
-    """The machine's disk. If given, it is the default of ``virtual.fsync_ms``, and that of ``virtual.read_ms`` is 0."""
+    """Duration of a commit on the machine's disk.
+
+    If given, this value is the default of ``virtual.fsync_ms``, and ``virtual.read_ms`` defaults to 0.
+    """
 
     @model_validator(mode="before")
     @classmethod
     def _has_this_version(cls, data: object) -> object:
-        """Report another version alone: its other keys would only give misleading errors."""
+        """Reject a profile of another version before validating the other keys, whose errors would be misleading."""
         if isinstance(data, dict) and data.get("version") != PROFILE_VERSION:
             raise ValueError(
                 f"version: expected a CPU profile of version {PROFILE_VERSION}, found {found(data.get('version'))}; "

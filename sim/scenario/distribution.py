@@ -16,11 +16,13 @@ from sim.scenario.quantities import ScenarioModel
 from sim.wording import flow_text
 
 VALUE_MAX = 1e9
-"""Bound of every drawn quantity: thirty years in seconds, a gigawatt in watts. In milliseconds it still fits in 64
-bits."""
+"""Upper bound of every drawn quantity: thirty years in seconds, a gigawatt in watts.
+
+Converted to milliseconds, the bound still fits in 64 bits.
+"""
 
 TRIP_STOPS_MAX = 20
-"""The nodes' limit (``nodes/trips/schemas.py``)."""
+"""Maximum number of stops of a trip, equal to the nodes' limit (``nodes/trips/schemas.py``)."""
 
 Positive = Annotated[float, Field(gt=0, le=VALUE_MAX, allow_inf_nan=False)]
 Sigma = Annotated[float, Field(ge=0, le=10, allow_inf_nan=False)]
@@ -33,20 +35,23 @@ class Distribution(ScenarioModel):
     """
 
     constant: Finite | None = None
-    """Always this value."""
+    """A fixed value, returned by every draw."""
     uniform: Annotated[tuple[Finite, Finite], Field(strict=False)] | None = None
-    """``[low, high]``: any value between them, with equal probability."""
+    """Uniform distribution, as ``[low, high]``: all values from low to high are equally probable."""
     triangular: Annotated[tuple[Finite, Finite, Finite], Field(strict=False)] | None = None
-    """``[low, mode, high]``: values between low and high, most often near the mode."""
+    """Triangular distribution, as ``[low, mode, high]``: values between low and high, most often near the mode."""
     exponential: Positive | None = None
-    """The mean. Most values are below it, a few far above."""
+    """Mean of an exponential distribution. Most values are below the mean, a few far above."""
     lognormal: Annotated[tuple[Positive, Sigma], Field(strict=False)] | None = None
-    """``[median, sigma]``: half of the values are below the median; sigma, the standard deviation of the logarithm,
-    says how far they spread."""
+    """Log-normal distribution, as ``[median, sigma]``.
+
+    Half of the values are below the median. Sigma, the standard deviation of the logarithm, sets how far the values
+    spread.
+    """
     at_least: Finite | None = None
-    """Lower bound: lower values are replaced by it."""
+    """Lower bound: lower values are raised to this bound."""
     at_most: Finite | None = None
-    """Upper bound: higher values are replaced by it."""
+    """Upper bound: higher values are lowered to this bound."""
 
     @model_validator(mode="before")
     @classmethod
@@ -98,15 +103,20 @@ class Distribution(ScenarioModel):
         return self._clamped(value)
 
     def parameter_range(self) -> tuple[float, float]:
-        """Return the least and the greatest parameter, clamped. Of distributions with a mean or median, both are
-        that.
+        """Return the least and the greatest parameter, clamped to the bounds.
+
+        For a distribution given by a mean or median, both results are the mean or median.
         """
         shape = next(value for name in _KINDS if (value := getattr(self, name)) is not None)
         numbers = shape[:1] if self.lognormal is not None else shape if isinstance(shape, tuple) else (shape,)
         return self._clamped(min(numbers)), self._clamped(max(numbers))
 
     def drawn_range(self) -> tuple[float, float]:
-        """Return the least and the greatest value that is drawn. Where there is none, one in a million is beyond each."""
+        """Return the least and the greatest value that can be drawn.
+
+        For exponential and log-normal distributions, which have no such extremes, one draw in a million lies beyond
+        each result.
+        """
         if self.exponential is not None:
             return self._clamped(self.exponential * _TAIL), self._clamped(-self.exponential * math.log(_TAIL))
         if self.lognormal is not None:
@@ -124,11 +134,11 @@ class Distribution(ScenarioModel):
 _KINDS = ("constant", "uniform", "triangular", "exponential", "lognormal")
 _TAIL = 1e-6
 _TAIL_SIGMAS = 4.76
-"""Standard deviations beyond which a normal distribution has ``_TAIL``."""
+"""Number of standard deviations beyond which a normal distribution has the probability ``_TAIL``."""
 
 
 def within(low: float, high: float, hint: str = "") -> Callable[[Distribution], Distribution]:
-    """Return a validator for a distribution's parameters. It finds values in a wrong unit, such as kW for W."""
+    """Return a validator for the range of a distribution's parameters, to catch wrong units such as kW for W."""
 
     def check(distribution: Distribution) -> Distribution:
         for number in distribution.parameter_range():
@@ -147,24 +157,24 @@ class Within:
     low: float
     high: float = VALUE_MAX
     hint: str = ""
-    """What follows the message about a number outside."""
+    """Text appended to the error message about a number outside the range."""
 
     def __get_pydantic_core_schema__(self, source: Any, handler: GetCoreSchemaHandler) -> CoreSchema:
-        """Add the check."""
+        """Add the range check to pydantic's validation."""
         return no_info_after_validator_function(within(self.low, self.high, self.hint), handler(source))
 
     def __get_pydantic_json_schema__(self, core_schema: CoreSchema, handler: GetJsonSchemaHandler) -> JsonSchemaValue:
-        """Add the range."""
+        """Add the range to the JSON Schema."""
         upper = {"maximum": self.high} if self.high < VALUE_MAX else {}
         return handler(core_schema) | {"minimum": self.low} | upper
 
 
 DurationS = Annotated[Distribution, Within(0)]
-"""Seconds, 0 or more."""
+"""A random duration in seconds, 0 or more."""
 DurationMs = Annotated[Distribution, Within(0, 86_400_000)]
-"""Milliseconds, 0 to a day."""
+"""A random duration in milliseconds, from 0 to a day."""
 ShareDrawn = Annotated[Distribution, Within(0, 1)]
-"""0 to 1."""
+"""A random share, 0 to 1."""
 WattHours = Annotated[Distribution, Within(1_000, hint="; the unit is watt-hours, so 40 kWh are 40000")]
 """Battery capacity in Wh. The lower bound rejects values in kWh."""
 StopCount = Annotated[Distribution, Within(1, TRIP_STOPS_MAX)]

@@ -1,4 +1,4 @@
-"""The key ``economics`` of a site: what it costs to build and to run."""
+"""The key ``economics`` of a site: the costs of building and running the site."""
 
 import re
 from collections.abc import Iterable
@@ -16,7 +16,10 @@ OF_ECONOMICS: dict[str, str] = {
     "interest_per_year_minor": "the first year's interest on the investment",
     "payback_years": "the years until the margins have paid for the investment and its interest",
 }
-"""Figures of sites with ``economics``. Without a site: of all of them together."""
+"""Descriptions of the figures of sites with ``economics``, by name.
+
+A limit that names no site applies to the total of all these sites.
+"""
 PAYBACK = "payback_years"
 
 _POWER = re.compile(r"(\d+(?:\.\d+)?) ?kW")
@@ -41,50 +44,64 @@ PerCharger = Money | Annotated[dict[str, Money], AfterValidator(_by_power)]
 
 
 def amount_of(per_charger: PerCharger, power_w: int) -> float | None:
-    """Return the amount for a charger of that power; None if there is none."""
+    """Return the amount for a charger with ``power_w``, or None if no amount is given for this power."""
     if not isinstance(per_charger, dict):
         return per_charger
     return next((amount for text, amount in per_charger.items() if watts_of(text) == power_w), None)
 
 
 class Investment(ScenarioModel):
-    """What the site costs once, in ``network.currency`` and without tax."""
+    """One-off costs of the site, in ``network.currency`` and without tax."""
 
     fixed: Money | None = None
-    """For the site as a whole, such as planning and civil works."""
+    """One-off cost of the site as a whole, such as planning and civil works."""
     per_charger: PerCharger | None = None
-    """For each charger, installed: one amount, or by power, such as ``{150 kW: 60000, 300 kW: 95000}``."""
+    """Cost of each charger, installed: a single amount, or amounts by power, such as ``{150 kW: 60000, 300 kW:
+    95000}``.
+    """
     per_kw: Money | None = None
-    """For each kW of the grid connection: the limit of ``power``, or else the power of all chargers together."""
+    """Cost of each kW of the grid connection.
+
+    The connection's size is the limit of ``power``, or else the power of all chargers together.
+    """
 
 
 class YearlyCosts(ScenarioModel):
-    """What the site costs each year beside its energy, in ``network.currency`` and without tax."""
+    """Yearly costs of the site besides energy, in ``network.currency`` and without tax."""
 
     fixed: Money | None = None
-    """For the site as a whole, such as rent."""
+    """Yearly cost of the site as a whole, such as rent."""
     per_charger: PerCharger | None = None
-    """For each charger, such as maintenance: one amount, or by power, such as ``{150 kW: 2500, 300 kW: 3500}``."""
+    """Yearly cost of each charger, such as maintenance: a single amount, or amounts by power, such as ``{150 kW:
+    2500, 300 kW: 3500}``.
+    """
     revenue_share: Share | None = None
-    """Share of the revenue without tax, 0 to 1, such as payment fees."""
+    """Costs proportional to revenue, such as payment fees, as a share of the revenue without tax, 0 to 1."""
 
 
 class Economics(ScenarioModel):
-    """What the site costs. The report then says whether it pays off, and names what isn't given (docs/guides/estimate_payback.md)."""
+    """Costs of the site.
+
+    The report then says whether the site pays off, and lists the costs that aren't given
+    (docs/guides/estimate_payback.md).
+    """
 
     investment: Investment = Investment()
     yearly_costs: YearlyCosts = YearlyCosts()
     energy_price_per_kwh: Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)] | None = None
-    """What the site pays per kWh without tax, in ``network.currency``. It is added to ``power.prices``, if there are any."""
+    """Price that the site pays per kWh without tax, in ``network.currency``.
+
+    This price is added to ``power.prices``, if there are any.
+    """
     loss_share: Annotated[float, Field(ge=0, le=0.5, allow_inf_nan=False)] | None = None
     """Share of the bought energy that is lost before the chargers' meters, such as 0.06."""
     demand_charge_period: Literal["month", "year"] = "month"
-    """How often ``power.demand_charge_per_kw`` is paid, unless ``power`` says so itself."""
+    """How often ``power.demand_charge_per_kw`` is paid, unless ``power.demand_charge_period`` is set."""
     interest_rate: Annotated[float, Field(ge=0, le=0.5, allow_inf_nan=False)] | None = None
     """Yearly interest on the part of the investment that isn't paid back yet: 0.06 for 6 %."""
 
     def check_covers(self, powers_w: Iterable[int]) -> None:
-        """Raise ``ValueError`` if there are amounts by power, and none for one of these chargers."""
+        """Raise ``ValueError`` if amounts are given by power and a power of ``powers_w`` has no amount."""
         for power_w in powers_w:
             for key, section in (("investment", self.investment), ("yearly_costs", self.yearly_costs)):
                 if section.per_charger is not None and amount_of(section.per_charger, power_w) is None:

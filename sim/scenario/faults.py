@@ -15,7 +15,7 @@ from sim.scenario.quantities import YEAR_S, Hosts, NodeId, ScenarioModel, Second
 
 
 class BaseFault(ScenarioModel):
-    """Base of all faults: what begins at a time and is repaired after a duration."""
+    """Base of all faults. A fault begins at a given time and is repaired after a given duration."""
 
     at_s: Seconds
     """Start, in seconds of civil time after the scenario's start."""
@@ -49,7 +49,10 @@ class MessageFault(BaseFault):
     """Base of faults that affect messages between hosts."""
 
     hosts: Hosts | None = None
-    """Affects only messages from or to these hosts: node ids, ``broker`` or ``vehicles``. Default: all messages."""
+    """Hosts whose incoming and outgoing messages are affected: node ids, ``broker`` or ``vehicles``.
+
+    Default: all messages are affected.
+    """
 
     def named_hosts(self) -> Iterator[tuple[str, str]]:
         """See ``BaseFault``."""
@@ -61,7 +64,10 @@ class Crash(NodeFault):
 
     kind: Literal["crash"]
     during_commit: bool | None = None
-    """Virtual runs: wait up to 10 s after ``at_s`` until the node writes to its disk, so that requests are under way."""
+    """Whether the crash waits up to 10 s after ``at_s`` until the node writes to disk, so that requests are under way.
+
+    Virtual runs only.
+    """
 
 
 class Pause(NodeFault):
@@ -71,15 +77,20 @@ class Pause(NodeFault):
 
 
 class Takeover(NodeFault):
-    """A node's serving process ends or freezes, and a standby takes over. After ``for_s`` the old one is started again, or wakes.
+    """A node's serving process ends or freezes, and a standby takes over. After ``for_s`` the old process restarts or
+    wakes.
 
-    With this fault or ``failover``, every node is a pair of ``--standby`` processes on PostgreSQL, behind a proxy.
+    If a scenario has this fault or ``failover``, every node is a pair of ``--standby`` processes on PostgreSQL, behind
+    a proxy.
     """
 
     kind: Literal["takeover"]
     after: Literal["kill", "stop", "freeze"] = "kill"
-    """``kill``: SIGKILL. ``stop``: SIGTERM, a planned stop. ``freeze``: SIGSTOP; the standby takes over only if that lasts
-    until the database has ended the process's session."""
+    """How the serving process fails.
+
+    ``kill``: SIGKILL. ``stop``: SIGTERM, a planned stop. ``freeze``: SIGSTOP; the standby takes over only if the freeze
+    lasts until the database has ended the process's session.
+    """
 
 
 class Failover(BaseFault):
@@ -146,7 +157,7 @@ class OneWay(BaseFault):
     from_: Hosts = Field(alias="from")
     """Senders: node ids, ``broker``, and ``vehicles`` for all vehicles together."""
     to: Hosts
-    """Receivers that their messages don't reach."""
+    """Receivers that the senders' messages don't reach."""
 
     @model_validator(mode="after")
     def _are_apart(self) -> "OneWay":
@@ -166,11 +177,11 @@ class OneWay(BaseFault):
 
 
 class Loss(MessageFault):
-    """Requests and responses are lost. Gossip is only delayed, because TCP sends it again."""
+    """Requests and responses are lost. Gossip is only delayed, because TCP retransmits lost data."""
 
     kind: Literal["loss"]
     share: Share
-    """Share of the messages, 0 to 1."""
+    """Share of the messages that are lost, 0 to 1."""
 
 
 class Delay(MessageFault):
@@ -178,7 +189,7 @@ class Delay(MessageFault):
 
     kind: Literal["delay"]
     delay_ms: DurationMs
-    """Added to the latency, drawn for each message."""
+    """Delay added to the latency, drawn for each message."""
 
 
 class Duplicate(MessageFault):
@@ -186,7 +197,7 @@ class Duplicate(MessageFault):
 
     kind: Literal["duplicate"]
     share: Share
-    """Share of the messages, 0 to 1."""
+    """Share of the messages that are delivered twice, 0 to 1."""
 
 
 class Reorder(MessageFault):
@@ -194,9 +205,9 @@ class Reorder(MessageFault):
 
     kind: Literal["reorder"]
     share: Share
-    """Share of the messages, 0 to 1."""
+    """Share of the messages that are held back, 0 to 1."""
     delay_ms: DurationMs
-    """Delay of each affected message, while later ones pass it."""
+    """Delay of each affected message, during which later messages overtake it."""
 
 
 class DiskSlow(NodeFault):
@@ -217,7 +228,8 @@ class Restore(NodeFault):
     """A node is restored from an outdated backup.
 
     The backup is made at ``at_s``. ``for_s`` later the node's machine is lost, and the node restarts with the backup.
-    After ``old_s`` the operator notices, and restores the right database. What the node acknowledged meanwhile is lost.
+    After ``old_s`` the operator notices, and restores the right database. Changes that the node acknowledged meanwhile
+    are lost.
     """
 
     kind: Literal["restore"]
@@ -226,21 +238,25 @@ class Restore(NodeFault):
 
 
 class Move(NodeFault):
-    """A node moves to another machine with its database, while its old process still runs on the old machine, isolated.
+    """A node moves to another machine with its database, while the old process still runs on the old machine, isolated.
 
-    ``for_s`` later the old machine is reachable again. Vehicles keep using the new one. Nodes that haven't met the new process
-    can't reach the old one, since they couldn't tell the two apart. After another ``old_s`` the old process is ended.
+    ``for_s`` later the old machine is reachable again. Vehicles keep using the new machine. Nodes that haven't met the
+    new process can't reach the old process, since such nodes couldn't tell the two apart. After another ``old_s`` the
+    old process is ended.
     """
 
     kind: Literal["move"]
     paused: bool = False
     """Whether the old process is suspended (SIGSTOP) while its machine is isolated."""
     address: Literal["new", "kept"] = "new"
-    """``new``: the other nodes discovered the old address themselves, and discover the new one. ``kept``: operators
-    configured a host name, which now resolves to the new machine. Until the old process ends, half of the lookups still
-    return the old one."""
+    """How the other nodes find the moved node.
+
+    ``new``: the other nodes discovered the old address themselves, and discover the new address too. ``kept``:
+    operators configured a host name, which now resolves to the new machine. Until the old process ends, half of the
+    lookups still return the old machine.
+    """
     old_s: Annotated[float, Field(gt=0, le=3_600, allow_inf_nan=False)] = 60
-    """How long the old process runs while it is reachable again."""
+    """How long the old process keeps running after becoming reachable again."""
 
 
 class ClockJump(NodeFault):
@@ -248,7 +264,7 @@ class ClockJump(NodeFault):
 
     kind: Literal["clock_jump"]
     by_s: Annotated[float, Field(ge=-86_400, le=86_400, allow_inf_nan=False)]
-    """Seconds ahead; below 0: behind."""
+    """Size of the jump in seconds: positive values put the clock ahead, negative values behind."""
 
 
 class ClockDrift(NodeFault):
@@ -256,7 +272,10 @@ class ClockDrift(NodeFault):
 
     kind: Literal["clock_drift"]
     ppm: Annotated[float, Field(ge=-100_000, le=100_000, allow_inf_nan=False)]
-    """Rate error in parts per million; below 0: too slow. That of a quartz clock is below 100."""
+    """Rate error in parts per million; negative values slow the clock down.
+
+    The error of a quartz clock is below 100.
+    """
 
 
 class GossipLoss(BaseFault):
@@ -264,7 +283,7 @@ class GossipLoss(BaseFault):
 
     kind: Literal["gossip_loss"]
     share: Share
-    """Share of the deliveries, 0 to 1."""
+    """Share of the deliveries that are lost, 0 to 1."""
 
 
 class GossipRepeat(BaseFault):
@@ -280,7 +299,7 @@ class GossipForge(BaseFault):
 
     kind: Literal["gossip_forge"]
     per_s: Annotated[float, Field(ge=0, le=1_000, allow_inf_nan=False)]
-    """Messages per second of civil time, on average."""
+    """Forged messages per second of civil time, on average."""
 
 
 Fault: TypeAlias = Annotated[
@@ -310,7 +329,7 @@ Fault: TypeAlias = Annotated[
 """Any fault. Use ``match`` on the classes, or read ``kind``."""
 
 STANDBY_KINDS = ("takeover", "failover")
-"""Faults with which nodes have standbys."""
+"""Kinds of fault that make every node run with a standby."""
 LOCAL_KINDS = ("crash", "pause", *STANDBY_KINDS, "broker_crash", "broker_pause", "partition", "one_way")
 """Faults that also work in local runs; the last two need network namespaces."""
 

@@ -26,8 +26,10 @@ class Fleet(ScenarioModel):
     """The vehicles and their arrivals."""
 
     vehicles: Annotated[int, Field(ge=1, le=VEHICLES_MAX)] | None = 100
-    """Number of vehicles that arrive in ``time.duration_s``, besides those that come to a site in particular. Default
-    with such sites: none. ``null`` with ``network.stations``: only stations."""
+    """Number of vehicles that arrive in ``time.duration_s``, besides the vehicles that come to a particular site.
+
+    Default if sites have their own demand: none. With ``null`` and ``network.stations``, only stations are simulated.
+    """
     rate_per_h: Annotated[float, Field(gt=0, le=3_600 * RATE_PER_S_MAX, allow_inf_nan=False)] | None = None
     """Mean arrivals per hour of ``time.duration_s``, as a Poisson process. If given, ``vehicles`` is ignored."""
     ramp: Annotated[list[RampPoint], Field(min_length=1, max_length=1_000)] | None = None
@@ -37,10 +39,12 @@ class Fleet(ScenarioModel):
     """Arrival rate over time, in relative weights: by weekday and clock time, such as ``{Mo-Fr 07:00-09:00: 3, Sa: 1}``,
     or in steps by seconds after the start. Within a step arrivals are uniformly distributed."""
     popularity_zipf_s: Annotated[float, Field(ge=0, le=10)] = 1.0
-    """Exponent of Zipf's law over points. 0: all are equally popular; 1: the n-th is wanted 1/n as often as the
-    first."""
+    """Exponent of Zipf's law for the popularity of points.
+
+    0: all points are equally popular; 1: the n-th point is wanted 1/n as often as the first.
+    """
     candidates: Annotated[int, Field(ge=1, le=100)] = 5
-    """Points that a driver considers in one search."""
+    """Number of points that a driver considers in one search."""
     look_radius_m: Annotated[float, Field(gt=0, le=200_000)] = 2_500
     """Radius in which a driver searches for points."""
     meter_every_s: Annotated[float, Field(ge=1)] = 300

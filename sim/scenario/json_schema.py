@@ -46,13 +46,13 @@ def scenario_json_schema() -> dict[str, Any]:
 
 
 def properties_of(model: dict[str, Any]) -> dict[str, Any]:
-    """Return the keys of a model. Some models also accept a plain value."""
+    """Return the ``properties`` of a model's JSON Schema, also if the model accepts a plain value as an alternative."""
     variants = [model, *model.get("anyOf", ())]
     return next((variant["properties"] for variant in variants if "properties" in variant), {})
 
 
 def _as_written(default: Any) -> Any:
-    """Return a default as one would write it: without keys that aren't given, and constants as plain numbers."""
+    """Return a default as a user would write it: without unset keys, and with constants as plain numbers."""
     if isinstance(default, list):
         return [_as_written(item) for item in default]
     if not isinstance(default, dict):
@@ -62,9 +62,10 @@ def _as_written(default: Any) -> Any:
 
 
 def _describe_sections(schema: dict[str, Any]) -> None:
-    """Describe keys that have no description of their own, and shorten the defaults.
+    """Add descriptions to keys that have none, and shorten the defaults.
 
-    A section takes its model's, a fault's ``kind`` what the fault does, and so does its rate under ``random_faults``.
+    A section takes the description of its model. A fault's ``kind`` and the fault's rate under ``random_faults`` take
+    the description of the fault.
     """
     models = schema["$defs"]
     faults = {

@@ -21,13 +21,16 @@ from sim.scenario.shipped import shipped_scenarios
 Schema: TypeAlias = dict[str, Any]
 
 QUANTITY = "QUANTITY"
-"""Stands in paths for every key whose value is a ``Distribution``."""
+"""Placeholder in paths for every key whose value is a ``Distribution``."""
 SERIES = "SERIES"
-"""The same for a ``SeriesFile``."""
+"""Placeholder in paths for every key whose value is a ``SeriesFile``."""
 _EXAMPLES = Path(__file__).with_name("key_examples.yaml")
-"""Keys that no shipped scenario has."""
+"""File with example values for the keys that no shipped scenario uses."""
 _TEXT_CHARS = 70
-"""Of the default and the example of a whole part of a file. Longer ones are left out: the part's keys have their own."""
+"""Maximum length of the default and the example shown for a whole section of a scenario file.
+
+Longer texts are left out, because the section's keys have their own defaults and examples.
+"""
 _UNITS = {
     "zipf_s": "",
     "per_hour": "per hour",
@@ -45,11 +48,14 @@ _UNITS = {
     "lat": "degrees",
     "lon": "degrees",
 }
-"""Unit by the last words of a key; the first that fits."""
+"""Units by the last words of a key's name. The first matching entry applies."""
 
 
 _QUOTED_TIME = re.compile(r"'(\d{4}-\d\d-\d\d[\dT:+Z -]*)'")
-"""PyYAML quotes times, as it reads them without quotes as ``datetime``. Recarga reads both as text."""
+"""Matches a quoted time in PyYAML's output.
+
+PyYAML quotes times because PyYAML would read unquoted times as ``datetime``. Recarga reads both forms as text.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,14 +63,14 @@ class Key:
     """A key of a scenario file. ``default`` and ``example`` are YAML, or empty."""
 
     path: str
-    """Such as ``fleet.classes[].stay_s``; ``[]`` stands for an index."""
+    """Dotted path of the key, such as ``fleet.classes[].stay_s``; ``[]`` stands for an index."""
     value: str
-    """Type and range."""
+    """Type and range of the key's value."""
     unit: str
     is_required: bool
     default: str
     description: str
-    """In Markdown; several lines if the key means something else in each variant of its part."""
+    """Description in Markdown. Has several lines if the key's meaning differs between the variants of its section."""
     example: str
 
     @property
@@ -76,7 +82,7 @@ class Key:
 
 @dataclass(frozen=True, slots=True)
 class Section:
-    """A part of a scenario file: the file itself if the path is empty."""
+    """A section of a scenario file, with its keys. An empty path stands for the top level."""
 
     path: str
     description: str
@@ -85,14 +91,17 @@ class Section:
 
 @dataclass(slots=True)
 class _Part:
-    """A part that is still to be described, and its models by name: several if the part has variants."""
+    """A section that is still to be described, with its models by variant name.
+
+    Only a section with variants has several models.
+    """
 
     description: str
     models: dict[str, Schema] = field(default_factory=dict)
 
 
 def sections() -> list[Section]:
-    """Return all parts of a scenario file, each before those within it."""
+    """Return all sections of a scenario file, each followed by its nested sections."""
     schema = scenario_json_schema()
     schema["required"] = [name for name, model_field in Scenario.model_fields.items() if model_field.is_required()]
     reference = _Reference(schema["$defs"], _examples())
@@ -112,7 +121,7 @@ def paths_of(name: str) -> list[str]:
 
 @cache
 def _paths() -> tuple[str, ...]:
-    """Return the paths of all keys. Cached, because a file may have many unknown ones, and ``sections`` is slow."""
+    """Return the paths of all keys. Cached, because a file may have many unknown keys, and ``sections`` is slow."""
     return tuple(key.path for section in sections() for key in section.keys)
 
 
@@ -122,7 +131,7 @@ class _Reference:
         self._examples = examples
 
     def sections(self, path: str, part: _Part) -> Iterator[Section]:
-        """Yield a part and all parts within it."""
+        """Yield the section for ``part``, and then all nested sections."""
         found: dict[str, dict[str, Schema]] = {}
         for variant, model in part.models.items():
             for name, schema in properties_of(model).items():
@@ -146,7 +155,11 @@ class _Reference:
             yield from self.sections(inner_path, inner)
 
     def _key(self, path: str, schemas: dict[str, Schema], *, is_required: bool, has_others: bool) -> Key:
-        """Return a key. ``schemas``: by variant of the part; ``has_others``: the key isn't in all of them."""
+        """Build the reference entry of a key.
+
+        ``schemas`` holds the key's schema for each variant of the section. ``has_others`` is true if some variants lack
+        the key.
+        """
         by_description: dict[str, list[str]] = {}
         for variant, schema in schemas.items():
             by_description.setdefault(flat(schema["description"]), []).append(variant)
@@ -198,7 +211,7 @@ class _Reference:
         return "text or mapping" if "anyOf" in model else "mapping"
 
     def _parts_of(self, schema: Schema) -> Iterator[tuple[str, str, Schema]]:
-        """Yield the models in a value: what their path ends with, the name of the variant, and the model."""
+        """Yield ``(path suffix, variant name, model)`` for each model that a value may contain."""
         for alternative in (schema, *schema.get("anyOf", ()), *schema.get("oneOf", ())):
             if "$ref" in alternative:
                 name = alternative["$ref"].rpartition("/")[2]
@@ -212,7 +225,7 @@ class _Reference:
 
 
 def _constant(model: Schema) -> str:
-    """Return the kind of a fault, or nothing."""
+    """Return the ``kind`` of a fault's model, or an empty string for other models."""
     kind: str = properties_of(model).get("kind", {}).get("const", "")
     return kind
 
@@ -239,7 +252,7 @@ def _range(schema: Schema) -> str:
 
 
 def yaml_flow(value: Plain) -> str:
-    """Return a value as YAML on one line; nothing for None."""
+    """Return a value as a single line of YAML, or an empty string for None."""
     if value in (None, ""):
         return ""
     text: str = yaml.safe_dump(
@@ -260,7 +273,7 @@ def _examples() -> dict[str, Plain]:
 
 
 def _values(data: Plain, path: str) -> Iterator[tuple[str, Plain]]:
-    """Yield ``(path, value)`` of everything in plain data."""
+    """Yield ``(path, value)`` for every key in plain data, at any depth."""
     if isinstance(data, list):
         for item in data:
             yield from _values(item, f"{path}[]")

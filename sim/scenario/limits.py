@@ -29,7 +29,7 @@ from sim.scenario.quantities import ScenarioModel, Seconds
 from sim.scenario.site_limits import OF_GROUPS, OF_POWER
 
 KINDS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move", "leave")
-"""Kinds of request: the names in histories."""
+"""Kinds of request, named as in histories."""
 OUTCOMES = ("accepted", "refused", "unavailable", "unknown")
 
 COUNTS: dict[str, str] = {
@@ -42,7 +42,9 @@ COUNTS: dict[str, str] = {
     "retried": "of the offered ones, retries with the same idempotency key",
     "goodput": "accepted and refused: the network gave a decision",
 }
-"""Numbers of requests, of all kinds or of one: ``offered``, ``reserve.offered``."""
+"""Descriptions of the figures that count requests, of all kinds (``offered``) or of a single kind
+(``reserve.offered``).
+"""
 DISTRIBUTIONS: dict[str, str] = {
     "latency_ms": "from when a request should have been sent to its response",
     "sent_latency_ms": "from when a request was sent to its response",
@@ -51,10 +53,15 @@ DISTRIBUTIONS: dict[str, str] = {
     "staleness_ms": "age of a node's view of another node's point, when the view was read",
     "waited_s": "of served vehicles, from the wished start to plugging in",
 }
-"""Figures with a value per request, vehicle or view. A limit takes a percentile, the mean or an extreme of them."""
+"""Descriptions of the figures with a value per request, vehicle or view.
+
+A limit applies to a percentile, the mean or an extreme of the values.
+"""
 OF_REQUESTS = frozenset({"latency_ms", "sent_latency_ms", "queue_ms", "service_ms"})
-"""Distributions with a value per request. They can be restricted to a kind and an outcome:
-``reserve.accepted.latency_ms``."""
+"""Distributions with a value per request.
+
+Each can be restricted to a kind and an outcome: ``reserve.accepted.latency_ms``.
+"""
 OF_STATIONS: dict[str, str] = {
     "ocpp.latency_ms": "from when a station sent a call to its response or timeout",
     "ocpp.calls": "calls and handshakes of stations",
@@ -107,9 +114,9 @@ FUNCTIONS: dict[str, float | None] = {
     "min": 0.0,
     "max": 1.0,
 }
-"""The usual functions of a distribution, with their ``quantile_of``."""
+"""The usual functions of a distribution, each mapped to its quantile, or to None for the mean."""
 RATE = "rate"
-"""The function of a count: so many a second."""
+"""Name of the function that turns a count into a rate per second."""
 _OF_DISTRIBUTION = r"mean|min|max|p100|p\d\d?(?:_\d+)?"
 _WINDOW = re.compile(r"(?:\sfrom\s+(\d+(?:\.\d+)?)\s*s)?(?:\s+until\s+(\d+(?:\.\d+)?)\s*s)?$")
 
@@ -136,7 +143,7 @@ _TOKEN = re.compile(
     rf"\s*(?:(\d+(?:\.\d+)?(?:[eE][+-]?\d+)?\s*%?)|({_GROUP}[a-z][a-z0-9_]*(?:\.[A-Za-z0-9_]+)*)|(<=|>=|[<>()+*/-]))"
 )
 _DEPTH_MAX = 20
-"""Of nested brackets: bounds the parser's recursion."""
+"""Maximum nesting depth of brackets, which bounds the parser's recursion."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -152,20 +159,22 @@ class Figure:
 
     name: str
     kind: str | None = None
-    """Kind of request; None: all."""
+    """Kind of request, or None for all kinds."""
     outcome: str | None = None
-    """Outcome of the requests; None: all."""
+    """Outcome of the requests, or None for all outcomes."""
     function: str | None = None
     site: str | None = None
-    """Name of a site, as the limit has it; None: all."""
+    """Name of a site as written in the limit, or None for all sites."""
     vehicle_class: str | None = None
-    """The same of a class of vehicles."""
+    """Name of a vehicle class as written in the limit, or None for all classes."""
     window_s: tuple[float, float] | None = None
-    """From and until when the requests were due, in seconds of civil time; None: the whole run."""
+    """Start and end of the window in which the requests were due, in seconds of civil time, or None for the whole
+    run.
+    """
 
     @property
     def needs_nodes(self) -> bool:
-        """Whether it is about latencies or faults, and so has no data in a run without nodes."""
+        """Whether the figure concerns latencies or faults, and so has no data in a run without nodes."""
         return self.name in _OF_NODES
 
     @property
@@ -197,7 +206,7 @@ class Comparison:
 
     @property
     def needs_nodes(self) -> bool:
-        """Whether one of its figures has no data in a run without nodes."""
+        """Whether any figure of the limit has no data in a run without nodes."""
         return any(figure.needs_nodes for figure in self.figures)
 
     @property
@@ -207,7 +216,7 @@ class Comparison:
 
     @property
     def payback(self) -> tuple[Figure, float] | None:
-        """The figure and the years of ``payback_years <= 8``; None for other limits."""
+        """The figure and the years if the limit has the form ``payback_years <= 8``, otherwise None."""
         match self:
             case Comparison("<" | "<=", Figure(name) as figure, Number(years)) if name == PAYBACK and years > 0:
                 return figure, years
@@ -328,7 +337,7 @@ class _Parser:
         return value
 
     def _figure(self) -> Value:
-        """Parse a figure, or a function applied to one."""
+        """Parse a figure, or a function applied to a figure."""
         following = self._tokens[self._at + 1][0] if self._at + 1 < len(self._tokens) else ""
         if following != "(":
             return self._parse_name(None)
@@ -415,9 +424,12 @@ class Limit(ScenarioModel):
     """The condition that must hold: ``p99(reserve.latency_ms) < 50``, ``rate(goodput) > 100 from 60 s until 120 s``
     (docs/reference/report.md, *Limits*)."""
     strict: bool = True
-    """Whether the run fails if the limit doesn't hold or can't be measured. Otherwise only the report shows it."""
+    """Whether the run fails if the limit doesn't hold or can't be measured.
+
+    If false, the result is only shown in the report.
+    """
     abort_after_s: Seconds | None = None
-    """Abort the run as soon as the limit doesn't hold, from this many seconds of civil time on. Default: never."""
+    """Time in seconds of civil time from which the run is aborted as soon as the limit doesn't hold. Default: never."""
 
     @model_validator(mode="before")
     @classmethod

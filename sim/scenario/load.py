@@ -35,7 +35,7 @@ from sim.scenario.tariff_files import with_tariff_files, with_tariff_paths
 from sim.scenario.tariffs import tariffs_of
 
 _EXTENDS_MAX = 8
-"""Length of a chain of ``extends``; a longer one is a mistake or a cycle."""
+"""Maximum length of a chain of ``extends``. A longer chain is a mistake or a cycle."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -63,10 +63,10 @@ class LoadedScenario:
         return self.document.problem(path, message, on_key=on_key)
 
     def warnings(self) -> Iterator[str]:
-        """Yield what is valid, but probably a mistake: a name that two scenarios have, two values for one setting, numbers in
-        a wrong unit.
+        """Yield warnings about valid settings that are probably mistakes.
 
-        Those in points files are in ``City.warnings``.
+        Examples are a name that two scenarios share, two values for the same setting, and numbers in a wrong unit.
+        Warnings about points files are in ``City.warnings``.
         """
         yield from self.notes
         if isinstance(self.document, _OverriddenDocument):
@@ -112,7 +112,7 @@ def _with_tariff_files(document: Document) -> Document:
 
 
 def _completed(loaded: LoadedScenario) -> LoadedScenario:
-    """Check what the schema leaves to the readers of tariffs and profiles."""
+    """Validate the scenario's tariffs and load its CPU profile, neither of which the schema covers."""
     if problems := tariffs_of(loaded.scenario).problems:
         raise DocumentError(
             loaded.problem(problem.path, one_line(problem.message), on_key=problem.on_key) for problem in problems
@@ -140,7 +140,7 @@ _UNKNOWN_KEY = re.compile(r"(unknown key '(\w+)'); known keys: .*")
 
 
 def _with_place_of_key(problem: Problem) -> Problem:
-    """Add to the problem of an unknown key where that key belongs, if it is one of another part of the file."""
+    """Extend the message about an unknown key with the key's proper path, if the key belongs elsewhere in the file."""
     match = _UNKNOWN_KEY.fullmatch(problem.message)
     if match is None:
         return problem
@@ -164,12 +164,15 @@ def load_sweep(path: Path) -> Sweep:
 
 
 class _OverriddenDocument(Document):
-    """A scenario file with overrides applied. What an override has set is located at the option, not in the file."""
+    """A scenario file with overrides applied.
+
+    Problems with an overridden value are located at the ``--set`` option instead of the file.
+    """
 
     def __init__(self, file: Document, data: Plain, overrides: Sequence[str]) -> None:
         super().__init__(file.path, data, lambda: file.positions, file.base)
         self.option = _option(overrides[-1])
-        """The last option, for messages."""
+        """The last ``--set`` option, as shown in messages."""
         self._options = {tuple(text.partition("=")[0].split(".")): _option(text) for text in overrides}
         paths = Counter(text.partition("=")[0] for text in overrides)
         self.repeated = [path for path, count in paths.items() if count > 1]
@@ -184,10 +187,10 @@ class _OverriddenDocument(Document):
 
 
 def _validate(stages: Sequence[Document]) -> Scenario:
-    """Validate the last stage. ``stages``: the file's document, then one more after each override.
+    """Validate the last of ``stages``, which are the file's document and then another document after each override.
 
-    Two settings may contradict each other. The problem is then located at the override that caused it, wherever the
-    other setting is.
+    Two settings may contradict each other. The problem is then located at the override that caused the contradiction,
+    wherever the other setting is.
     """
     try:
         return stages[-1].validate(Scenario)
@@ -224,7 +227,7 @@ def _found(path: Path, notes: list[str]) -> Path:
 
 
 def _read_with_extends(path: Path, chain: tuple[Path, ...], notes: list[str]) -> Document:
-    """Read a file and merge it over the one that it extends. ``chain``: the files that led here."""
+    """Read a scenario file and merge it over the file named in ``extends``. ``chain`` lists the files that led here."""
     document = read_document(path)
     data = with_absolute_paths(_mapping(document), path.parent.absolute())
     base_name = data.pop("extends", None)
@@ -331,7 +334,7 @@ def with_absolute_paths(data: dict[str, Plain], folder: Path) -> dict[str, Plain
 
 
 def _started_in(server: Plain, folder: Path) -> Plain:
-    """Return an entry of ``race.servers`` whose folder is relative to the scenario's."""
+    """Return an entry of ``race.servers`` with its ``folder`` resolved against the scenario's folder."""
     if isinstance(server, dict) and isinstance(own := server.get("folder", "."), str):
         return server | {"folder": str(folder / own)}
     return server

@@ -84,11 +84,17 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("client", "connections_max", _REAL),
     **_each("generator", "late_ms_p99_max begun_share_max", _REAL),
 }
-"""The modes that play each key, with all keys within it. The others refuse it (``check_local``, ``check_remote``), or name
-it as ignored. Every key of the schema has to be here (``tests/sim/scenario/test_modes.py``)."""
+"""The modes in which each key, including all nested keys, has an effect.
+
+The other modes refuse the key (``check_local``, ``check_remote``) or report the key as ignored. Every key of the schema
+has to be listed here (``tests/sim/scenario/test_modes.py``).
+"""
 
 _OF_CLOCKS = ("time.", "generator.")
-"""Keys that say how a run relates to the wall clock. A mode that ignores them still answers the same question."""
+"""Prefixes of the keys that relate a run to the wall clock.
+
+A mode that ignores these keys still answers the same question.
+"""
 _WHY_IGNORED = {
     "virtual": "in virtual time, which has no wall clock and no limit of connections",
     "model": "without nodes",
@@ -99,13 +105,13 @@ _WHY_IGNORED = {
 
 
 def without_effect(paths: Iterable[str], *, has_nodes: bool, is_local: bool = False) -> list[str]:
-    """Return the settings, given by path, that change nothing in a virtual or local run, or in one without nodes."""
+    """Return the setting paths that have no effect in a virtual run, a local run, or a run without nodes."""
     mode = "local" if is_local else "virtual" if has_nodes else "model"
     return [path for path in paths if is_ignored(re.sub(r"\.\d+\b", "[]", path), mode)]
 
 
 def is_ignored(path: str, mode: str) -> bool:
-    """Whether a mode plays nothing of a key or a part of the scenario."""
+    """Whether a key, or a whole section of the scenario, has no effect in a mode."""
     own = f"{path}.".replace("[]", "")
     keys = ((f"{key}.".replace("[]", ""), modes) for key, modes in _PLAYED_IN.items())
     found = [modes for key, modes in keys if own.startswith(key) or key.startswith(own)]
@@ -113,7 +119,7 @@ def is_ignored(path: str, mode: str) -> bool:
 
 
 def ignored_keys(scenario: Scenario, mode: str) -> list[str]:
-    """Return the keys that the scenario changes from their defaults, and that have no effect in a mode."""
+    """Return the keys that are set to a non-default value but have no effect in a mode."""
     if mode == "ocpp":
         return _ignored_at_central_system(scenario)
     return list(dict.fromkeys(_ignored_in(scenario, "", mode)))
@@ -152,7 +158,7 @@ def is_of_clocks(key: str) -> bool:
 
 
 def ignored_words(keys: Sequence[str], mode: str) -> str:
-    """Return that these keys have no effect in a mode, and why."""
+    """Return a message that says why ``keys`` have no effect in a mode."""
     return f"{listed(keys)} {'has' if len(keys) == 1 else 'have'} no effect {_WHY_IGNORED[mode]}"
 
 
@@ -179,7 +185,7 @@ def ignored_without_nodes(scenario: Scenario) -> list[str]:
 
 
 def warnings_without_nodes(scenario: Scenario) -> list[str]:
-    """Return warnings that name these parts, and the limits that can't be checked."""
+    """Return warnings for a run without nodes, about the ignored parts of the scenario and the unchecked limits."""
     found = {
         "these parts of the scenario have no effect": ", ".join(ignored_without_nodes(scenario)),
         "these limits are not checked": "; ".join(
@@ -190,7 +196,7 @@ def warnings_without_nodes(scenario: Scenario) -> list[str]:
 
 
 def refuse_companies(loaded: LoadedScenario) -> None:
-    """Raise ``DocumentError`` if the scenario has companies or outside parties. For all modes but the virtual one."""
+    """Raise ``DocumentError`` if the scenario has companies or outside parties, which only virtual runs support."""
     network = loaded.scenario.network
     if network.companies or network.parties:
         key = "companies" if network.companies else "parties"
@@ -199,7 +205,7 @@ def refuse_companies(loaded: LoadedScenario) -> None:
 
 
 def refuse_asking(loaded: LoadedScenario) -> None:
-    """Raise ``DocumentError`` if drivers ask for a site or a place in line. For the modes without nodes of their own."""
+    """Raise ``DocumentError`` if drivers ask for a site or a place in line. Used by the modes that start no nodes."""
     message = "only point works in this mode, because a node chooses the point and keeps the line; use --mode virtual"
     if paths := loaded.scenario.asking_classes:
         raise DocumentError([loaded.problem((*path, "asks_for"), message) for path in paths])
@@ -208,7 +214,7 @@ def refuse_asking(loaded: LoadedScenario) -> None:
 def check_local(loaded: LoadedScenario) -> None:
     """Check that a scenario can run on real processes. Raises ``DocumentError`` with every problem and its position.
 
-    What it ignores is in ``ignored_keys``.
+    ``ignored_keys`` lists the keys that a local run ignores.
     """
     refuse_companies(loaded)
     problems = []
@@ -244,7 +250,7 @@ def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:
 
 
 def check_remote(loaded: LoadedScenario) -> None:
-    """Check that a scenario can run on nodes as they are. Raises ``DocumentError`` with every problem and its position."""
+    """Check that a scenario can run on existing nodes. Raises ``DocumentError`` with every problem and its position."""
     refuse_companies(loaded)
     refuse_asking(loaded)
     scenario = loaded.scenario
@@ -276,7 +282,7 @@ def check_remote(loaded: LoadedScenario) -> None:
 
 
 def _ocpp_problems(loaded: LoadedScenario) -> list[Problem]:
-    """Return the problems of chargers that are simulated stations."""
+    """Return a problem for each charger kind with ``ocpp``, which only virtual runs support."""
     message = "works in virtual runs only; for stations in real time, use network.stations"
     return [
         loaded.problem(("network", *path, "ocpp"), message, on_key=True)
@@ -286,7 +292,7 @@ def _ocpp_problems(loaded: LoadedScenario) -> list[Problem]:
 
 
 def _stations_problems(loaded: LoadedScenario) -> list[Problem]:
-    """Return the problem of more stations than a real node takes."""
+    """Return a problem if the scenario has more stations per node than a real node accepts."""
     if not (per_node := loaded.scenario.network.stations.per_node):
         return []
     from nodes.stations.registry import STATIONS_MAX
@@ -321,8 +327,9 @@ def check_central_system(loaded: LoadedScenario) -> None:
 
 
 def _outage_problems(loaded: LoadedScenario) -> list[Problem]:
-    """Return the problems of chargers that fail, or are out of service by plan: an operator's requests, which these runs
-    don't send.
+    """Return a problem for each charger kind with failures or planned outages.
+
+    Both need an operator's requests, which local and remote runs don't send.
     """
     return [
         loaded.problem(("network", *path, key), "works in virtual runs and with --mode model only", on_key=True)

@@ -41,8 +41,10 @@ def _terms_field(member: Member) -> tuple[Any, Any]:
 
 
 class TermsModel(ModelOf[ScenarioModel, Terms, _terms_field]):
-    """Reservation terms of all generated points, in seconds. Default: the node's, but ``min_window_s``, ``max_window_s`` and
-    ``horizon_s`` admit what the drivers ask for.
+    """Reservation terms of all generated points, in seconds.
+
+    Default: the node's terms, with ``min_window_s``, ``max_window_s`` and ``horizon_s`` widened to admit the drivers'
+    requests.
     """
 
     @model_validator(mode="after")
@@ -56,7 +58,10 @@ class TermsModel(ModelOf[ScenarioModel, Terms, _terms_field]):
 
 
 class Area(ScenarioModel):
-    """Area of points and vehicles: a disc on the map. Default with ``sites`` that have coordinates: around them."""
+    """Area of points and vehicles: a disc on the map.
+
+    Default if ``sites`` have coordinates: a disc around the sites.
+    """
 
     lat: Annotated[float, Field(ge=-85, le=85)] = -8.063
     """Latitude of the centre, in degrees."""
@@ -67,22 +72,24 @@ class Area(ScenarioModel):
 
 
 POINTS_MAX = 20_000
-"""Points of one node."""
+"""Maximum number of points per node."""
 
 
 class Network(ScenarioModel):
     """The nodes and their charging points: at sites, scattered over an area, or from points files."""
 
     nodes: Annotated[int, Field(ge=1, le=500)] | Annotated[list[NodeId], Field(min_length=1, max_length=500)] = 3
-    """Number of nodes (``server1``, ``server2``, …), or their ids. Default with ``sites``: the nodes that these name;
-    with ``power``: 1."""
+    """Number of nodes (``server1``, ``server2``, …), or a list of node ids.
+
+    Default with ``sites``: the nodes that the sites name; with ``power``: 1.
+    """
     companies: Annotated[list[Company], Field(max_length=50)] = []
     """Companies that compete and are partners, in virtual runs (docs/guides/simulate_companies.md). Default: all nodes serve
     all drivers."""
     parties: Annotated[list[Party], Field(max_length=20)] = []
     """Outside companies whose drivers charge at ``stations`` over OCPI, in virtual runs (docs/guides/simulate_companies.md)."""
     sites: Annotated[list[Site], Field(max_length=10_000)] = []
-    """Places with their own chargers and their own demand."""
+    """Sites: places with their own chargers and their own demand."""
     points_per_node: Annotated[int, Field(ge=1, le=POINTS_MAX)] | None = 20
     """Points generated for each node, scattered over ``area``. Ignored if points come from files or from replayed
     sessions. Default with ``sites``: none."""
@@ -92,20 +99,29 @@ class Network(ScenarioModel):
     currency: Annotated[str, Field(pattern="^[A-Za-z]{3}$"), BeforeValidator(_as_code)] | None = None
     """Currency of the prices of all generated points, ISO 4217, such as ``EUR``. Default: ``BRL``."""
     tariff: TariffRef | None = None
-    """The tariff of all points that have none, also of points files and stations: the name of one of ``tariffs``, a
-    file, or a tariff in place. ``none`` leaves them their ``price_per_kwh_minor``."""
+    """Default tariff for all points without a tariff, including points of points files and stations.
+
+    The value is a name from ``tariffs``, a file, or an inline tariff. With ``none`` the points keep their
+    ``price_per_kwh_minor``.
+    """
     area: Area = Area()
     strategy: Literal["mailbox", "row_lock", "optimistic", "none"] = "mailbox"
-    """How nodes serialize concurrent requests for the same point (docs/explanation/concurrency.md). All but ``mailbox`` are for
-    comparison. ``none`` has no concurrency control; it works in virtual runs only."""
+    """How nodes serialize concurrent requests for the same point (docs/explanation/concurrency.md).
+
+    All strategies but ``mailbox`` exist for comparison. ``none`` has no concurrency control, and works in virtual runs
+    only.
+    """
     keep_history_s: Annotated[int, Field(ge=1, le=10**9)] | None = None
     """Age at which nodes move their history to an archive in the run's folder (docs/guides/archive_history.md). Default: never."""
     points_files: dict[NodeId, str] = {}
     """Points files by node, instead of generated points. Paths are relative to the scenario file."""
     stations: Stations = Stations()
     power: NetworkPower | None = None
-    """The grid connection that all points in no site share, and what its energy costs (docs/guides/size_a_grid_connection.md). Default: no
-    limit."""
+    """The grid connection shared by all points outside sites, and its energy prices
+    (docs/guides/size_a_grid_connection.md).
+
+    Default: no limit.
+    """
 
     @property
     def node_ids(self) -> list[str]:
@@ -124,7 +140,7 @@ class Network(ScenarioModel):
                 yield ("sites", number, "chargers", *listed), chargers
 
     def tariff_at(self, path: tuple[str | int, ...], kind: ChargerKind) -> TariffRef | None:
-        """Return the tariff of one of ``charger_kinds``, if it has one."""
+        """Return the tariff that applies to an entry of ``charger_kinds``, or None if no tariff applies."""
         of_site = self.sites[int(path[1])].tariff if path[0] == "sites" else None
         tariff = next((tariff for tariff in (kind.tariff, of_site, self.tariff) if tariff is not None), None)
         return None if tariff == NO_TARIFF else tariff
@@ -148,8 +164,10 @@ class Network(ScenarioModel):
     @model_validator(mode="before")
     @classmethod
     def _only_sites_by_default(cls, data: object) -> object:
-        """With sites, there are no other points, no nodes without points, and vehicles come where the sites are, unless the
-        scenario says so. Points that share their power are on one node.
+        """Fill in the defaults of a network with sites or a shared grid connection.
+
+        Unless the scenario says otherwise, a network with sites has no other points and no nodes without points, and
+        its area surrounds the sites. Points that share a grid connection default to a single node.
         """
         if not isinstance(data, dict):
             return data

@@ -1,6 +1,6 @@
 """Settings that have no effect because of other parts of the same scenario, such as a replay or sites.
 
-Those that have none in a mode are in ``sim.scenario.modes``.
+Settings that have no effect because of the run's mode are handled in ``sim.scenario.modes``.
 """
 
 from collections.abc import Iterator
@@ -20,22 +20,24 @@ _RESERVING = (
     "lateness_s",
     "overstay_share",
 )
-"""Keys of a class that, at a site, only drivers with a reservation use."""
+"""Keys of a vehicle class that matter at a site only for drivers with a reservation."""
 _SITE_INSTEAD = "replace fleet.replay by a site with chargers and vehicles_per_day (recarga init writes one)"
 
 
 @dataclass(frozen=True, slots=True)
 class Overridden:
-    """Settings that don't change how vehicles fare, each with all its parts."""
+    """A group of settings, including their nested keys, that have no effect on the vehicles' results, with the
+    reason.
+    """
 
     paths: tuple[str, ...]
     reason: str
     advice: str
-    """What to do instead."""
+    """Advice to the user on which setting to change instead."""
 
 
 def overriding(scenario: Scenario, path: str, *, has_nodes: bool) -> Overridden | None:
-    """Return why the setting at a path, as ``--set`` takes it, has no effect in a scenario; None if it may have one."""
+    """Return why the setting at ``path`` (as written for ``--set``) has no effect, or None if it may have an effect."""
     found = _overridden(scenario, has_nodes=has_nodes)
     return next(
         (override for override in found if any(f"{path}.".startswith(f"{own}.") for own in override.paths)), None
@@ -108,7 +110,10 @@ def _by_replay(scenario: Scenario, *, has_others: bool, has_only_files: bool) ->
 
 
 def _by_sites(scenario: Scenario, scattered: tuple[str, ...]) -> Iterator[Overridden]:
-    """Yield what is overridden if all vehicles come to sites. ``scattered``: the settings of points outside of sites."""
+    """Yield the settings without effect if all vehicles come to sites.
+
+    ``scattered`` lists the settings of points outside sites.
+    """
     network = scenario.network
     classes = scenario.fleet.classes
     sites = scenario.visited_sites

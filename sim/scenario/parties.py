@@ -23,23 +23,28 @@ PartyFault = Literal[
 
 
 class Party(ScenarioModel):
-    """A mobility provider or a hub. It has no nodes, and its drivers use the stations with its cards and its app."""
+    """An outside mobility provider or hub.
+
+    A party has no nodes. The party's drivers use the stations with the party's cards and app.
+    """
 
     name: NodeId
-    """Its name as the nodes' partner. No node may have it."""
+    """Name under which the nodes know the party as a partner. Must differ from all node ids."""
     version: Literal["2.2.1", "2.3.0"] = "2.2.1"
-    """Its version of OCPI."""
+    """OCPI version that the party speaks."""
     is_hub: bool = False
-    """Whether it acts for providers that aren't in its credentials."""
+    """Whether the party acts for providers that aren't listed in its credentials."""
     providers: Annotated[int, Field(ge=1, le=9)] = 1
-    """How many providers its drivers belong to, each with an id of its own."""
+    """Number of providers to which the party's drivers belong, each with its own id."""
     share: Share = 0.4
-    """Share of the stations' drivers that are its customers."""
+    """Share of the stations' drivers who are customers of the party."""
     faults_per_hour: dict[PartyFault, PerHour] = {}
-    """Rates at its connection to each node. It is ``down``, is ``slow``, ``loses_responses`` after storing, ``fails`` with
-    status 3000 behind HTTP 200, ``refuses`` CDRs with 2001, ``loses_state`` and registers again, or ``renews`` its
-    credentials. It ``drops_pushes`` of tokens, ``answers_incompletely`` from then on when it refuses a card,
-    ``fails_one_cdr`` with HTTP 500 for ever, or ``blocks_many``: half of its tokens at once.
-    Explorations draw the rates unless this key is given."""
+    """Fault rates by kind, for the party's connection to each node.
+
+    The party is ``down``, is ``slow``, ``loses_responses`` after storing, ``fails`` with status 3000 behind HTTP 200,
+    ``refuses`` CDRs with 2001, ``loses_state`` and registers again, or ``renews`` its credentials. The party
+    ``drops_pushes`` of tokens, ``answers_incompletely`` from then on when refusing a card, ``fails_one_cdr`` with HTTP
+    500 for ever, or ``blocks_many``: half of its tokens at once. Explorations draw the rates unless this key is given.
+    """
     fault_s: DurationS = Distribution(lognormal=(60, 1))
-    """How long such a fault lasts."""
+    """Duration of each fault of ``faults_per_hour``."""

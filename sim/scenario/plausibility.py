@@ -10,9 +10,9 @@ from sim.scenario.tariffs import tariff_mistakes, tariffs_of
 from sim.wording import count, numeral
 
 _SHORT_S = 60
-"""Durations below this are mostly minutes or hours."""
+"""Threshold below which a duration in seconds was probably meant in minutes or hours."""
 _FEW_POINTS = 2
-"""Drivers who see fewer mostly find none that is free."""
+"""Minimum number of points in a driver's search radius. A driver who sees fewer points rarely finds a free point."""
 _SHARES = (
     *(name for name in SCALARS if name.endswith("_share")),
     "utilisation",
@@ -20,19 +20,19 @@ _SHARES = (
     "gini",
     "simultaneity",
 )
-"""Figures from 0 to 1."""
+"""Names of the figures whose values range from 0 to 1."""
 _NEED_DEPARTURES = ("earliest_deadline", "least_laxity", "cheapest")
 _LEAST_AMOUNTS = {"investment": {"fixed": 1000, "per_charger": 200}, "yearly_costs": {"fixed": 100, "per_charger": 20}}
-"""Amounts below these are mostly thousands, written as ``120.000``."""
+"""Least plausible amounts of ``economics``. Lower amounts are mostly thousands, written as ``120.000``."""
 _PRICE_RATIO = 20
-"""Of a bought and a sold kWh, one that costs this many times the other is mostly in cents."""
+"""Ratio between the buying and the selling price of a kWh from which the higher price is probably in cents."""
 
 Finding = tuple[Path, str]
-"""The path of a value, and what is wrong with it."""
+"""The path of a value, and a message about the probable mistake."""
 
 
 def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
-    """Yield what is valid, but probably a mistake."""
+    """Yield a finding for each setting that is valid, but probably a mistake."""
     yield from _powers(scenario)
     yield from _schedulers(scenario)
     yield from _durations(scenario)
@@ -130,7 +130,7 @@ def _durations(scenario: Scenario) -> Iterator[Finding]:
 
 
 def _places(scenario: Scenario) -> Iterator[Finding]:
-    """Yield settings with which vehicles come to other places than the chargers, or other chargers are generated."""
+    """Yield findings for settings that send vehicles to places without chargers, or generate unexpected chargers."""
     network = scenario.network
     fleet = scenario.fleet
     if fleet.replay is not None:
@@ -165,7 +165,7 @@ def _places(scenario: Scenario) -> Iterator[Finding]:
 
 
 def _beside_replay(scenario: Scenario) -> Iterator[Finding]:
-    """Yield chargers that a replay doesn't use."""
+    """Yield findings for chargers that a replay doesn't use."""
     network = scenario.network
     if scenario.fleet.replay is None or scenario.fleet.replay.site is not None:
         return
@@ -180,7 +180,7 @@ def _beside_replay(scenario: Scenario) -> Iterator[Finding]:
 
 
 def _share_in_percent(limit: Comparison) -> tuple[str, float] | None:
-    """Return figure and number of a limit such as ``served_share >= 95``."""
+    """Return figure and number if a limit compares a share with a number above 1, such as ``served_share >= 95``."""
     match limit.left, limit.right:
         case (Figure(name=name), Number(value=value)) | (Number(value=value), Figure(name=name)):
             return (name, value) if name in _SHARES and value > 1 else None

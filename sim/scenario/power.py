@@ -1,4 +1,4 @@
-"""The key ``power`` of a site, and ``network.power``: a grid connection that chargers share, and what its energy costs."""
+"""The key ``power`` of a site, and ``network.power``: a grid connection shared by chargers, and its energy prices."""
 
 from collections.abc import Iterator
 from math import sqrt
@@ -15,9 +15,9 @@ from sim.scenario.week import WeekTimes, check_overlaps
 FILE_KEYS = ("prices", "load", "solar")
 """Keys whose value is the path of a file, or a ``SeriesFile``."""
 _LIMIT_W_MIN = 1_000
-"""Below it no car charges: 6 A are 1,380 W on one phase."""
+"""Lowest accepted limit of a connection or circuit. No car charges with less: 6 A are 1,380 W on one phase."""
 _SHARE_W_MIN = 500
-"""The same for one charger, which gives 600 W with 6 A at 100 V."""
+"""Lowest accepted power above 0 for a single charger, which gives 600 W with 6 A at 100 V."""
 
 
 def _in_watts(watts: int) -> int:
@@ -49,9 +49,9 @@ Period = Literal["month", "year"]
 
 class _Limited(ScenarioModel):
     limit_w: LimitW | None = None
-    """The most that may flow, in watts: 100 kW are 100000."""
+    """Power limit in watts: 100 kW are 100000."""
     limit_a: LimitA | None = None
-    """Instead of ``limit_w``: the most that may flow on each of three phases, in amperes, as on a fuse."""
+    """Current limit on each of three phases, in amperes, as on a fuse. An alternative to ``limit_w``."""
 
     @property
     def has_limit(self) -> bool:
@@ -71,9 +71,9 @@ class Circuit(_Limited):
     name: Name
     """Name of the circuit."""
     parent: Name | None = None
-    """The circuit that feeds it, listed before it. Default: the grid connection."""
+    """Name of the circuit that feeds this circuit. The parent must be listed first. Default: the grid connection."""
     chargers: list[Annotated[int, Field(ge=1)] | str] = []
-    """Its own chargers: their numbers in the site, from 1, or ids of points without the node."""
+    """Chargers connected directly to this circuit: their numbers in the site, from 1, or point ids without the node."""
 
     @model_validator(mode="after")
     def _has_a_limit(self) -> "Circuit":
@@ -83,22 +83,24 @@ class Circuit(_Limited):
 
 
 class SiteBattery(ScenarioModel):
-    """A stationary battery behind the meter. It shaves peaks, stores solar power, and buys at low prices (docs/guides/add_solar_and_a_battery.md)."""
+    """A stationary battery behind the meter, which shaves peaks, stores solar power, and buys at low prices
+    (docs/guides/add_solar_and_a_battery.md).
+    """
 
     capacity_wh: Annotated[int, Field(ge=0, le=1_000_000_000)]
-    """What it stores, in watt-hours: 400 kWh are 400000. With 0 a sweep tries the site without it."""
+    """Capacity in watt-hours: 400 kWh are 400000. With 0, a sweep can try the site without the battery."""
     max_power_w: LimitW
-    """The most that it takes or gives, in watts."""
+    """Maximum charging and discharging power, in watts."""
     efficiency: Annotated[float, Field(ge=0.1, le=1)] = 0.9
-    """Share of the energy that comes out again (round trip)."""
+    """Round-trip efficiency: the share of the charged energy that comes out again."""
     price_per_kwh: Price | None = None
-    """What each kWh of its capacity costs, installed, for the site's ``economics``."""
+    """Price of each kWh of capacity, installed, for the site's ``economics``."""
     life_years: Annotated[float, Field(ge=1, le=100)] | None = None
-    """After how many years it is bought again, for the site's ``economics``."""
+    """Years after which the battery is bought again, for the site's ``economics``."""
 
     @property
     def one_way_efficiency(self) -> float:
-        """Of charging, and of discharging."""
+        """Efficiency of charging alone, and equally of discharging alone."""
         return sqrt(self.efficiency)
 
     @model_validator(mode="after")
@@ -111,32 +113,45 @@ class SiteBattery(ScenarioModel):
 
 
 class Power(_Limited):
-    """The grid connection that the chargers share, and what its energy costs (docs/guides/size_a_grid_connection.md)."""
+    """The grid connection shared by the chargers, and its energy prices (docs/guides/size_a_grid_connection.md)."""
 
     scheduler: Annotated[str, Field(min_length=1)] = "fair"
-    """Who gets how much: ``fair``, ``first_come``, ``earliest_deadline``, ``least_laxity``, ``equal_share``, ``cheapest``,
-    or your own as ``file.py:function``, relative to the scenario file."""
+    """Scheduler that divides the power among the vehicles: ``fair``, ``first_come``, ``earliest_deadline``,
+    ``least_laxity``, ``equal_share``, ``cheapest``, or your own as ``file.py:function``, relative to the scenario
+    file.
+    """
     period_s: Annotated[int, Field(ge=1, le=3_600)] = 60
     """Time between two decisions of the scheduler."""
     min_power_w: Watts | None = None
-    """A vehicle gets nothing, or at least this; 0 allows any rate. Default: 6 A on each phase of its charger."""
+    """Minimum charging power: a vehicle gets nothing or at least this power.
+
+    0 allows any rate. Default: 6 A on each phase of the vehicle's charger.
+    """
     knows_departures: bool = False
     """Whether the scheduler is told when each vehicle will leave, and how much energy it wants."""
     prices: File | SeriesFile | Price | None = None
-    """What the site pays per kWh, in ``network.currency``: a number, or a file, relative to the scenario file
-    (docs/reference/series_files.md)."""
+    """Price that the site pays per kWh, in ``network.currency``: a number, or a file, relative to the scenario file
+    (docs/reference/series_files.md).
+    """
     feed_in_per_kwh: Price | None = None
-    """What the site gets for a kWh of solar power that it feeds into the grid. Default: nothing."""
+    """Payment that the site receives for each kWh of solar power fed into the grid. Default: nothing."""
     demand_charge_per_kw: Price | None = None
-    """What the site pays for each kW of its highest quarter of an hour at the meter, in ``network.currency``."""
+    """Demand charge: the price of each kW of the site's highest quarter of an hour at the meter, in
+    ``network.currency``.
+    """
     demand_charge_period: Period | None = None
-    """Whether that is paid for each calendar month's peak, or for the year's. Default: as in ``economics``, else month."""
+    """Whether the demand charge is paid for each calendar month's peak, or for the year's peak.
+
+    Default: as in ``economics``, else month.
+    """
     schedule: Annotated[dict[WeekTimes, Annotated[int, Field(ge=0)]], AfterValidator(_with_zeros)] = {}
     """Lower limits by weekday and clock time, in the unit of the limit, such as ``{Mo-Fr 17:00-20:00: 40000}``."""
     load: File | SeriesFile | None = None
-    """File with what a building takes from the same connection, such as a meter's export; relative to the scenario file."""
+    """File with the load of a building on the same connection, such as a meter's export; relative to the scenario
+    file.
+    """
     solar: File | SeriesFile | None = None
-    """File with what solar panels behind the connection give, such as from PVGIS; relative to the scenario file."""
+    """File with the output of solar panels behind the connection, such as from PVGIS; relative to the scenario file."""
     repeats: list[Literal["prices", "load", "solar"]] = []
     """Files with dates whose days are repeated for the whole run, such as ``[load]`` for the export of one week."""
     battery: SiteBattery | None = None
@@ -150,7 +165,10 @@ class Power(_Limited):
     rotates_phases: bool = True
     """Whether each charger is wired one phase further than the one before, so that single phases are loaded evenly."""
     reserved_w: Watts = 0
-    """What each charger may give without asking its node, such as while it is offline. The others don't get it."""
+    """Power that each charger may give without asking its node, such as while offline.
+
+    This power is withheld from the other chargers.
+    """
 
     def files(self) -> Iterator[tuple[str, str]]:
         """Yield key and path of each file that the section names."""
@@ -163,12 +181,12 @@ class Power(_Limited):
 
     @property
     def storage(self) -> SiteBattery | None:
-        """The battery, unless it has no capacity."""
+        """The stationary battery, or None if there is no battery or its capacity is 0."""
         return self.battery if self.battery is not None and self.battery.capacity_wh else None
 
     @property
     def counts_amperes(self) -> bool:
-        """Whether it matters which phases a vehicle loads."""
+        """Whether any limit is in amperes, so that the phases loaded by a vehicle matter."""
         return any(limited.limit_a for limited in (self, *self.circuits))
 
     @model_validator(mode="after")
@@ -205,10 +223,15 @@ class Power(_Limited):
 
 
 class NetworkPower(Power):
-    """The grid connection that all points in no site share, and what its energy costs (docs/guides/size_a_grid_connection.md)."""
+    """The grid connection shared by all points outside sites, and its energy prices
+    (docs/guides/size_a_grid_connection.md).
+    """
 
     per_node: bool = False
-    """Whether the points of each node have such a connection of their own. Points that share one have to be on one node."""
+    """Whether each node's points have a separate connection with these settings.
+
+    Points that share a connection have to be on the same node.
+    """
 
 
 def _own_scheduler(text: str) -> tuple[str, str] | None:
@@ -224,7 +247,10 @@ def _series_in(value: Any, folder: Path) -> Any:
 
 
 def with_files_in(section: Any, folder: Path) -> Any:
-    """Return a site or the network, as plain data, with its files in a folder. Wrong types are left as they are."""
+    """Return a site or the network, as plain data, with file paths resolved against ``folder``.
+
+    Values of a wrong type are left unchanged.
+    """
     own_vehicles = section.get("own_vehicles") if isinstance(section, dict) else None
     if isinstance(own_vehicles, dict) and isinstance(name := own_vehicles.get("duties"), str) and name:
         section = section | {"own_vehicles": own_vehicles | {"duties": str(folder / name)}}

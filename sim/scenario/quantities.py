@@ -15,7 +15,7 @@ class ScenarioModel(BaseModel):
     @model_validator(mode="before")
     @classmethod
     def _fill_emptied(cls, data: object) -> object:
-        """Take a list or section for absent if everything below its key was commented out."""
+        """Treat a null list or section as absent, as happens when everything below the key is commented out."""
         if not isinstance(data, dict) or None not in data.values():
             return data
         fields = {field.alias or name: field for name, field in cls.model_fields.items()}
@@ -25,17 +25,17 @@ class ScenarioModel(BaseModel):
 
 
 YEAR_S = 366 * 86_400
-"""A leap year."""
+"""Length of a leap year in seconds."""
 
 Share = Annotated[float, Field(ge=0, le=1, allow_inf_nan=False)]
-"""0 to 1."""
+"""A share, 0 to 1."""
 Seconds = Annotated[float, Field(ge=0, le=YEAR_S, allow_inf_nan=False)]
 PerHour = Annotated[float, Field(ge=0, le=36_000, allow_inf_nan=False)]
 """Events per hour of civil time, on average; at most ten a second."""
 NodeId = Annotated[str, Field(pattern=NODE_ID_PATTERN)]
 Name = Annotated[str, Field(pattern=r"^[a-z0-9][a-z0-9_-]{0,63}$")]
 Slug = Annotated[str, Field(pattern=SLUG_PATTERN)]
-"""A name that nodes get, too."""
+"""A name that is passed on to nodes, and so must match the nodes' pattern for slugs."""
 
 BROKER = "broker"
 VEHICLES = "vehicles"

@@ -1,4 +1,7 @@
-"""Names of the quirks of real stations' firmware, for scenarios and ``recarga charger``. ``sim.charger`` plays them."""
+"""Names of real stations' firmware quirks, for scenarios and ``recarga charger``.
+
+``sim.charger`` implements the quirks.
+"""
 
 from collections.abc import Iterable
 from enum import StrEnum
@@ -59,12 +62,12 @@ class Quirk(StrEnum):
 
     @property
     def needs_ocpp16(self) -> bool:
-        """Whether only OCPP 1.6 has it. In 2.0.1 a station chooses the ids of its transactions anyway."""
+        """Whether the quirk exists only in OCPP 1.6. In 2.0.1 a station chooses the ids of its transactions anyway."""
         return self in _IDS or self in (Quirk.REFUSED_WITHOUT_ID, Quirk.ALL_KEYS)
 
     @property
     def needs_ocpp201(self) -> bool:
-        """Whether only OCPP 2.0.1 has it. In 1.6 every start and stop has the register."""
+        """Whether the quirk exists only in OCPP 2.0.1. In 1.6 every start and stop carries the meter's register."""
         return self is Quirk.SAMPLES_NOTHING
 
     @property
@@ -78,7 +81,7 @@ class Quirk(StrEnum):
         return self in _SCALES
 
     def excluded_by(self, others: Iterable["Quirk"]) -> "Quirk | None":
-        """Return the first of other quirks with which no station has this one."""
+        """Return the first of ``others`` that a station can't have together with this quirk, or None."""
         rivals = {quirk for group in _EXCLUSIVE if self in group for quirk in group} - {self}
         return next((other for other in others if other in rivals), None)
 
@@ -109,4 +112,4 @@ _EXCLUSIVE = (
     # Without its stop, nothing says that the transaction which a message names has ended.
     *((late, lost) for late in (Quirk.STALE_ID, Quirk.SECOND_STOP) for lost in _LOST_STOPS),
 )
-"""Groups of which a station has one quirk at most."""
+"""Groups of mutually exclusive quirks: a station has at most one quirk of each group."""

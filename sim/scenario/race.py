@@ -14,11 +14,14 @@ class StartedServer(ScenarioModel):
     """A server that the run starts, kills and ends."""
 
     url: Annotated[str, Field(pattern=r"^(https?|tcp)://[^\s@?#]+$", max_length=1_000)]
-    """Its address, as for `--target`."""
+    """Address of the server, as for `--target`."""
     start: _Text
-    """Shell command that runs it in the foreground, and keeps its data. It is run with your rights."""
+    """Shell command that runs the server in the foreground and keeps the server's data.
+
+    The command is run with your rights.
+    """
     folder: _Text = "."
-    """Where the command runs, relative to the scenario."""
+    """Working directory of the command, relative to the scenario."""
 
 
 class RaceSettings(ScenarioModel):
@@ -27,21 +30,28 @@ class RaceSettings(ScenarioModel):
     """
 
     adapter: _Text | None = None
-    """Python file that knows the server's routes, relative to the scenario (docs/guides/write_an_adapter.md). It is run as
-    a program. Default: the seed API, ``POST /``, ``GET /`` and ``POST /reservar``."""
+    """Python file that knows the server's routes, relative to the scenario (docs/guides/write_an_adapter.md).
+
+    The file is run as a program. Default: the seed API, ``POST /``, ``GET /`` and ``POST /reservar``.
+    """
     points: Annotated[int, Field(ge=1, le=RACES_MAX)] = 80
-    """Races, each for a free point. One that the run has created stays on the server. A double booking ends them early."""
+    """Number of races, each for a free point.
+
+    Points that the run has created stay on the server. A double booking ends the races early.
+    """
     crowd: Annotated[int, Field(ge=2, le=100)] = 8
-    """Drivers who ask for a point, or for its last place, at the same moment."""
+    """Number of drivers who ask for a point, or for its last place, at the same moment."""
     timeout_ms: Annotated[int, Field(ge=10, le=20_000)] = 5_000
-    """How long to wait for a response. After that it is unknown whether the request had an effect."""
+    """How long to wait for a response. After a timeout, the request may or may not have had an effect."""
     sync_s: Annotated[float, Field(ge=0, le=60, allow_inf_nan=False)] = 5
-    """How long a server may take to list what happened at another one, and to complete or undo a trip after a crash."""
+    """How long a server may take to list changes made at another server, and to complete or undo a trip after a
+    crash.
+    """
     churn_s: Annotated[float, Field(ge=0, le=30, allow_inf_nan=False)] = 3
     """How long drivers reserve and cancel a few points, if the adapter can cancel."""
     broker: _Text | None = None
     """The broker for the adapter's `http.mqtt`, such as ``mqtt://127.0.0.1:1883``."""
     servers: Annotated[list[StartedServer], Field(max_length=8)] = []
-    """Servers that the run starts itself, so that it can kill them. They need no `--target`."""
+    """Servers that the run starts itself, and can therefore kill. These servers need no `--target`."""
     kills: Annotated[int, Field(ge=0, le=50)] = 3
-    """How often one of `servers` is killed during bookings, each in turn."""
+    """Number of times that a server is killed during bookings. The entries of `servers` take turns."""

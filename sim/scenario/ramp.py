@@ -11,14 +11,17 @@ from sim.scenario.week import Step
 
 RATE_PER_S_MAX = 1_000_000
 _SLICES = 200
-"""Constant rates that stand for one slope. Each differs from it by 0.25 % of the slope's height at most."""
+"""Number of constant rates that approximate a slope.
+
+Each rate differs from the slope by at most 0.25 % of the slope's height.
+"""
 
 
 class RampPoint(ScenarioModel):
     """The arrival rate at one moment. Two points with the same time make a jump."""
 
     at_s: Seconds
-    """Seconds of civil time after the scenario's start."""
+    """Time of this point, in seconds of civil time after the scenario's start."""
     rate_per_s: Annotated[float, Field(ge=0, le=RATE_PER_S_MAX, allow_inf_nan=False)]
     """Vehicles per second of civil time. In local runs, ``time.scale`` times as many come per real second."""
 

@@ -17,7 +17,7 @@ NodeIds = Annotated[list[NodeId], Field(min_length=1, max_length=50)]
 
 
 class Rate(ScenarioModel):
-    """How often a fault happens, and how long it lasts."""
+    """Rate and duration of a kind of fault."""
 
     per_hour: PerHour
     """Faults per hour of civil time in the whole network, on average."""
@@ -26,7 +26,7 @@ class Rate(ScenarioModel):
 
 
 class NodeRate(Rate):
-    """Rate of a fault that affects one node, drawn each time."""
+    """Rate of a fault that affects a single node, drawn anew for each fault."""
 
     nodes: NodeIds | None = None
     """Nodes that may be drawn; default: all."""
@@ -64,7 +64,7 @@ class MoveRate(NodeRate):
     """Rate of nodes that move to another machine."""
 
     old_s: OldS = Distribution(uniform=(10, 120))
-    """How long the old process runs while it is reachable again, drawn for each move."""
+    """How long the old process keeps running after becoming reachable again, drawn for each move."""
     paused_share: Share = 0.5
     """Share of the moves, 0 to 1, in which the old process is suspended while its machine is isolated."""
     kept_share: Share = 0.5
@@ -72,17 +72,17 @@ class MoveRate(NodeRate):
 
 
 class TakeoverRate(NodeRate):
-    """Rate of takeovers by a standby. Explorations have them only if the scenario gives this rate."""
+    """Rate of takeovers by a standby. Explorations include takeovers only if the scenario gives this rate."""
 
     after: Annotated[list[Literal["kill", "stop", "freeze"]], Field(min_length=1)] = ["kill", "stop", "freeze"]
-    """What may happen to the serving process, drawn for each takeover."""
+    """Ways in which the serving process may fail, drawn for each takeover."""
 
 
 class JumpRate(NodeRate):
     """Rate of a wall clock that jumps."""
 
     by_s: JumpS = Distribution(uniform=(-120, 120))
-    """Seconds ahead, below 0: behind; drawn for each jump."""
+    """Size of the jump in seconds, drawn for each jump. Negative values put the clock behind."""
 
 
 class DriftRate(NodeRate):
@@ -100,16 +100,19 @@ class ForgeRate(Rate):
 
 
 class RandomFaults(ScenarioModel):
-    """Rates by kind of fault. Kinds that are left out don't happen, except those listed under ``faults``."""
+    """Rates by kind of fault. A kind that is left out happens only where ``faults`` schedules it."""
 
     crash: NodeRate | None = None
     pause: NodeRate | None = None
     broker_crash: Rate | None = None
     broker_pause: Rate | None = None
     partition: Rate | None = None
-    """Each splits nodes, broker and vehicles into two groups at random."""
+    """Each partition splits nodes, broker and vehicles into two groups at random."""
     one_way: Rate | None = None
-    """Each splits nodes, broker and vehicles into two groups at random. Messages from one to the other are lost."""
+    """Each fault splits nodes, broker and vehicles into two groups at random.
+
+    Messages from the first group to the second are lost.
+    """
     loss: ShareRate | None = None
     delay: DelayRate | None = None
     duplicate: ShareRate | None = None

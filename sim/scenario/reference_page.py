@@ -20,14 +20,14 @@ All keys of [scenario files](../guides/write_a_scenario.md). `recarga show --key
 
 
 def page() -> str:
-    """Return the page."""
+    """Return the reference page in Markdown."""
     found = sections()
     paths = [section.path for section in found]
     return "\n".join([_HEAD, *(line for section in found for line in _section(section, paths))])
 
 
 def _section(section: Section, paths: list[str]) -> Iterator[str]:
-    """Yield the lines of a section. ``paths``: those of all sections, to link to."""
+    """Yield the Markdown lines of a section. ``paths`` holds the paths of all sections, as link targets."""
     yield f"## {section.path or 'Top level'}\n"
     if section.description:
         yield f"{flat(section.description)}\n"
@@ -37,7 +37,7 @@ def _section(section: Section, paths: list[str]) -> Iterator[str]:
 
 
 def _is_part_of(key: Key) -> Callable[[str], bool]:
-    """Return whether a section has the keys of this key's value."""
+    """Return a predicate that tells whether a section path describes the keys nested in ``key``."""
     kinds = "random_faults.KIND" if key.path.startswith("random_faults.") and "KIND" not in key.path else None
     return lambda path: path.rstrip("[]") == key.path or path == kinds
 

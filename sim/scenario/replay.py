@@ -19,26 +19,35 @@ class ReplayColumns(ScenarioModel):
     """
 
     arrival: ColumnNames | None = None
-    """When the vehicle was plugged in; a list of two names if date and time of day have a column each."""
+    """Column with the time when the vehicle was plugged in; a list of two names if date and time of day have a
+    column each.
+    """
     departure: ColumnNames | None = None
-    """When it was unplugged; a list of two names if date and time of day have a column each."""
+    """Column with the time when the vehicle was unplugged; a list of two names if date and time of day have a
+    column each.
+    """
     duration: ColumnName | None = None
-    """How long it was plugged in, instead of ``departure``: ``h:mm:ss``, or a number whose unit is in the column's name, such
-    as ``duration_min``."""
+    """Column with how long the vehicle was plugged in, instead of ``departure``: ``h:mm:ss``, or a number whose
+    unit is in the column's name, such as ``duration_min``.
+    """
     done_charging: ColumnNames | None = None
-    """When it stopped taking power; a list of two names if date and time of day have a column each."""
+    """Column with the time when the vehicle stopped taking power; a list of two names if date and time of day have
+    a column each.
+    """
     charging_duration: ColumnName | None = None
-    """How long it took power, instead of ``done_charging``; written as ``duration``."""
+    """Column with how long the vehicle took power, instead of ``done_charging``; in the same format as ``duration``."""
     energy_kwh: ColumnNames | None = None
-    """Energy that was charged, in kWh; a list of two names for the meter's readings at the start and at the end."""
+    """Column with the charged energy in kWh; a list of two names for the meter's readings at the start and at the
+    end.
+    """
     energy_wh: ColumnNames | None = None
-    """Energy that was charged, in Wh, instead of ``energy_kwh``."""
+    """Column with the charged energy in Wh, instead of ``energy_kwh``."""
     station: ColumnName | None = None
-    """Name or number of the charging station."""
+    """Column with the name or number of the charging station."""
     connector: ColumnName | None = None
-    """Number of the station's connector or port, if it has several."""
+    """Column with the number of the station's connector or port, if the station has several."""
     site: ColumnName | None = None
-    """Where the station is. It tells stations of the same name apart."""
+    """Column with the station's site, which tells stations of the same name apart."""
 
     @model_validator(mode="after")
     def _have_one_meaning(self) -> "ReplayColumns":
@@ -53,23 +62,30 @@ def _as_text(value: object) -> object:
 
 
 class Replay(ScenarioModel):
-    """Recorded charging sessions to replay: one vehicle per row, at the station of that session or at any charger of a site."""
+    """Recorded charging sessions to replay: one vehicle per row, at the recorded station or at any charger of a
+    site.
+    """
 
     format: Literal["auto", "acn"] = "auto"
-    """``auto`` recognises a file by its columns (docs/reference/session_files.md). ``acn`` takes only ACN-Data's: arrival, departure,
-    delivered energy in kWh, station_id."""
+    """Format of the file.
+
+    ``auto`` recognises a file by its columns (docs/reference/session_files.md). ``acn`` takes only ACN-Data's columns:
+    arrival, departure, delivered energy in kWh, station_id.
+    """
     path: str
     """CSV or JSON file, plain or gzip, or an Excel workbook; relative to the scenario file."""
     sheet: Annotated[str, Field(min_length=1), BeforeValidator(_as_text)] | None = None
-    """Sheet of a workbook; default: the only one with sessions."""
+    """Sheet of a workbook; default: the only sheet with sessions."""
     columns: ReplayColumns = ReplayColumns()
-    """Which columns hold what, if they have unusual names."""
+    """Names of the file's columns, needed only if the names are unusual."""
     time_zone: Annotated[str, AfterValidator(checked_time_zone)] | None = None
-    """IANA time zone of times that don't name theirs, such as Europe/Lisbon."""
+    """IANA time zone, such as Europe/Lisbon, for the times in the file that have no zone or offset."""
     date_order: Literal["dmy", "mdy"] | None = None
     """Whether dates such as 3/2/2026 begin with the day (``dmy``) or the month (``mdy``); default: as the column shows."""
     invalid_rows: Literal["reject", "skip"] = "reject"
-    """What happens with rows that can't be replayed, such as sessions without an end: an error, or they are left out."""
+    """Handling of rows that can't be replayed, such as sessions without an end: ``reject`` reports an error,
+    ``skip`` leaves the rows out.
+    """
     from_: Moment | None = Field(default=None, alias="from")
     """Earliest arrival to include, written as ``time.start``, without an offset in the replay's ``time_zone``; default: the
     first in the file."""
@@ -78,15 +94,23 @@ class Replay(ScenarioModel):
     reserve_ahead_s: Seconds = 1_800
     """How long before its arrival a vehicle reserves."""
     site: Annotated[str, Field(min_length=1), BeforeValidator(_as_text)] | None = None
-    """Name of a site of ``network.sites``. All vehicles then come there without a reservation, take any of its chargers or
-    wait for one, and leave at the recorded time. Default: each reserves its recorded station."""
+    """Name of a site of ``network.sites`` to which all replayed vehicles come.
+
+    The vehicles arrive without a reservation, take any charger of the site or wait for a free charger, and leave at the
+    recorded time. Default: each vehicle reserves its recorded station.
+    """
     patience_s: Seconds | None = None
-    """With ``site``: how long a driver waits for a charger. Default: until 10 minutes before the recorded departure."""
+    """How long a driver waits for a charger; needs ``site``.
+
+    Default: until 10 minutes before the recorded departure.
+    """
     leaves_when_full: bool = False
-    """With ``site``: whether a vehicle frees its charger as soon as it has the recorded energy."""
+    """Whether a vehicle frees its charger as soon as the recorded energy is charged; needs ``site``."""
     uses_done_charging: bool | None = None
-    """Whether a vehicle at its recorded station is full when the file says that it was done charging. Default: true in a
-    scenario with tariffs."""
+    """Whether a vehicle at its recorded station is full at the end of charging recorded in the file.
+
+    Default: true in a scenario with tariffs.
+    """
 
     @model_validator(mode="after")
     def _waits_at_a_site(self) -> "Replay":

@@ -1,6 +1,7 @@
-"""The scenario schema: what a scenario file may contain. Units are in the key names; defaults suit an ordinary run.
+"""The schema of scenario files. Units are in the key names; defaults suit an ordinary run.
 
-The larger sections have modules of their own. Here they are put together, with the rules that concern several of them.
+The larger sections have separate modules. This module puts the sections together, with the rules that concern several
+sections.
 """
 
 from collections.abc import Iterator
@@ -52,42 +53,55 @@ _NEEDS = {
     "demand_charge_minor": ("demand_charge_per_kw",),
     **dict.fromkeys(("optimum_share", "overload_w", "delay_mean_s", "saving_per_year_minor"), ("limit_w", "limit_a")),
 }
-"""Figures, and the keys of ``power`` of which they need one."""
+"""Keys of ``power`` by figure name: a figure can be measured only if at least one of the listed keys is set."""
 
 
 class Client(ScenarioModel):
     """HTTP client of the vehicles. Times are in wall-clock time."""
 
     timeout_ms: Annotated[int, Field(ge=10, le=60_000)] = 5_000
-    """How long a vehicle waits for a response. After that it doesn't know whether the request had an effect."""
+    """How long a vehicle waits for a response.
+
+    After a timeout, the vehicle doesn't know whether the request had an effect.
+    """
     connections_max: Annotated[int, Field(ge=1, le=1_000)] = 64
-    """Connections to one node. Further requests wait for a free one, and count as sent late."""
+    """Maximum number of connections to a node. Further requests wait for a free connection, and count as sent late."""
     retries_max: Annotated[int, Field(ge=0, le=20)] = 4
     """Retries with the same idempotency key after a timeout, a 429 or a 503."""
     follows_owner: bool = False
-    """After a forwarded request, a vehicle goes on with the point's owner, as the terminal client does. It doesn't if that
-    is another company's node. Otherwise it stays with one node while that responds, as a browser does."""
+    """Whether a vehicle switches to the point's owner after a forwarded request, as the terminal client does.
+
+    A vehicle never switches to another company's node. If false, a vehicle stays with a node as long as the node
+    responds, as a browser does.
+    """
     tab_share: Share = 0.0
-    """Share of the drivers who have the web client open during their visit. A tab reads the driver's reservations and sessions
-    when it opens, after each of their changes, and once a minute of civil time. In virtual time its node also receives the
-    events of the points that the driver's last search has found."""
+    """Share of the drivers who have the web client open during their visit.
+
+    A tab reads the driver's reservations and sessions on opening, after each change of a reservation or session, and
+    once a minute of civil time. In virtual time the tab's node also receives the events of the points found by the
+    driver's last search.
+    """
 
 
 class Generator(ScenarioModel):
     """Checks that the load generator kept up with the schedule, in local and remote runs."""
 
     late_ms_p99_max: Annotated[float, Field(gt=0)] = 250
-    """99th percentile of how late requests are sent, in wall-clock ms. Above it the run is INVALID: it measured the
-    load generator, not the nodes."""
+    """Limit on the 99th percentile of how late requests are sent, in wall-clock ms.
+
+    A run above the limit is INVALID, because the run measured the load generator, not the nodes.
+    """
     begun_share_max: Share = 0.05
-    """Share of the requests to reserve that may be refused because their window had begun on arrival. Above it the run
-    is INVALID: ``time.scale`` is so high that the time a request takes decides who gets a point. Requests during
-    faults don't count."""
+    """Maximum share of reservation requests refused because the window had begun when the request arrived.
+
+    A run above this share is INVALID: ``time.scale`` is so high that a request's latency decides who gets a point.
+    Requests during faults don't count.
+    """
 
 
 _DEMANDS = ("vehicles_per_day", "vehicles_per_h", "own_vehicles")
 _RETURNS_MAX = 1_000_000
-"""Of sites' own vehicles in a run: their plans are kept in memory."""
+"""Maximum number of returns of sites' own vehicles in a run. The vehicles' plans are kept in memory."""
 
 
 def _has_visited_sites(network: object) -> bool:
@@ -109,13 +123,17 @@ class Scenario(ScenarioModel):
     name: Name
     """Name of the scenario in reports and of its run folders."""
     description: Annotated[str, Field(max_length=2_000)] = ""
-    """What the scenario shows. The report begins with it."""
+    """Description of the scenario's purpose, shown at the top of the report."""
     seed: Annotated[int, Field(ge=0, le=2**63 - 1)] = 1
     """Seed of all random draws: the same seed and settings give the same run."""
     time: Time
     tariffs: Annotated[dict[Slug, TariffRef], Field(max_length=100)] = {}
-    """Tariffs by name, each in the short form or OCPI's (docs/guides/write_a_tariff.md), or in a .json or .yaml file. ``groups: {staff:
-    cheap}`` in one gives a group of drivers another tariff. They replace those of points files with the same name."""
+    """Tariffs by name, each in the short form or in OCPI's form (docs/guides/write_a_tariff.md), or in a .json or .yaml
+    file.
+
+    Within a tariff, ``groups: {staff: cheap}`` gives a group of drivers another tariff. These tariffs replace tariffs
+    of the same name in points files.
+    """
     network: Network = Network()
     fleet: Fleet = Fleet()
     faults: Annotated[list[Fault], Field(max_length=10_000)] = []
@@ -126,17 +144,19 @@ class Scenario(ScenarioModel):
     client: Client = Client()
     generator: Generator = Generator()
     slo: Annotated[list[Limit], Field(max_length=100)] = []
-    """Limits on the run's figures: the run fails if one doesn't hold."""
+    """Limits on the run's figures: the run fails if a limit doesn't hold."""
     race: RaceSettings | None = None
-    """Instead of playing vehicles, test any reservation server for double bookings."""
+    """Settings for testing any reservation server for double bookings, instead of simulating vehicles."""
     sweep: Sweep | None = None
-    """Settings that ``recarga sweep`` varies. Other commands ignore it."""
+    """Settings that ``recarga sweep`` varies. Other commands ignore this section."""
 
     @model_validator(mode="before")
     @classmethod
     def _defaults_for_sites(cls, data: object) -> object:
-        """Where vehicles come to sites, others come only if the scenario says so, and all come without a reservation and
-        wait for a charger unless their class says otherwise.
+        """Fill in the fleet's defaults for a scenario in which sites have their own demand.
+
+        Other vehicles come only if the scenario says so. All drivers come without a reservation and wait for a charger,
+        unless their class says otherwise.
         """
         if not isinstance(data, dict) or not _has_visited_sites(data.get("network")):
             return data
@@ -162,7 +182,11 @@ class Scenario(ScenarioModel):
 
     @property
     def stations_until_s(self) -> float:
-        """Until when the stations' drivers come at least. Without a ramp or a storm they leave with the last vehicle."""
+        """Time until which the stations' drivers keep coming at least, in seconds after the start.
+
+        The result is 0 in a scenario with vehicles and without a ramp or a storm: the drivers then leave with the last
+        vehicle.
+        """
         stations = self.network.stations
         are_load = stations.ramp_s or stations.storms or not self.fleet.mean_vehicles(self.time.duration_s)
         return self.time.duration_s if stations.per_node and are_load else 0.0
@@ -177,7 +201,7 @@ class Scenario(ScenarioModel):
 
     @property
     def has_standbys(self) -> bool:
-        """Whether nodes are pairs of processes on PostgreSQL, as takeovers and failovers need them."""
+        """Whether nodes run as pairs of processes on PostgreSQL, as takeovers and failovers require."""
         drawn = (kind for kind, rate in self.random_faults.rates() if rate.per_hour)
         return any(kind in STANDBY_KINDS for kind in (*drawn, *(fault.kind for fault in self.faults)))
 
@@ -254,7 +278,7 @@ class Scenario(ScenarioModel):
 
     @property
     def _returns(self) -> int:
-        """How often the sites' own vehicles return, at most."""
+        """Upper bound of the number of returns of the sites' own vehicles during the run."""
         time = self.time
         fleets = [site.own_vehicles for site in self.network.sites if site.own_vehicles is not None]
         return sum((fleet.count or 0) * len(fleet.periods(time.start, time.duration_s, time.zone)) for fleet in fleets)
@@ -370,7 +394,10 @@ def check_figure(figure: Figure, network: Network, fleet: Fleet, duration_s: flo
 
 
 def _check_economics(figure: Figure, network: Network, name: str | None) -> None:
-    """``name``: of the site that the figure is about; None: all."""
+    """Raise ``ValueError`` if the sites lack the ``economics`` that the figure needs.
+
+    ``name`` is the figure's site, or None for all sites.
+    """
     meant = {site.name: site.economics for site in network.sites if site.economics and name in (None, site.name)}
     if not meant:
         raise ValueError(

@@ -8,7 +8,7 @@ from nodes.documents.problems import suggestion
 
 _PACKAGE = Path(__file__).parents[1]
 _FOLDERS = (_PACKAGE / "shipped_scenarios", _PACKAGE.parent / "scenarios")
-"""Where the scenarios are: in an installed package, and in a checkout."""
+"""Candidate folders of the shipped scenarios: in an installed package, and in a checkout."""
 _SUFFIXES = (".yaml", ".yml")
 _NAME = re.compile(r"[A-Za-z0-9_-]+")
 _SUMMARY = re.compile(r"(?:# yaml-language-server:.*\n)?# *(.+)")
@@ -19,7 +19,7 @@ SCHEMA_FILE = "scenario.schema.json"
 
 @dataclass(frozen=True, slots=True)
 class FoundScenario:
-    """A scenario file, and a warning if its name could mean another one."""
+    """A scenario file, and a warning if the given name could also mean another scenario."""
 
     path: Path
     warning: str | None = None
@@ -36,7 +36,7 @@ def shipped_scenarios() -> dict[str, Path]:
 
 
 def summary_of(path: Path) -> str:
-    """Return what a shipped scenario is for: its first comment."""
+    """Return the summary of a shipped scenario, which is the file's first comment."""
     match = _SUMMARY.match(path.read_text(encoding="utf-8"))
     return match[1] if match else ""
 
@@ -44,8 +44,9 @@ def summary_of(path: Path) -> str:
 def find_scenario(given: Path, extending: Path | None = None) -> FoundScenario | None:
     """Return the scenario that a path or a name stands for.
 
-    A file takes precedence: ``rush_hour`` is first the file of that name, then ``rush_hour.yaml``, then the shipped
-    scenario. ``extending``: the file whose ``extends`` this is. Paths are relative to it, and it can't extend itself.
+    A file takes precedence: ``rush_hour`` is first the file ``rush_hour``, then ``rush_hour.yaml``, then the shipped
+    scenario. ``extending`` is the file whose ``extends`` is being resolved. Paths are relative to this file, which
+    can't extend itself.
     """
     path = given if extending is None else extending.parent / given
     shipped = shipped_scenarios().get(str(given))
@@ -59,7 +60,7 @@ def find_scenario(given: Path, extending: Path | None = None) -> FoundScenario |
 
 
 def not_found(name: str) -> str:
-    """Return the message for a scenario that doesn't exist, with the shipped one that may be meant."""
+    """Return the error message for a missing scenario, suggesting the shipped scenario that may be meant."""
     known = shipped_scenarios()
     stem = Path(name).stem
     if stem in known:

@@ -1,4 +1,4 @@
-"""The figures that limits have by site and by class of vehicles, and how limits name those."""
+"""The figures available to limits by site and by vehicle class, and the matching of site and class names in limits."""
 
 import re
 from collections.abc import Sequence
@@ -20,16 +20,20 @@ OF_POWER: dict[str, str] = {
     "longest_queue": "most vehicles that waited at once for a site's chargers",
     "optimum_share": "delivered energy, as a share of the most that any schedule could deliver under the limit",
 }
-"""Figures of a site's power. Without a site: of the worst one; costs and vehicles: of all together."""
+"""Descriptions of the figures of a site's power, by name.
+
+A limit that names no site applies to the worst site, or for costs and vehicles to the total of all sites.
+"""
 OF_GROUPS = ("served_share", "satisfied_share", "energy_share", "waited_s")
 """Figures of vehicles that can be restricted to a site, a class, or both."""
 _LISTED_MAX = 20
 
 
 def name_among(written: str, names: Sequence[str], what: str) -> str:
-    """Return the site or class (``what``) that a limit means. Raises ``ValueError``.
+    """Return the entry of ``names`` that a limit means by ``written``. Raises ``ValueError``.
 
-    Unless a name is written exactly, case doesn't matter, and ``_`` stands for spaces and other signs.
+    ``what`` is "site" or "class", for messages. Unless a name is written exactly, case doesn't matter, and ``_`` stands
+    for spaces and other signs.
     """
     found = [written] if written in names else [name for name in names if _spelled(name) == _spelled(written)]
     if len(found) > 1:
@@ -41,7 +45,7 @@ def name_among(written: str, names: Sequence[str], what: str) -> str:
 
 
 def is_named(name: str, written: str | None, names: Sequence[str]) -> bool:
-    """Whether a limit means this one of the sites or classes that a run has; None means all."""
+    """Whether ``written`` in a limit means ``name``, among a run's site or class ``names``. None matches every name."""
     if written is None or written in names:
         return written in (None, name)
     return _spelled(name) == _spelled(written)

@@ -32,11 +32,11 @@ from sim.scenario.week import (
 )
 
 AREA_M_MAX = 200_000
-"""Radius of ``network.area``."""
+"""Maximum radius of ``network.area``."""
 CHARGERS_MAX = 1_000
-"""Chargers of one kind at a site."""
+"""Maximum number of chargers of the same kind at a site."""
 Hours = Annotated[Distribution, AfterValidator(within(0, 8_784))]
-"""0 to a year."""
+"""A random duration in hours, from 0 to a year."""
 ChargersByTime = Annotated[
     dict[WeekTimes, Annotated[int, Field(ge=0, le=CHARGERS_MAX)]], AfterValidator(check_overlaps)
 ]
@@ -45,7 +45,10 @@ _EVENLY = {"00:00-24:00": 1.0}
 
 
 def _connector(name: object) -> object:
-    """Return the connector that people call by this name. Other types of value are left for pydantic to reject."""
+    """Return the connector for a common name such as ``Type 2``.
+
+    Other types of value are left for pydantic to reject.
+    """
     if not isinstance(name, str):
         return name
     connector = connector_from(name)
@@ -59,7 +62,7 @@ _Usual = Literal["Type 1", "Type 2", "CCS1", "CCS2", "CHAdeMO", "NACS"]
 ConnectorName = Annotated[
     Connector, Field(strict=False), BeforeValidator(_connector, json_schema_input_type=Connector | _Usual)
 ]
-"""A connector standard, by its usual name or that of OCPI."""
+"""A connector standard, by its common name or its OCPI name."""
 
 
 def _as_version(value: object) -> object:
@@ -73,7 +76,7 @@ _Version = Annotated[
 
 
 TariffRef = Annotated[str, Field(min_length=1)] | dict[str, Any]
-"""The name of one of the scenario's ``tariffs``, a file, or a tariff in place."""
+"""A reference to a tariff: a name from the scenario's ``tariffs``, a file, or an inline tariff."""
 NO_TARIFF = "none"
 
 
@@ -87,21 +90,29 @@ class ChargerKind(ScenarioModel):
     price_per_kwh_minor: Annotated[int, Field(ge=0, le=MAX_PRICE_MINOR)] = 189
     """Price per kWh in the minor unit of ``network.currency``, such as cents."""
     tariff: TariffRef | None = None
-    """Instead of that price and of the site's tariff; written as ``network.tariff``."""
+    """Tariff of these chargers, instead of ``price_per_kwh_minor`` and the site's tariff; written as
+    ``network.tariff``.
+    """
     mtbf_h: Annotated[float, Field(ge=1, le=1_000_000, allow_inf_nan=False)] | None = None
-    """Mean time between failures of one charger, in hours. A failure ends its session. Default: none fails."""
+    """Mean time between failures of a charger, in hours.
+
+    A failure ends the charger's session. Default: no charger fails.
+    """
     repair_h: Hours = Distribution(exponential=24)
-    """Time until a charger that failed works again, in hours."""
+    """Time until a failed charger works again, in hours."""
     ocpp: _Version | None = None
-    """In a virtual run each charger is a simulated station of this OCPP version, which gets its share of ``power`` by
-    charging profiles. Default: vehicles report to the node themselves, over HTTP."""
+    """OCPP version of the chargers, for virtual runs.
+
+    Each charger is then a simulated station, which gets its share of ``power`` by charging profiles. Default: vehicles
+    report to the node themselves, over HTTP.
+    """
 
 
 class SiteChargers(ChargerKind):
     """Equal chargers of a site."""
 
     count: Annotated[int, Field(ge=0, le=CHARGERS_MAX)] = 1
-    """Number of these chargers. With 0 a sweep tries the site with only its other kinds."""
+    """Number of these chargers. With 0, a sweep can try the site with only the other kinds of charger."""
     out_of_service: ChargersByTime | None = None
     """How many of these chargers are out of service, by weekday and clock time, such as ``{Sa 10:00-14:00: 1}``. Sessions
     that began before go on."""
@@ -124,7 +135,7 @@ class SiteLocation(ScenarioModel):
     lon: Annotated[float, Field(ge=-180, le=180)] | None = None
     """Longitude in degrees, WGS 84."""
     address: Annotated[str, Field(max_length=MAX_ADDRESS_CHARS)] | None = None
-    """Address, as people read it."""
+    """Human-readable address."""
 
     @model_validator(mode="after")
     def _has_both_coordinates(self) -> "SiteLocation":
@@ -134,18 +145,28 @@ class SiteLocation(ScenarioModel):
 
 
 class OwnVehicles(ScenarioModel):
-    """A site's own vehicles, by ``count`` and ``returns`` or by ``duties``. What one didn't get, it still lacks next time."""
+    """A site's own vehicles, given by ``count`` and ``returns`` or by ``duties``.
+
+    Energy that a vehicle didn't get is still missing at the next return.
+    """
 
     count: Annotated[int, Field(ge=1, le=10_000)] | None = None
-    """Their exact number. Each returns once a day."""
+    """Exact number of vehicles. Each vehicle returns once a day."""
     returns: DailyTimes | None = None
-    """When they come: each at random in a range of clock times, such as ``16:00-19:00``, ``Mo-Fr 16:00-19:00`` or
-    ``{Mo-Fr: 16:00-19:00, Sa: 13:00-14:00}``. One that hasn't left by then doesn't return on that day."""
+    """Range of clock times in which each vehicle returns at random, such as ``16:00-19:00``, ``Mo-Fr 16:00-19:00`` or
+    ``{Mo-Fr: 16:00-19:00, Sa: 13:00-14:00}``.
+
+    A vehicle that hasn't left by then skips the day's return.
+    """
     duties: File | None = None
-    """Instead of ``count`` and ``returns``: a timetable with the columns vehicle, out, back, and kwh or km; relative to the
-    scenario file (docs/guides/charge_a_fleet_by_timetable.md)."""
+    """Timetable file with the columns vehicle, out, back, and kwh or km, instead of ``count`` and ``returns``;
+    relative to the scenario file (docs/guides/charge_a_fleet_by_timetable.md).
+    """
     classes: Annotated[list[Name], Field(min_length=1)] | None = None
-    """Their classes of ``fleet.classes``, in the proportion of their shares. Default: all."""
+    """Names of the vehicles' classes from ``fleet.classes``, assigned in proportion to the classes' shares.
+
+    Default: all.
+    """
 
     @model_validator(mode="after")
     def _has_returns_or_duties(self) -> "OwnVehicles":
@@ -159,10 +180,10 @@ class OwnVehicles(ScenarioModel):
 
 
 class Site(ScenarioModel):
-    """A place with chargers, and the vehicles that come there. They use any charger that fits."""
+    """A place with chargers, and the vehicles that come there. The vehicles use any charger that fits."""
 
     name: Annotated[str, Field(min_length=1, max_length=80)]
-    """Name of the site, as people read it. The ids of its points derive from it."""
+    """Human-readable name of the site. The ids of the site's points derive from the name."""
     node: NodeId | None = None
     """The node that owns the chargers. Default: the first."""
     location: SiteLocation = SiteLocation()
@@ -174,11 +195,14 @@ class Site(ScenarioModel):
     ) = None
     """The site's chargers: their number, one kind, or a list of kinds."""
     points: Annotated[list[str], Field(min_length=1)] | None = None
-    """Instead of ``chargers``: ids of points in the node's points file (``network.points_files``)."""
+    """Ids of the site's points in the node's points file (``network.points_files``), instead of ``chargers``."""
     power: Power | None = None
-    """The grid connection that the chargers share, and what its energy costs (docs/guides/size_a_grid_connection.md). Default: no limit."""
+    """The grid connection shared by the chargers, and its energy prices (docs/guides/size_a_grid_connection.md).
+
+    Default: no limit.
+    """
     tariff: TariffRef | None = None
-    """The tariff of its chargers, instead of the network's; written as ``network.tariff``."""
+    """Tariff of the site's chargers, instead of the network's tariff; written as ``network.tariff``."""
     vehicles_per_day: Amount | ByDay | None = None
     """Vehicles that come on a calendar day, on average; or by weekday, such as ``{Mo-Fr: 60, Sa: 90}``. Spread over the
     day by ``arrivals``."""
@@ -186,14 +210,18 @@ class Site(ScenarioModel):
     """When the vehicles of ``vehicles_per_day`` come: relative weights by clock time, such as ``{08:00-22:00: 1,
     11:00-14:00: 3}``. Default: evenly over 24 hours."""
     vehicles_per_h: Amount | ByTime | None = None
-    """Instead of ``vehicles_per_day``: vehicles that come per hour, on average; or by clock time, such as ``{Mo-Fr
-    07:00-09:00: 6, Sa: 4}``."""
+    """Mean number of vehicles per hour, instead of ``vehicles_per_day``; or numbers by clock time, such as ``{Mo-Fr
+    07:00-09:00: 6, Sa: 4}``.
+    """
     classes: Annotated[list[Name], Field(min_length=1)] | None = None
     """The classes of ``fleet.classes`` that come here, by their shares. Default: all."""
     own_vehicles: OwnVehicles | None = None
     """The site's own fleet: an exact number of vehicles that return every day."""
     economics: Economics | None = None
-    """What the site costs to build and to run. The report then says whether it pays off (docs/guides/estimate_payback.md)."""
+    """Costs of building and running the site.
+
+    The report then says whether the site pays off (docs/guides/estimate_payback.md).
+    """
 
     @model_validator(mode="after")
     def _has_chargers(self) -> "Site":
@@ -233,7 +261,10 @@ class Site(ScenarioModel):
 
     @property
     def charger_kinds(self) -> list[SiteChargers]:
-        """The chargers by kind, however the scenario lists them. None if the site has ``points``."""
+        """The site's chargers as a list of kinds, in whichever form the scenario gives ``chargers``.
+
+        Empty if the site has ``points``.
+        """
         if self.chargers is None:
             return []
         if isinstance(self.chargers, int):
@@ -247,12 +278,12 @@ class Site(ScenarioModel):
 
     @property
     def duties(self) -> str | None:
-        """The file with the timetable of its own vehicles."""
+        """Path of the timetable of the site's own vehicles, or None if there is no timetable."""
         return None if self.own_vehicles is None else self.own_vehicles.duties
 
     @property
     def has_visitors(self) -> bool:
-        """Whether a random number of vehicles comes."""
+        """Whether the site has visitors, who arrive at random, as opposed to the site's own vehicles."""
         return self.vehicles_per_day is not None or self.vehicles_per_h is not None
 
     def is_visited_by(self, class_name: str) -> bool:
@@ -275,7 +306,7 @@ class Site(ScenarioModel):
 
 
 def _days_of(text: str) -> list[int]:
-    """Return the minutes of each weekday that a text names."""
+    """Return a bit set of minutes of the week for each weekday that a text names."""
     minutes = week_minutes(text)
     whole_day = (1 << DAY_MIN) - 1
     return [day for number in range(7) if (day := minutes & (whole_day << number * DAY_MIN))]

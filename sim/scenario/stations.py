@@ -13,31 +13,38 @@ class Storm(ScenarioModel):
     """A storm of reconnections: many stations lose their connection at one moment, and come back at another."""
 
     at_s: Seconds
-    """When they lose it, in seconds of civil time after the scenario's start."""
+    """Time when the stations lose the connection, in seconds of civil time after the scenario's start."""
     for_s: Seconds = 0
-    """How long they stay away. They go on charging, and send what they have stored when they are back."""
+    """How long the stations stay disconnected.
+
+    The stations go on charging, and send their stored messages after reconnecting.
+    """
     share: Share = 1
-    """Share of the stations that it hits."""
+    """Share of the stations that the storm affects."""
     restart: bool = False
-    """Whether they lose their power instead of their network: transactions end, and each sends ``BootNotification`` again."""
+    """Whether the stations lose power instead of the network: transactions end, and each station sends
+    ``BootNotification`` again.
+    """
 
 
 class Stations(ScenarioModel):
     """Charging stations with drivers of their own (docs/guides/load_test_with_stations.md). Each connector is a further point of the node."""
 
     per_node: Annotated[int, Field(ge=0, le=20_000)] = 0
-    """Stations of each node. Another central system (``--target ws://…``) gets those of all nodes."""
+    """Number of stations per node. Another central system (``--target ws://…``) gets the stations of all nodes."""
     ramp_s: Seconds = 0
-    """Stations connect one after the other during this time. At the end their drivers leave in the same way, within
-    ``time.drain_s``."""
+    """Time over which the stations connect, one after the other.
+
+    At the end the stations' drivers leave in the same way, within ``time.drain_s``.
+    """
     storms: Annotated[list[Storm], Field(max_length=100)] = []
     """Storms of reconnections."""
     delivery_s: Annotated[float, Field(gt=0, le=3_600)] = 120
-    """Wall-clock seconds that stations have at the end of a run in real time, to deliver what they have stored."""
+    """Wall-clock seconds that stations have at the end of a real-time run to deliver their stored messages."""
     cards_only: bool = False
     """Whether all drivers use a card, and none reserves or starts by app. Always so at another central system."""
     connectors: Annotated[int, Field(ge=1, le=16)] = 2
-    """Connectors of a station."""
+    """Number of connectors per station."""
     ocpp201_share: Share = 0.5
     """Share of stations that speak OCPP 2.0.1; the others speak 1.6."""
     pause_s: DurationS = Distribution(exponential=1_200)
@@ -49,11 +56,11 @@ class Stations(ScenarioModel):
     app_share: Share = 0.25
     """Share of drivers who start by app instead of a card."""
     breaks_per_hour: PerHour = 0
-    """How often a station's connection breaks. What was under way is lost, and the station connects again."""
+    """How often a station's connection breaks. Messages in transit are lost, and the station connects again."""
     offline_per_hour: PerHour = 0
     """How often a station loses its network."""
     offline_s: DurationS = Distribution(exponential=3_600)
-    """For how long."""
+    """How long a station stays offline after losing its network."""
     restarts_per_hour: PerHour = 0
     """How often a station loses its power for a moment, which ends its transactions."""
     failures_per_hour: PerHour = 0
@@ -63,20 +70,24 @@ class Stations(ScenarioModel):
     forgets_share: Share = 0.25
     """Share of restarts after which the station has forgotten transactions and unsent messages."""
     quirks: list[Quirk] = []
-    """Faults of real firmware that stations have, as far as their OCPP version allows. Of quirks that exclude each other, a
-    station gets one at random."""
+    """Faults of real firmware that stations have, as far as their OCPP version allows.
+
+    Among mutually exclusive quirks, a station gets a single quirk at random.
+    """
     quirk_share: Share = 1
     """Share of stations that have each of ``quirks``."""
     idle_share: Share = 0
-    """Share of drivers who come with a nearly full battery, and leave the car plugged in when it is full."""
+    """Share of drivers who come with a nearly full battery, and leave the car plugged in after charging."""
     idle_s: DurationS = Distribution(uniform=(3_600, 36_000))
-    """How long such a car stays when it is full."""
+    """How long the full car of such a driver (``idle_share``) stays plugged in."""
     stay_s: DurationS | None = None
-    """How long a driver waits for the energy at most. Default: until the car has it."""
+    """Longest time that a driver waits for the wanted energy. Default: until the car has the energy."""
     reaction_s: DurationS = Distribution(uniform=(10, 55))
-    """Time from a new limit until the cars of a station follow it, drawn once per station of a site with a limit."""
+    """Time that the cars of a station take to follow a new power limit, drawn once per station of a site with a
+    limit.
+    """
     group: Slug | None = None
-    """The group of drivers that those of the stations are in, for tariffs with prices of their own for it."""
+    """Driver group of the stations' drivers, for tariffs with separate prices for the group."""
 
     @property
     def driver_numbers(self) -> range:

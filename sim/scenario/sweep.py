@@ -10,7 +10,7 @@ from pydantic import Field, field_validator
 from sim.scenario.quantities import YEAR_S, ScenarioModel
 
 VALUES_MAX = 1_000
-"""Of one setting. More are probably a mistake in a range."""
+"""Maximum number of values of a setting. More values are probably a mistake in a range."""
 
 _NUMBER = r"[+-]?\d+(?:\.\d+)?"
 _RANGE = re.compile(rf"({_NUMBER})\.\.({_NUMBER})(?::({_NUMBER}))?")
@@ -27,15 +27,19 @@ class Sweep(ScenarioModel):
     replications: Annotated[int, Field(ge=1, le=10_000)] = 10
     """Replications per cell. Their seeds are the same in all cells (common random numbers)."""
     until_half_width: Annotated[float, Field(gt=0, le=10)] | None = None
-    """Add replications until the confidence intervals are this narrow: half their width, relative to the value."""
+    """Target precision: replications are added until half the width of each confidence interval, relative to the
+    value, is at most this number.
+    """
     replications_max: Annotated[int, Field(ge=1, le=10_000)] = 50
-    """Upper bound for ``until_half_width``."""
+    """Maximum number of replications per cell when ``until_half_width`` adds replications."""
     measures: Annotated[list[Measure], Field(max_length=20)] = []
     """Measures that ``until_half_width`` applies to. Default: share of served vehicles and mean wait."""
     warm_up: WarmUp | None = None
-    """Initial transient to discard: ``mser5`` detects it (MSER-5), ``none``, or a number of seconds. Default:
-    ``mser5`` if the run can reach a steady state, else ``none``. That takes a constant arrival rate, without clock times and
-    faults, for at least a day and 40 of the longest stays."""
+    """Initial transient to discard: ``mser5`` for automatic detection (MSER-5), ``none``, or a number of seconds.
+
+    Default: ``mser5`` if the run can reach a steady state, else ``none``. A steady state needs a constant arrival rate,
+    without clock times and faults, for at least a day and 40 of the longest stays.
+    """
 
     @field_validator("set")
     @classmethod

@@ -1,4 +1,7 @@
-"""Tariffs in files beside a scenario. They are read into it, so that run folders and other machines don't need the files."""
+"""Tariffs in files beside a scenario.
+
+The files are inlined into the scenario, so that run folders and other machines don't need the files.
+"""
 
 from collections.abc import Callable
 from pathlib import Path as FilePath
@@ -11,12 +14,15 @@ _SUFFIXES = (".json", ".yaml", ".yml")
 
 
 def with_tariff_paths(data: Plain, folder: FilePath) -> Plain:
-    """Return a scenario's data with the files of its tariffs in a folder."""
+    """Return a scenario's data with the paths of tariff files resolved against ``folder``."""
     return _replaced(data, (), lambda name, _: str(folder / name))
 
 
 def with_tariff_files(document: Document) -> Plain:
-    """Return a scenario's data with the content of each tariff's file in its place. Raises ``DocumentError``."""
+    """Return a scenario's data with each tariff file's path replaced by the file's content.
+
+    Raises ``DocumentError``.
+    """
 
     def content(name: str, path: Path) -> Plain:
         if not exists(FilePath(name)):
@@ -33,7 +39,7 @@ def with_tariff_files(document: Document) -> Plain:
 
 
 def _replaced(data: Plain, path: Path, change: Callable[[str, Path], Plain]) -> Plain:
-    """Return the data with every name of a tariff's file changed."""
+    """Return the data with every tariff file's name replaced by the result of ``change``."""
     if path[-1:] == ("tariff",) or path[:-1] == ("tariffs",):
         return change(data, path) if isinstance(data, str) and data.lower().endswith(_SUFFIXES) else data
     if path and path[0] not in ("tariffs", "network"):

@@ -1,4 +1,4 @@
-"""The tariffs of a scenario: their names, and what is wrong with them."""
+"""Reads, names and validates the tariffs of a scenario."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
@@ -14,17 +14,17 @@ from sim.scenario.sites import NO_TARIFF, TariffRef
 
 @dataclass(slots=True)
 class ScenarioTariffs:
-    """All tariffs of a scenario by name. Those that are written in place get one."""
+    """All tariffs of a scenario by name. Inline tariffs get a generated name."""
 
     definitions: dict[str, dict[str, Any]] = field(default_factory=dict)
-    """As points files have them."""
+    """The tariffs as plain data by name, in the format of points files."""
     tariffs: dict[str, Tariff] = field(default_factory=dict)
     problems: list[Finding] = field(default_factory=list)
     warnings: list[Finding] = field(default_factory=list)
     in_place: list[tuple[dict[str, Any], str]] = field(default_factory=list)
 
     def name_of(self, tariff: TariffRef) -> str:
-        """Return the name of what a key ``tariff`` has."""
+        """Return the name of the tariff that a key ``tariff`` refers to or defines inline."""
         return tariff if isinstance(tariff, str) else next(name for data, name in self.in_place if data == tariff)
 
 
@@ -126,7 +126,7 @@ def _unknown(name: object, path: Path, scenario: Scenario) -> Iterator[Finding]:
 
 
 def tariff_mistakes(scenario: Scenario) -> Iterator[tuple[Path, str]]:
-    """Yield what is valid, but probably a mistake."""
+    """Yield path and message for each tariff setting that is valid, but probably a mistake."""
     read = tariffs_of(scenario)
     network = scenario.network
     yield from ((warning.path, warning.message) for warning in read.warnings)

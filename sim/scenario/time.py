@@ -1,4 +1,4 @@
-"""The section ``time`` of a scenario, and how its keys write a moment."""
+"""The section ``time`` of a scenario, and the parsing of dates and times in scenarios."""
 
 import re
 from datetime import UTC, datetime, tzinfo
@@ -15,9 +15,9 @@ from sim.scenario.quantities import YEAR_S, ScenarioModel, Seconds
 
 
 def _as_iso(value: object) -> object:
-    """Return a time such as ``05.06.2026 15:00`` in ISO 8601, with its offset if it has one; other values as they are.
+    """Convert a time such as ``05.06.2026 15:00`` to ISO 8601, keeping any offset. Other values are returned unchanged.
 
-    Raises ``ValueError`` for a date that has two meanings or none.
+    Raises ``ValueError`` for an ambiguous or invalid date.
     """
     if not isinstance(value, str) or value[4:5] == "-" or not re.search(r"\d[./ -]\w+\.?[./ -]\d", value):
         return value
@@ -45,7 +45,10 @@ def _without_offset(value: object) -> datetime | None:
 
 
 def in_time_zone(data: object, *keys: str) -> object:
-    """Add the offset of a section's ``time_zone`` to its times without one. What is wrong is left for the fields to say."""
+    """Add the offset of a section's ``time_zone`` to the times under ``keys`` that lack an offset.
+
+    Invalid values are left for the fields' validators to report.
+    """
     name = data.get("time_zone") if isinstance(data, dict) else None
     if not isinstance(data, dict) or name is None:
         return data
@@ -73,8 +76,10 @@ class Time(ScenarioModel):
     """
 
     start: Moment = datetime.fromisoformat(f"{_START}+00:00")
-    """Civil time at which the scenario begins: RFC 3339, or ``05.06.2026 15:00``. Without a UTC offset it is local time in
-    ``time_zone``."""
+    """Civil time at which the scenario begins: RFC 3339, or ``05.06.2026 15:00``.
+
+    A time without a UTC offset is local time in ``time_zone``.
+    """
     time_zone: Annotated[str, AfterValidator(checked_time_zone)] | None = None
     """IANA time zone of all clock times, such as ``Europe/Lisbon``. Default: the UTC offset of ``start``."""
     duration_s: Annotated[float, Field(gt=0, le=YEAR_S, allow_inf_nan=False)]

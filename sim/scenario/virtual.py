@@ -24,7 +24,7 @@ class Link(ScenarioModel):
     from_: Hosts = Field(alias="from")
     """Senders: node ids, ``broker``, and ``vehicles`` for all vehicles together."""
     to: Hosts
-    """Receivers."""
+    """Receivers: node ids, ``broker``, and ``vehicles`` for all vehicles together."""
     latency_ms: DurationMs | None = None
     """One-way latency; default: ``virtual.latency_ms``."""
     loss_share: Share = 0.0
@@ -34,17 +34,27 @@ class Link(ScenarioModel):
 
 
 class Virtual(ScenarioModel):
-    """The simulated world of a virtual run. Local and remote runs play only its crowds, and name the keys that they ignore."""
+    """The simulated world of a virtual run.
+
+    Local and remote runs use only the crowds of this section, and list the ignored keys.
+    """
 
     cpu: Annotated[str, Field(min_length=1)] | CpuProfile = "default"
-    """What the nodes' work costs: ``default`` for the profile that comes with Recarga, a file that ``recarga calibrate`` wrote
-    (relative to the scenario file) or its content, or ``none``: computing takes no time. Explorations default
-    to ``none``."""
+    """CPU cost of the nodes' work: ``default`` for the profile that comes with Recarga, a file written by ``recarga
+    calibrate`` (relative to the scenario file) or such a file's content, or ``none``: computing takes no time.
+
+    Explorations default to ``none``.
+    """
     cores: Annotated[float, Field(ge=0.01, le=10_000, allow_inf_nan=False)] | None = None
-    """Cores that all nodes and their writer processes share, as in a local run. Default: each process has its own."""
+    """Number of cores shared by all nodes and their writer processes, as in a local run.
+
+    Default: each process has its own core.
+    """
     broker_us: Microseconds = 26
-    """The broker's CPU time for each message that it receives or delivers, on a core of its own. The default is Mosquitto's.
-    With ``cpu: none`` it takes no time."""
+    """The broker's CPU time for each message received or delivered, on a separate core.
+
+    The default is Mosquitto's. With ``cpu: none`` the broker takes no time.
+    """
     latency_ms: DurationMs = Distribution(lognormal=(2, 0.5))
     """One-way latency of a message. The default has the median of a cloud region, and a long tail."""
     links: Annotated[list[Link], Field(max_length=1_000)] = []
@@ -66,45 +76,56 @@ class Virtual(ScenarioModel):
     through_api: bool = False
     """Send requests through the nodes' HTTP API (in-process) instead of calling the nodes directly: slower."""
     crash_at_commit_share: Share = 0.0
-    """Share of commits during which the node is killed and restarted, to test what is not durable yet.
+    """Share of commits during which the node is killed and restarted, to test the loss of data that isn't durable yet.
 
-    Five times this share also applies right after a response that is sent during a commit: it might depend on that
-    commit.
+    Five times this share also applies right after a response sent during a commit, because the response might depend on
+    the commit.
     """
     archive_fault_share: Share = 0.0
-    """With ``network.keep_history_s``: share of the writes to the archive that find its disk full, or soon after which the node
-    is killed and restarted."""
+    """Share of the writes to the archive that find the disk full, or soon after which the node is killed and restarted.
+
+    Needs ``network.keep_history_s``.
+    """
     repeat_share: Share = 0.0
-    """Share of the vehicles' requests that are sent twice at once, as if the network duplicated them."""
+    """Share of the vehicles' requests that are sent twice at once, as if duplicated by the network."""
     crowds_per_hour: PerHour = 0
-    """How often many drivers request the same point at the same moment, for the same window or consecutive ones.
-    Those who get one cancel it. The time to the next crowd counts from when the last one has left."""
+    """How often a crowd of drivers requests the same point at the same moment, for the same window or consecutive
+    windows.
+
+    Drivers who get a reservation cancel it. The time to the next crowd counts from when the previous crowd has left.
+    """
     crowd_size: Annotated[int, Field(ge=2, le=1_000)] = 8
     """Number of drivers in a crowd."""
     operator_acts_per_hour: PerHour = 0
     """How often the operator changes a price, or takes a point out of service for a while."""
     retirements_per_hour: PerHour = 0
-    """How often the operator retires a point, which ends its reservations and its charge, and brings it back soon after."""
+    """How often the operator retires a point, which ends the point's reservations and charge, and brings the point
+    back soon after.
+    """
     relocations_per_hour: PerHour = 0
     """How often the operator gives a point other coordinates within ``network.area``."""
     meter_values_per_hour: PerHour = 0
     """How often a building's meter reports a random load to each site of stations that has a limit. The meter falls silent now
     and then; a third of the connection is firm. Only the audit knows these limits: the report's figures don't."""
     grid_limits_per_hour: PerHour = 0
-    """How often a grid operator lowers the limit of each such site for 5 to 30 minutes, with or without notice."""
+    """How often a grid operator lowers the limit of each site of stations that has a limit, for 5 to 30 minutes,
+    with or without notice.
+    """
     billing_acts_per_hour: PerHour = 0
     """How often an operator reads bills, and then publishes a random version of a tariff, changes the groups, corrects or
     refunds a bill, or assigns energy that fitted no charge."""
     agreement_ends_per_hour: PerHour = 0
-    """With ``network.companies``: how often an operator ends the agreement with a partner's node, and makes it again within
-    10 minutes."""
+    """How often an operator ends the agreement with a partner's node, and renews the agreement within 10 minutes.
+
+    Needs ``network.companies``.
+    """
     nuisance_per_hour: PerHour = 0
     """How often a misbehaving client sends unusual requests: a window that begins now, a reused idempotency key,
     another driver's reservation, an outdated version."""
     view_reads_per_hour: PerHour = 120
-    """How often a client reads a point from a node that doesn't own it, over all nodes."""
+    """How often a client reads a point from a node other than the point's owner, over all nodes."""
     point_reads_per_hour: PerHour = 0
-    """How often a client reads a point, from its owner or another node, while a change of it is requested."""
+    """How often a client reads a point, from the owner or another node, while a change of the point is requested."""
     settle_s: Seconds = 120
     """How long nothing is sent near the end of the run, to measure how fast the nodes' views converge."""
 
@@ -122,7 +143,10 @@ class Virtual(ScenarioModel):
         return self
 
     def cpu_profile(self) -> CpuProfile | None:
-        """Return the costs of the nodes' work; None: there are none. Raises ``DocumentError`` for an invalid file."""
+        """Return the CPU profile of the nodes' work, or None for ``cpu: none``.
+
+        Raises ``DocumentError`` for an invalid file.
+        """
         if isinstance(self.cpu, CpuProfile):
             return self.cpu
         if self.cpu == "none":

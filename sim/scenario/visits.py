@@ -1,5 +1,6 @@
-"""How long drivers stay and how far ahead they reserve, and the defaults that follow from it: ``time.drain_s`` and
-``network.terms`` cut no visit unless the scenario sets them.
+"""Bounds on how long drivers stay and how far ahead they reserve, and the defaults derived from these bounds.
+
+``time.drain_s`` and ``network.terms`` cut no visit short unless the scenario sets these keys.
 """
 
 from collections.abc import Sequence
@@ -20,14 +21,16 @@ TERMS_BY_ERROR = {
     "too-many-reservations": "max_reservations",
     "too-much-reserved": "max_reserved_s",
 }
-"""Refusals that a free point would give, too, and the term behind each."""
+"""Error codes of the refusals that a free point would give too, each with the reservation term that causes the
+refusal.
+"""
 _DAY_S = 86_400
 _SUMMER_TIME_S = 3_600
-"""By so much longer is a stay during which summer time ends."""
+"""Extra length of a stay during which summer time ends."""
 _MARGIN_S = 600
-"""Between what drivers ask for and a derived limit, as requests take time and clocks differ."""
+"""Margin between the drivers' requests and a derived limit, as requests take time and clocks differ."""
 _SHORT_MARGIN_S = 60
-"""The same for the shortest window."""
+"""Margin between the shortest stay and the derived ``min_window_s``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,9 +40,9 @@ class VisitBounds:
     shortest_stay_s: float
     longest_stay_s: float
     ahead_s: float
-    """From a request to the start of the window that it asks for."""
+    """Longest time from a request to the start of the requested window."""
     after_arrivals_s: float
-    """From the end of ``time.duration_s`` until the last vehicle has left."""
+    """Longest time from the end of ``time.duration_s`` until the last vehicle has left."""
 
     @classmethod
     def of(cls, classes: Sequence[VehicleClass]) -> "VisitBounds":
@@ -53,13 +56,19 @@ class VisitBounds:
         )
 
     def drain_s(self, time: Time) -> float:
-        """Return how long the run may go on after the last arrival. It ends earlier once all vehicles have left."""
+        """Return how long the run may go on after the last arrival.
+
+        The run ends earlier once all vehicles have left.
+        """
         if "drain_s" in time.model_fields_set:
             return time.drain_s
         return min(YEAR_S, max(time.drain_s, ceil(self.after_arrivals_s + _MARGIN_S)))
 
     def admitted_by(self, network: Network) -> Network:
-        """Return the network with terms that admit these visits, as far as it sets none and nodes allow."""
+        """Return the network with reservation terms widened to admit these visits.
+
+        Terms that the scenario sets are kept, and derived terms stay within the ranges that nodes allow.
+        """
         usual = Terms()
         needed = {
             "min_window_s": floor(min(usual.min_window_s, self.shortest_stay_s - _SHORT_MARGIN_S)),

@@ -23,9 +23,9 @@ _DAY_LIST = re.compile(r"[a-z]+(?:\s*-\s*[a-z]+)?(?:\s*,\s*[a-z]+(?:\s*-\s*[a-z]
 _EXPECTED = "expected weekdays, times or both, such as 'Mo-Fr 07:00-09:00', 'Sa,Su' or '22:00-06:00'"
 
 Step = tuple[float, float]
-"""``(seconds after the start, value)``: the value applies until the next step."""
+"""A step of a value over time, as ``(seconds after the start, value)``. The value applies until the next step."""
 _Piece = tuple[float, float, float]
-"""``(begin, end, value)``, in seconds after the start."""
+"""An interval with a constant value, as ``(begin, end, value)``, with times in seconds after the start."""
 
 
 def week_minutes(text: str) -> int:
@@ -80,13 +80,13 @@ def _clock_times(text: str) -> tuple[int, int]:
 
 
 def _period(day: int, begin: int, end: int) -> int:
-    """Return the bits of a period that begins on a day; what is after Sunday continues on Monday."""
+    """Return the bit set of a period that begins on ``day``. Minutes after Sunday wrap around to Monday."""
     bits = ((1 << (end - begin)) - 1) << (day * DAY_MIN + begin)
     return (bits & ((1 << WEEK_MIN) - 1)) | (bits >> WEEK_MIN)
 
 
 def checked_clock_time(text: str) -> str:
-    """Return a time of the day, such as ``06:00``. Raises ``ValueError`` if it is none."""
+    """Validate and return a time of the day, such as ``06:00``. Raises ``ValueError`` for other texts."""
     if _minute_of_day(text.lower()) == DAY_MIN:
         raise ValueError("expected a time from 00:00 to 23:59")
     return text
@@ -124,7 +124,9 @@ Amount = Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)]
 
 
 def check_overlaps(amounts: dict[str, Number]) -> dict[str, Number]:
-    """Reject periods that overlap, unless one lies within the other: then it is an exception to it."""
+    """Reject overlapping periods, unless a period lies wholly within the other and so is an exception to the outer
+    period.
+    """
     known: list[tuple[str, int]] = []
     for text in amounts:
         minutes = week_minutes(text)
@@ -145,7 +147,10 @@ WeekTimes = Annotated[str, AfterValidator(_check_times)]
 Weekdays = Annotated[str, AfterValidator(_check_days)]
 """Weekdays without clock times."""
 ByTime = Annotated[dict[WeekTimes, Amount], AfterValidator(check_overlaps)]
-"""Amounts by weekday and clock time. Where two periods apply, the one within the other counts; elsewhere it is 0."""
+"""Amounts by weekday and clock time.
+
+Where two periods apply, the inner period counts. Outside all periods the amount is 0.
+"""
 ByDay = Annotated[dict[Weekdays, Amount], AfterValidator(check_overlaps)]
 """Amounts by weekday."""
 
@@ -182,9 +187,10 @@ DailyTimes = Annotated[str | dict[Weekdays, str], AfterValidator(_check_daily)]
 
 
 def next_clock_time(text: str | Mapping[str, str], after: datetime, zone: tzinfo, share: float = 0.0) -> datetime:
-    """Return the next moment at which clocks in a zone show one of these daily times; of a range, the time at ``share`` of it.
+    """Return the next moment at which clocks in a zone show any of the daily times in ``text``.
 
-    A time that clocks skip is taken an hour later.
+    For a range of times, ``share`` (0 to 1) selects the moment within the range. A time that clocks skip is taken an
+    hour later.
     """
     minutes = _by_weekday(_items(text))
     today = after.astimezone(zone).date()
@@ -200,7 +206,7 @@ def next_clock_time(text: str | Mapping[str, str], after: datetime, zone: tzinfo
 
 
 def most_days_between(times: str | Mapping[str, str]) -> int:
-    """Return the most days from one of these daily times to the next, rounded up."""
+    """Return the longest gap between two consecutive daily times, in days, rounded up."""
     begins = [day * DAY_MIN + begin for day, (begin, _) in sorted(_by_weekday(_items(times)).items())]
     ends = [day * DAY_MIN + end for day, (_, end) in sorted(_by_weekday(_items(times)).items())]
     return ceil(max(end - begin for begin, end in zip(begins, [*ends[1:], ends[0] + WEEK_MIN], strict=True)) / DAY_MIN)
@@ -232,9 +238,9 @@ def rates_per_day(
     duration_s: float,
     zone: tzinfo,
 ) -> list[Step]:
-    """Return rates per second over a run, as steps: ``total`` on each calendar day, spread over it as ``shape`` says.
+    """Return rates per second over a run, as steps: ``total`` on each calendar day, distributed according to ``shape``.
 
-    Of a day that is only partly in the run, the part counts.
+    A day that is only partly in the run contributes only the covered part.
     """
     pieces: dict[date, list[_Piece]] = {}
     for begin_s, end_s, value in _pieces(shape, start, duration_s, zone):
@@ -268,9 +274,9 @@ def _value_on(amounts: Mapping[str, float], weekday: int) -> float:
 
 
 def _pieces(amounts: Mapping[str, float], start: datetime, duration_s: float, zone: tzinfo) -> Iterator[_Piece]:
-    """Yield the pieces of all calendar days of a run.
+    """Yield the intervals of constant amount for all calendar days of a run.
 
-    Pieces end at midnight. Where clocks are changed, one is longer or shorter, or missing.
+    Intervals end at midnight. Where clocks are changed, an interval is longer, shorter or missing.
     """
     profile = _profile(tuple(amounts.items()))
     day = start.astimezone(zone).date()
@@ -298,9 +304,9 @@ def _seconds_after(start: datetime, monday: date, minute: int, zone: tzinfo) -> 
 
 @lru_cache(maxsize=1_000)
 def _profile(amounts: tuple[tuple[str, float], ...]) -> tuple[tuple[int, int, float], ...]:
-    """Return ``(begin, end, value)`` in minutes of the week, without gaps.
+    """Return the amounts as ``(begin, end, value)`` in minutes of the week, without gaps.
 
-    Of periods that lie within each other, the innermost has the fewest minutes.
+    Among nested periods the innermost applies, which is the period with the fewest minutes.
     """
     periods = sorted(((week_minutes(text), value) for text, value in amounts), key=lambda period: period[0].bit_count())
     pieces: list[tuple[int, int, float]] = []
