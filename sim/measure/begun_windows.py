@@ -1,4 +1,6 @@
-"""How many windows had begun when their request reached the point's owner, because a run's time is faster than the clock."""
+"""Share of reservation requests whose window had begun on arrival at the point's owner, because a run's time is
+faster than the wall clock.
+"""
 
 from sim.measure.columns import BOOKINGS, Outcome
 from sim.measure.recording import Recording
@@ -8,11 +10,12 @@ _WINDOW_IN_PAST = "window-in-past"
 
 
 def begun_share(recording: Recording) -> float | None:
-    """Return the share of the requests to reserve that were refused because the window had begun.
+    """Return the share of the reservation requests that were refused because the window had begun.
 
-    Drivers never ask for the past, and nodes tolerate 60 s. So the request took longer than that in the scenario's time:
-    ``scale`` times as long as by the clock. Requests under way during a fault are left out, because the fault may have held
-    them up. None: there are no others, or ``scale`` has no effect, as in virtual runs and those without nodes.
+    Drivers never ask for the past, and nodes tolerate 60 s. So such a request took longer than 60 s in the scenario's
+    time, which is ``scale`` times the wall-clock time. Requests under way during a fault are left out, because the
+    fault may have delayed them. Returns None if no requests remain, or if ``scale`` has no effect, as in virtual runs
+    and runs without nodes.
     """
     if recording.begin.mode in (VIRTUAL, MODEL):
         return None

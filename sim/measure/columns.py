@@ -1,5 +1,5 @@
-"""The requests of a run in columns of about 60 bytes per request, so that millions of them fit into memory; and the
-stops of trips.
+"""Columnar storage of a run's requests and trip stops, at about 60 bytes per request, so that millions fit into
+memory.
 """
 
 from array import array
@@ -12,7 +12,7 @@ from sim.history import FUNCTIONS
 
 
 def column(typecode: str) -> Any:
-    """Return the field of a dataclass that is an empty ``array`` at first."""
+    """Return a dataclass field whose default is an empty ``array`` of ``typecode``."""
     return field(default_factory=lambda: array(typecode))
 
 
@@ -26,7 +26,7 @@ class Outcome(IntEnum):
     UNAVAILABLE = 2
     """The node was unreachable, stopping or overloaded. Nothing was done; a retry may succeed."""
     UNKNOWN = 3
-    """No response, or one that leaves the outcome open."""
+    """There was no response, or the response leaves the outcome open."""
 
     @property
     def word(self) -> str:
@@ -68,21 +68,22 @@ class Tally:
 ELSEWHERE = len(Outcome)
 """Outcome of a stop in addition to ``Outcome``: the trip was refused because of another stop."""
 NOWHERE = ""
-"""In place of a point: the stop names a place, and the selected point is unknown."""
+"""Placeholder for the point of a stop that names a place, while the selected point is unknown."""
 Wishes = Sequence[Sequence[str]]
 """The candidate points of each stop, best first."""
 
 
 @dataclass(slots=True)
 class Stops:
-    """A row per stop, in the order of the trips' requests; ``point`` is a number from the requests' points.
+    """The stops of trips in columns: a row per stop, in the order of the trips' requests.
 
-    Every further point that refused the same stop has its own row.
+    ``point`` holds numbers from ``Operations.points``. Every further point that refused the same stop has a separate
+    row.
     """
 
     point: "array[int]" = column("I")
     fate: "array[int]" = column("B")
-    """A number of ``Outcome``, or ``ELSEWHERE``."""
+    """Outcome of each stop: a value of ``Outcome``, or ``ELSEWHERE``."""
 
     def __len__(self) -> int:
         return len(self.point)
@@ -95,7 +96,10 @@ class Stops:
         return first
 
     def set_outcomes(self, first: int, stops: int, found: Iterable[tuple[int, int]]) -> None:
-        """Set points and outcomes of that many stops."""
+        """Set the point and outcome of ``stops`` rows from ``first`` on.
+
+        Further entries of ``found`` are appended as new rows.
+        """
         for at, (point, fate) in enumerate(found):
             if at < stops:
                 self.point[first + at] = point
@@ -111,7 +115,9 @@ def wishes_of(asked: Mapping[str, Any]) -> list[list[str]]:
 
 
 def refused_point(wishes: Wishes, told: Mapping[str, Any]) -> str:
-    """Return the first point that a refusal names for the stop; ``NOWHERE`` if it names none."""
+    """Return the first candidate point of the stop that a refusal names, or ``NOWHERE`` if the refusal names no
+    stop.
+    """
     at = told.get("stop")
     return wishes[at][0] if isinstance(at, int) and 0 <= at < len(wishes) else NOWHERE
 
@@ -119,8 +125,8 @@ def refused_point(wishes: Wishes, told: Mapping[str, Any]) -> str:
 def fates_of(wishes: Wishes, outcome: Outcome, told: Mapping[str, Any]) -> Iterator[tuple[str, int]]:
     """Yield a trip's points and the outcome of each stop; ``told`` is the response in the history.
 
-    The point is the reserved one, else the first that the stop names, because owners are asked in that order. The
-    stop that a refusal names was refused by all its points.
+    A stop's point is the reserved point, or else the stop's first candidate, because owners are asked in the
+    candidates' order. The stop named in a refusal was refused by all its candidates.
     """
     if outcome is Outcome.ACCEPTED and told.get("stops"):
         yield from ((stop["point_id"], Outcome.ACCEPTED) for stop in told["stops"])
@@ -142,7 +148,7 @@ NO_COMPLETION = "no-completion"
 TIMEOUTS = frozenset({"timeout", "owner-timeout"})
 """Errors that mean a timeout."""
 BOOKINGS = ("reserve", "trip")
-"""Requests to reserve: a point's window, or those of all stops of a trip."""
+"""Kinds of request that reserve: a window at a point, or windows for all stops of a trip."""
 _NOT_DONE = -1
 _NO_TIMING = -1
 Way = tuple[int, int, int, int]
@@ -150,7 +156,7 @@ Way = tuple[int, int, int, int]
 
 
 class Names(dict[str, int]):
-    """Names with numbers, from 0 in order of appearance. ``names[name]`` gives a new name the next one."""
+    """Numbers names from 0, in order of appearance. ``names[name]`` assigns the next number to a new name."""
 
     __slots__ = ()
 
@@ -168,11 +174,11 @@ class Names(dict[str, int]):
 
 @dataclass(slots=True)
 class Operations:
-    """One row per request, in the order in which they were sent; rows of all columns correspond.
+    """A run's requests in columns: one row per request, in the order of sending.
 
-    ``function``, ``node``, ``point``, ``error`` and ``vehicle_class`` hold numbers of names; in the last three, 0 is the
-    empty name. Requests with which the laboratory observes the nodes are not among them (``Recorder``).
-    ``queue_us`` to ``forward_us`` come from ``Server-Timing``, and are -1 without it.
+    ``function``, ``node``, ``point``, ``error`` and ``vehicle_class`` hold numbers of names; in the last three, 0 is
+    the empty name. Requests with which the simulator observes the nodes are left out (``Recorder``). ``queue_us`` to
+    ``forward_us`` come from ``Server-Timing``, and are -1 if the header is missing.
     """
 
     functions: Names = field(default_factory=Names)
@@ -188,10 +194,10 @@ class Operations:
     intended_ns: "array[int]" = column("q")
     sent_ns: "array[int]" = column("q")
     done_ns: "array[int]" = column("q")
-    """Time of the completion; -1: there is none."""
+    """Time of the completion, or -1 if the request was never completed."""
     vehicle_class: "array[int]" = column("H")
     retried: "array[int]" = column("B")
-    """1: a retry under the same key."""
+    """1 if the request is a retry under the same idempotency key, else 0."""
     queue_us: "array[int]" = column("i")
     decide_us: "array[int]" = column("i")
     write_us: "array[int]" = column("i")
@@ -199,11 +205,14 @@ class Operations:
     stops: Stops = field(default_factory=Stops)
     """Stops of the trips."""
     retry_of: dict[int, int] = field(default_factory=dict)
-    """For the row of each retry by its own sender, that of the attempt before it."""
+    """Maps the row of each retry by the original sender to the row of the previous attempt."""
     learned_ns: dict[int, int] = field(default_factory=dict)
-    """For the row of a trip that was answered as pending, when its driver read the decision."""
+    """Maps the row of a trip that was answered as pending to the time when the driver read the decision."""
     trip_nodes: dict[int, frozenset[str]] = field(default_factory=dict)
-    """For the row of a trip, its coordinator and the owners of its stops. Only from the first takeover on."""
+    """Maps the row of a trip to the trip's coordinator and the owners of the stops.
+
+    Filled only from the first takeover on.
+    """
 
     def __post_init__(self) -> None:
         for names in (self.classes, self.points, self.errors):

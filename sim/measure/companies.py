@@ -1,4 +1,4 @@
-"""Who charged where, and who owes whom, in a run with companies. Taken from the bills of the points' owners."""
+"""Charges and debts between the companies of a run, taken from the bills of the points' owners."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field
@@ -12,17 +12,20 @@ _BILLS = "SELECT driver_id, session_id IS NOT NULL, kind, energy_wh, currency, i
 
 @dataclass(slots=True)
 class CompanyCharges:
-    """What one company has billed for the drivers of a company, after credits."""
+    """Totals that a company has billed for the drivers of a company, after credits."""
 
     home: str
     """The drivers' company."""
     owner: str
-    """The company that has the points. It may be the same."""
+    """The company that owns the points, which may be the same as ``home``."""
     charges: int = 0
     """Number of billed sessions."""
     energy_wh: int = 0
     owed_minor: dict[str, int] = field(default_factory=dict)
-    """By currency: what ``home`` owes ``owner``, with taxes and the fees of reservations. Empty if they are the same."""
+    """Amounts that ``home`` owes ``owner`` by currency, with taxes and reservation fees.
+
+    Empty if both are the same company.
+    """
 
 
 def company_charges(companies: Sequence[Company], folder: Path) -> list[CompanyCharges]:

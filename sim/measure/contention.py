@@ -7,7 +7,7 @@ from sim.measure.points import PointFigures
 from sim.measure.vehicle_outcomes import ClassOutcomes
 
 _PLACES_MAX = 100
-"""Points of a Lorenz curve; more could not be distinguished."""
+"""Number of points to which a Lorenz curve is thinned out; more could not be distinguished in a chart."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -17,21 +17,26 @@ class Concentration:
     points: int
     """Number of all points, requested or not."""
     gini: float | None
-    """0: demand is equal for all points; near 1: it is all for one. None: no demand."""
+    """Gini coefficient: 0 if demand is equal for all points, near 1 if a single point has all demand.
+
+    None without demand.
+    """
     lorenz: list[tuple[float, float]]
-    """(share of the points, least requested first; their share of the demand), from (0, 0) to (1, 1)."""
+    """Lorenz curve from (0, 0) to (1, 1), as pairs of a share of the points (least requested first) and their share
+    of the demand.
+    """
     top_share: float | None
     """Share of demand on the most requested tenth of the points."""
 
 
 @dataclass(frozen=True, slots=True)
 class ClassShare:
-    """The share of one class of vehicles that got a charger."""
+    """Number of a class's vehicles, in total and with a charger."""
 
     name: str
     vehicles: int
     got_one: int
-    """Vehicles that got a charger: they charged, cancelled, or didn't come."""
+    """Number of vehicles that got a charger, including drivers who then cancelled or didn't come."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -39,7 +44,10 @@ class Fairness:
     """Jain's index of the classes' shares that got a charger (Jain, Chiu and Hawe, 1984)."""
 
     jain: float | None
-    """1: equal shares; 1 / classes: one class got everything. None: fewer than two classes, or nobody got a charger."""
+    """Jain's index: 1 for equal shares, 1 / classes if a single class got everything.
+
+    None if there are fewer than two classes, or nobody got a charger.
+    """
     classes: list[ClassShare]
 
 
@@ -61,7 +69,7 @@ def concentration(points: Sequence[PointFigures]) -> Concentration:
 
 
 def gini(ordered: Sequence[int]) -> float:
-    """Return the Gini coefficient of rising values that are not all 0: half their relative mean absolute difference."""
+    """Return the Gini coefficient (half the relative mean absolute difference) of sorted values that are not all 0."""
     count = len(ordered)
     total = sum(ordered)
     weighted = sum(place * value for place, value in enumerate(ordered, 1))

@@ -1,4 +1,4 @@
-"""Reads points, reservations and sessions from the nodes' databases without changing them."""
+"""Reads points, reservations and sessions from the nodes' databases, read-only."""
 
 import sqlite3
 from array import array
@@ -26,7 +26,10 @@ class PointRecord(NamedTuple):
 
 
 class WindowRecord(NamedTuple):
-    """A reservation. It blocked ``[start_ms, until_ms)``, which is empty if it was released before its start."""
+    """A reservation, which blocked ``[start_ms, until_ms)``.
+
+    The interval is empty if the reservation was released before its start.
+    """
 
     point_id: str
     start_ms: int
@@ -35,7 +38,7 @@ class WindowRecord(NamedTuple):
 
 
 class SessionRecord(NamedTuple):
-    """A charging session; ``ended_ms`` is None while it runs."""
+    """A charging session; ``ended_ms`` is None while the session runs."""
 
     point_id: str
     started_ms: int
@@ -45,7 +48,7 @@ class SessionRecord(NamedTuple):
     currency: str
     is_ended_by_fault: bool = False
     is_billed: bool = False
-    """Whether ``NodeDatabase.bills`` has what it cost."""
+    """Whether ``NodeDatabase.bills`` has a bill for the session."""
 
 
 class Sale(NamedTuple):
@@ -54,12 +57,12 @@ class Sale(NamedTuple):
     point_id: str
     from_ms: int
     until_ms: int | None
-    """None: the session still runs."""
+    """End of the billed time, or None if the session still runs."""
     currency: str
     net_minor: int
     gross_minor: int
     kinds: Mapping[str, tuple[int, int]]
-    """Net and gross by what was paid for (``sim.measure.revenue.KINDS``). They add up to the totals."""
+    """Net and gross amounts by kind of item (``sim.measure.revenue.KINDS``), which add up to the totals."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -72,24 +75,27 @@ class PointLog:
 
 @dataclass(frozen=True, slots=True)
 class NodeDatabase:
-    """One node's database."""
+    """The content of a node's database."""
 
     id: str
     epoch: int
-    """Number of its starts."""
+    """Number of times that the node has started."""
     events: int
-    """Events in its journal."""
+    """Number of events in the node's journal."""
     points: list[PointRecord]
     windows: list[WindowRecord]
     sessions: list[SessionRecord]
     logs: dict[str, PointLog]
-    """By point: its part of the journal."""
+    """Each point's part of the journal, by point id."""
     bytes: int = 0
-    """Size of its files."""
+    """Size of the database's files."""
     windows_of_others: list[WindowRecord] = field(default_factory=list)
-    """Remote runs: reservations of other clients and earlier runs. They are not in ``windows``."""
+    """Reservations of other clients and earlier runs, in remote runs.
+
+    ``windows`` doesn't include these reservations.
+    """
     bills: list[Sale] = field(default_factory=list)
-    """Bills and credits. Revenue is ``sim.measure.revenue.sales_of``, which adds the sessions that have none."""
+    """Bills and credits. To compute revenue, use ``sim.measure.revenue.sales_of``, which adds the unbilled sessions."""
 
 
 def read_databases(
@@ -119,7 +125,10 @@ def _read_database(path: Path, node_id: str, drivers: str, unused: frozenset[str
 
 
 def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: frozenset[str]) -> NodeDatabase:
-    """``drivers``: a pattern for SQL's ``LIKE``."""
+    """Read a node's data from an open database.
+
+    ``drivers`` is an SQL ``LIKE`` pattern for the ids of the run's drivers.
+    """
     nodes = connection.execute("SELECT id, schema_version, epoch, ver FROM node").fetchall()
     if len(nodes) != 1:
         raise MeasureError(f"{path}: expected one row in table node, found {len(nodes)}")
@@ -154,7 +163,7 @@ def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: froz
 
 
 def _has_bills(connection: sqlite3.Connection) -> bool:
-    """Whether a database has the table of bills: those of older versions don't."""
+    """Whether a database has the table of bills, which databases of older versions lack."""
     return connection.execute("SELECT 1 FROM sqlite_master WHERE name = 'bill'").fetchone() is not None
 
 

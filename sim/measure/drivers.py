@@ -1,4 +1,4 @@
-"""How drivers fared: outcomes that add up, waiting times, and when and where chargers were short."""
+"""The drivers' results: outcomes, waiting times, and when and where chargers were scarce."""
 
 from collections import Counter, defaultdict
 from collections.abc import Iterable, Mapping, Sequence
@@ -21,14 +21,20 @@ _GAP_MS = 60_000
 _BARS_MAX = 24
 _BAR_WIDTHS_S = (1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400)
 _SLOTS_S = ((3_600, 300), (10_800, 900), (21_600, 1_800))
-"""Length of a run up to which demand is looked at in slots of the second length; longer runs have slots of an hour."""
+"""Pairs of a maximum run length and the slot length in which such a run's demand is evaluated.
+
+Longer runs have slots of an hour.
+"""
 _SLOT_VEHICLES_MIN = 5
-"""Vehicles in a slot, besides half the usual number, for its share to count: of one or two vehicles it says little."""
+"""Minimum number of vehicles in a slot for the slot's share to count.
+
+The slot must also have half the mean number of vehicles. A share of one or two vehicles says little.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class WaitingTimes:
-    """Waiting times of the vehicles that charged, from the wished start to plugging in; 0 for those that came early."""
+    """Waiting times of the vehicles that charged, from the wished start to plugging in. Early arrivals count as 0."""
 
     p50_s: float
     p95_s: float
@@ -36,7 +42,10 @@ class WaitingTimes:
     width_s: int
     """Width of a bar of the histogram."""
     counts: list[int]
-    """Vehicles by waiting time; the first bar begins at 0, the last one includes all longer times."""
+    """Number of vehicles in each bar of the histogram.
+
+    The first bar begins at 0, and the last bar includes all longer times.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -78,7 +87,7 @@ class Visits:
     satisfied: int | None = field(default=None, compare=False)
     """Vehicles that left with the energy that they wanted; None in files of older versions."""
     barred: int = 0
-    """Of ``unserved``, those that a rule or the end of the run kept from charging."""
+    """Number of ``unserved`` vehicles that a rule or the end of the run kept from charging."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,7 +95,7 @@ class FullTime:
     """How long all chargers of a place were reserved or occupied at once."""
 
     place: str
-    """A site, or a node if the scenario has no sites."""
+    """Name of a site, or id of a node if the scenario has no sites."""
     chargers: int
     full_s: float
     longest_from_ms: int
@@ -95,30 +104,36 @@ class FullTime:
 
 @dataclass(frozen=True, slots=True)
 class Drivers:
-    """The answer for people who plan chargers."""
+    """The drivers' results of a run, for people who plan chargers."""
 
     vehicles: int
-    """All vehicles of the scenario."""
+    """Number of all vehicles of the scenario."""
     outcomes: dict[str, int]
-    """Vehicles by outcome, as in ``fates``, and ``unfinished``. They add up to ``vehicles``."""
+    """Number of vehicles by outcome, as in ``fates``, plus ``unfinished``. The numbers add up to ``vehicles``."""
     waiting: WaitingTimes | None = None
     shortest: Slot | None = None
-    """The period in which the largest share of the vehicles could not charge; if all could, the one with the longest waiting times.
-    Vehicles that a rule or the end of the run kept from charging are left out."""
+    """The period in which chargers were scarcest: the largest share of the vehicles could not charge.
+
+    If all vehicles could charge, the period with the longest waiting times. Vehicles that a rule or the end of the run
+    kept from charging are left out.
+    """
     days: list[Day] = field(default_factory=list)
-    """Of runs over several days."""
+    """Figures for each day. Empty unless the run spans several days."""
     sites: list[Visits] = field(default_factory=list)
-    """Of scenarios with sites, most unserved vehicles first."""
+    """Figures for each site, most unserved vehicles first. Empty if the scenario has no sites."""
     full: list[FullTime] = field(default_factory=list)
     """Sites, or nodes, whose chargers were all taken at once, longest first."""
     under_way: list[float] = field(default_factory=list)
-    """Mean number of vehicles between their decision to charge and their outcome, per bucket of ``timeline``."""
+    """Mean number of vehicles between the decision to charge and the outcome, per bucket of ``timeline``."""
     charging: list[float] = field(default_factory=list)
     """Mean number of vehicles that took energy, per bucket of ``timeline``."""
     idle: list[float] = field(default_factory=list)
-    """The same of vehicles that had their energy and were still plugged in; empty in files of older versions."""
+    """Mean number of vehicles that were done charging but still plugged in, per bucket of ``timeline``.
+
+    Empty in files of older versions.
+    """
     start_refusals: dict[str, int] = field(default_factory=dict)
-    """Vehicles with the outcome ``refused_at_start`` by the error that they got, the most frequent first."""
+    """Number of vehicles with the outcome ``refused_at_start`` by error, the most frequent first."""
 
 
 def drivers(
@@ -129,7 +144,10 @@ def drivers(
     series: Timeline,
     zone: tzinfo,
 ) -> Drivers:
-    """Return the figures. ``planned`` is the number of vehicles of the scenario, ``places`` the result of ``places_of``."""
+    """Return the drivers' results.
+
+    ``planned`` is the scenario's number of vehicles, ``places`` the result of ``places_of``.
+    """
     totals: Counter[str] = Counter()
     for class_fates in outcomes.by_class():
         totals.update(class_fates.fates)
@@ -297,7 +315,7 @@ def _without_gaps(intervals: Sequence[Interval]) -> list[Interval]:
 
 
 def all_at_once(rows: Sequence[Sequence[Interval]]) -> list[Interval]:
-    """Return when every row has an interval. The intervals of a row don't overlap."""
+    """Return the intervals covered by every row at once. The intervals within a row don't overlap."""
     edges: Counter[int] = Counter()
     for row in rows:
         for begin, until in row:

@@ -1,4 +1,4 @@
-"""Whether sites pay off: the revenue and the costs of a run, scaled to a year."""
+"""Profitability of sites: the revenue and the costs of a run, scaled to a year."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -24,22 +24,28 @@ _PHASES = 3
 
 @dataclass(frozen=True, slots=True)
 class SiteEconomics:
-    """A year of a site, without tax. An amount is None if the scenario doesn't give it; the margin is then without it."""
+    """A site's revenue and costs in a year, without tax.
+
+    An amount that the scenario doesn't give is None, and is left out of the margin.
+    """
 
     site: str
     currency: str
     measured_s: float
     """The simulated time that stands for the year."""
     year_factor: float
-    """What the revenue and the energy of that time were multiplied by."""
+    """Factor that scales the revenue and the energy of the measured time to a year."""
     energy_per_day_wh: int
-    """Sold."""
+    """Energy sold per day."""
     revenue_per_year_minor: int
     revenue_by_kind_minor: dict[str, int]
     tax_per_year_minor: int
-    """What drivers pay beside the revenue."""
+    """Tax that drivers pay on top of the revenue."""
     energy_cost_per_year_minor: int | None
-    """This and the demand charge: what the chargers add to the site's bill, without a battery's help."""
+    """Yearly cost of the chargers' energy.
+
+    Like the demand charge, this is the amount that the chargers add to the site's bill without a battery's help.
+    """
     billed_peak_w: int
     """The highest quarter of an hour at the meter, without a battery, and with losses as far as the connection allows."""
     demand_charge_per_year_minor: int | None
@@ -53,16 +59,19 @@ class SiteEconomics:
     connection_investment_minor: int | None
     investment_minor: int | None
     payback_years: float | None
-    """None: never, or there is no investment."""
+    """Years until the investment is paid back. None if the site never pays back, or there is no investment."""
     break_even_per_day_wh: int | None
-    """Sold energy at which the margin is 0, with the same peak. None: a kWh earns nothing, or none was sold."""
+    """Energy sold per day at which the margin is 0, with the same peak.
+
+    None if a kWh earns nothing, or no energy was sold.
+    """
     battery_investment_minor: int | None = None
     battery_renewal_per_year_minor: int | None = None
-    """What has to be put aside, with interest, to buy the battery again at the end of its life."""
+    """Amount to put aside each year, with interest, to buy the battery again at the end of its life."""
     interest_per_year_minor: int | None = None
-    """On the whole investment, as in the first year."""
+    """Yearly interest on the whole investment, as in the first year."""
     battery_saving_per_year_minor: int | None = None
-    """What the battery takes off the site's whole bill, also off the building's part."""
+    """Yearly amount by which the battery lowers the site's whole bill, including the building's part."""
 
 
 def years_to_pay_back(investment: float, margin_per_year: float, interest_per_year: float = 0.0) -> float:
@@ -75,14 +84,14 @@ def years_to_pay_back(investment: float, margin_per_year: float, interest_per_ye
 
 
 def annuity(investment: float, years: float, interest_per_year: float = 0.0) -> float:
-    """Return the yearly margin that pays an investment back in that time."""
+    """Return the yearly margin that pays an investment back in ``years``."""
     if not interest_per_year:
         return investment / years
     return float(interest_per_year / (1 - (1 + interest_per_year / investment) ** -years))
 
 
 def total_of(name: str, sites: Sequence[SiteEconomics]) -> float | None:
-    """Return a figure of ``OF_ECONOMICS`` for sites together. None: one of them doesn't have it."""
+    """Return a figure of ``OF_ECONOMICS`` for several sites together, or None if any site lacks the figure."""
     if name == PAYBACK:
         investment = total_of("investment_minor", sites)
         margin = total_of("margin_per_year_minor", sites)
@@ -107,7 +116,9 @@ def sites_economics(
     power: Sequence[Json],
     from_s: float = 0.0,
 ) -> list[SiteEconomics]:
-    """Return the year of each site with ``economics``, by the charges that began after the warm-up (``from_s``)."""
+    """Return the yearly figures of each site with ``economics``, from the charges begun after the warm-up
+    (``from_s``).
+    """
     sites = [site for site in scenario.network.sites if site.economics is not None]
     until_s = arrivals_end_s(scenario, recording)
     if not sites or until_s <= from_s or recording.begin.mode == "remote":
@@ -215,7 +226,10 @@ def _year_of(
 
 
 def _bill_with_losses(meter: Meter, grid_w: Sequence[float], connection_w: int) -> Bill:
-    """Return the bill if the chargers' losses are bought on top. They slow no charge, so the connection bounds their peak."""
+    """Return the bill if the chargers' losses are bought on top.
+
+    Losses slow no charge, so the peak is capped at the connection.
+    """
     metered = meter.bill(grid_w)
     economics = meter.log.economics
     if economics is None or not economics.loss_share:
@@ -242,6 +256,6 @@ def _times(price: float | None, quantity: float) -> float | None:
 
 
 def _sum(*amounts: float | None) -> float | None:
-    """Return the sum of those that are given; None if none is."""
+    """Return the sum of the amounts that aren't None, or None if all are."""
     given = [amount for amount in amounts if amount is not None]
     return fsum(given) if given else None

@@ -1,7 +1,7 @@
-"""Single requests of a history with their responses, and when they were at the nodes.
+"""Single requests of a history with their responses, and the times at which the nodes handled them.
 
-The history has the times at the client, and ``Server-Timing`` has durations at the nodes. Their place in between is not
-recorded: it is inferred, with the way there as long as the way back.
+The history has the times at the client, and ``Server-Timing`` has durations at the nodes. The arrival time at a node is
+not recorded, but inferred by assuming that the way there is as long as the way back.
 """
 
 import sys
@@ -23,17 +23,20 @@ TAKEN = "window-taken"
 
 @dataclass(slots=True)
 class Exchange:
-    """A request and its response. Times are the history's, durations those of ``Server-Timing``; 0 without it."""
+    """A request and its response.
+
+    Times come from the history. Durations come from ``Server-Timing``, and are 0 if the header is missing.
+    """
 
     invoke: Json
     completion: Json
-    """Empty if the history has none."""
+    """The history's line for the completion; empty if the request has none."""
     queue_ns: int = 0
     decide_ns: int = 0
     write_ns: int = 0
     forward_ns: int = 0
     arrived_ns: int = 0
-    """Inferred: when the node that decided got it."""
+    """Inferred time at which the deciding node received the request."""
     latest_arrival_ns: int = 0
     """The latest arrival that the recorded times allow."""
 
@@ -43,7 +46,7 @@ class Exchange:
         self.left_by(self.done_ns)
 
     def left_by(self, at_ns: int) -> None:
-        """Infer the arrival, given that the response had left the node by that time."""
+        """Infer the arrival, given that the response had left the node by ``at_ns``."""
         self.latest_arrival_ns = max(self.sent_ns, at_ns - self.stay_ns)
         self.arrived_ns = (self.sent_ns + self.latest_arrival_ns) // 2
 
@@ -59,18 +62,18 @@ class Exchange:
 
     @property
     def done_ns(self) -> int:
-        """When the client got the response or gave up; without a completion, when it sent the request."""
+        """When the client got the response or gave up. Without a completion, the time of sending."""
         return int(self.completion.get("time_ns", self.sent_ns))
 
     @property
     def stay_ns(self) -> int:
-        """Time at the node that decided. Of a trip, this includes the wait for the owners of its stops."""
+        """Time spent at the deciding node. For a trip, this includes the wait for the owners of the stops."""
         waited_ns = 0 if self.point else self.forward_ns
         return self.queue_ns + self.decide_ns + self.write_ns + waited_ns
 
     @property
     def left_ns(self) -> int:
-        """Inferred: when the response left the node that decided."""
+        """Inferred time at which the response left the deciding node."""
         return self.arrived_ns + self.stay_ns
 
     @property
@@ -80,17 +83,17 @@ class Exchange:
 
     @property
     def point(self) -> str:
-        """Empty for trips and searches."""
+        """Id of the point that the request concerns; empty for trips and searches."""
         return str(self.invoke.get("point") or "")
 
     @property
     def node(self) -> str:
-        """The node to which the client sent it."""
+        """The node to which the client sent the request."""
         return str(self.invoke.get("node", ""))
 
     @property
     def decider(self) -> str | None:
-        """The node that made the response; None if the history doesn't show that the request reached one."""
+        """The node that produced the response; None if the history doesn't show that the request reached a node."""
         if "status" not in self.completion:
             return None
         was_decided = self.has_timing or "witness" in self.completion or self.error == BUSY
@@ -100,33 +103,33 @@ class Exchange:
 
     @property
     def client(self) -> str:
-        """The driver's id, or else the vehicle or the class of the laboratory's client."""
+        """Name of the sender: the driver's id, or else the vehicle, or the class of the simulator's own client."""
         vehicle = self.invoke.get("vehicle", -1)
         other = f"vehicle {vehicle}" if vehicle >= 0 else self.invoke.get("class", "client")
         return str(self.asked.get("driver_id") or other)
 
     @property
     def is_accepted(self) -> bool:
-        """Whether the node carried it out."""
+        """Whether the node executed the request."""
         return self.completion.get("type") == "ok"
 
     @property
     def error(self) -> str:
-        """The problem type; empty if it was accepted."""
+        """The problem type; empty if the request was accepted."""
         return str(self.completion.get("error", "")) if self.completion else "no-completion"
 
     @property
     def outcome(self) -> str:
-        """``accepted``, ``refused``, ``unavailable`` or ``unknown``."""
+        """The request's outcome: ``accepted``, ``refused``, ``unavailable`` or ``unknown``."""
         return outcome_of(self.completion.get("type", "info"), self.completion.get("status")).word
 
     @property
     def version(self) -> tuple[int, ...]:
-        """The point's version in the response; empty if it has none."""
+        """The point's version in the response; empty if the response has none."""
         return tuple(self.completion.get("witness") or ())
 
     def overlaps(self, other: "Exchange") -> bool:
-        """Whether both ask for windows, and these overlap."""
+        """Whether both requests ask for windows, and the windows overlap."""
         start = self.asked.get("start_ms")
         end = self.asked.get("end_ms")
         other_start = other.asked.get("start_ms")
@@ -137,8 +140,9 @@ class Exchange:
 
 
 def exchanges_of(lines: Iterable[Json], on_other: Callable[[Json], None] = lambda _: None) -> Iterator[Exchange]:
-    """Yield requests in the order of their completions, then those without one. ``on_other`` gets the lines of the run
-    and of faults.
+    """Yield the requests in order of completion, followed by the requests that were never completed.
+
+    ``on_other`` is called with the lines about the run and about faults.
     """
     under_way: dict[tuple[object, ...], Json] = {}
     for line in lines:
@@ -153,7 +157,8 @@ def exchanges_of(lines: Iterable[Json], on_other: Callable[[Json], None] = lambd
 
 
 def lines_between(history: Path, member: str, first: int, last: int, containing: str = "") -> Iterator[Json]:
-    """Yield the lines whose ``index`` or ``time_ns`` is from ``first`` to ``last``, and that contain a text.
+    """Yield the lines whose ``member`` (``index`` or ``time_ns``) is from ``first`` to ``last``, and that contain a
+    text.
 
     Both members rise, so the ends are found by bisection, and the rest of the file isn't read.
     """
@@ -187,12 +192,12 @@ def _next(file: BinaryIO, offset: int, member: str) -> int:
 
 
 def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
-    """Move inferred arrivals, within what the recorded times allow, until they agree with what else is known; return
-    the requests in the order of their decisions.
+    """Adjust the inferred arrivals to agree with the known order of decisions, and return the requests in this order.
 
-    A point decides in the order of its versions. With a row lock, reservations hold it one after the other, and one
-    that is refused as busy arrives meanwhile. Without any control, the second of two that got the same window has read
-    before the first was committed.
+    Arrivals move only as far as the recorded times allow. A point decides in the order of its versions. With a row
+    lock, reservations hold the lock one after the other, and a request refused as busy arrives while the lock is held.
+    Without concurrency control, the second of two requests that got the same window has read before the first was
+    committed.
     """
     has_lock = strategy == "row_lock"
     for point in {exchange.point for exchange in exchanges}:
@@ -225,7 +230,7 @@ def align(exchanges: Sequence[Exchange], strategy: str) -> list[Exchange]:
 
 
 def lock_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:
-    """Return the reservation that probably held the row lock when another one was refused as busy."""
+    """Return the reservation that probably held the row lock when ``refused`` was refused as busy."""
     holders = (
         exchange
         for exchange in exchanges
@@ -237,7 +242,7 @@ def lock_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | 
 
 
 def window_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange | None:
-    """Return the latest reservation that was granted before a refusal, for a window that overlaps the refused one."""
+    """Return the latest reservation granted before a refusal, for a window that overlaps the refused window."""
     holders = (
         exchange
         for exchange in exchanges
@@ -248,7 +253,10 @@ def window_holder(refused: Exchange, exchanges: Sequence[Exchange]) -> Exchange 
 
 
 def _overlap(before: Exchange, after: Exchange) -> None:
-    """Move a request's decision before the commit of the previous one; if it was sent too late, move that one too."""
+    """Move the decision of ``after`` ahead of the commit of ``before``.
+
+    If ``after`` was sent too late, move ``before`` too.
+    """
     early_ns = after.queue_ns + before.write_ns // 4
     after.arrived_ns = max(after.sent_ns, min(after.arrived_ns, before.left_ns - early_ns))
     before.arrived_ns = min(

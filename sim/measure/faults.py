@@ -31,7 +31,7 @@ _NAMES = {
     "gossip_repeat": "repeated gossip",
     "gossip_forge": "forged gossip",
 }
-"""Names of fault kinds, where they differ from those in scenarios."""
+"""Display names of the fault kinds whose names differ from the names in scenarios."""
 
 
 def named(kind: str, node: str | None) -> str:
@@ -41,7 +41,7 @@ def named(kind: str, node: str | None) -> str:
 
 
 def details(kind: str, parameters: Mapping[str, Any]) -> str:
-    """Return the fault's parameters: ``20 % of all messages``; empty if it has none."""
+    """Return the fault's parameters in words (``20 % of all messages``); empty if there are none."""
     describe = _DETAILS.get(kind)
     try:
         return "" if describe is None else describe(parameters)
@@ -106,7 +106,7 @@ _CONVERGING_MS = 60_000
 """How long after a fault views are evaluated: several rounds of anti-entropy."""
 _REASONS_MAX = 4
 _MEMBERS = frozenset({"kind", "node", "at_s", "for_s"})
-"""Parameters of a fault that have a figure of their own."""
+"""Fault parameters that are reported separately, and so left out of ``Fault.parameters``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -114,22 +114,25 @@ class Moment:
     """A time in the run."""
 
     at_s: float
-    """In the history's time, since the run began."""
+    """Seconds since the run began, in the history's time."""
     civil_ms: int
-    """In the scenario's time."""
+    """Milliseconds since 1970, in the scenario's time."""
 
 
 @dataclass(frozen=True, slots=True)
 class ViewsMeanwhile:
-    """Views read from the beginning of a fault until shortly after its end."""
+    """Statistics of the views read from the beginning of a fault until shortly after the fault's end."""
 
     looked: int
     behind: int
-    """Stale views."""
+    """Number of stale views."""
     worst_ms: float
     """Greatest staleness, in the history's time."""
     fresh_after_s: float | None
-    """Time from the recovery to the last stale view, in the scenario's time; 0: there was none. None: no recovery."""
+    """Time from the recovery to the last stale view, in the scenario's time.
+
+    0 if no view was stale afterwards, and None if there was no recovery.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -138,36 +141,36 @@ class Fault:
 
     kind: str
     node: str | None
-    """None: a fault of the broker or the network."""
+    """The affected node, or None for a fault of the broker or the network."""
     for_s: float | None
-    """Duration in the scenario."""
+    """Duration of the fault as given in the scenario."""
     broken: Moment
     mending: Moment | None
-    """End of the fault; None: it never ended."""
+    """End of the fault, or None if the fault never ended."""
     mended: Moment | None
-    """Time of recovery: of a node, when it was ready."""
+    """Time of recovery. For a fault of a node, the time when the node was ready again."""
     meanwhile: Tally
     """Requests of all kinds that were under way between ``broken`` and ``mended``."""
 
     reasons: dict[str, int] = field(default_factory=dict)
-    """Errors of the unavailable and unknown requests among them, most frequent first."""
+    """Counts of the errors of the unavailable and unknown requests in ``meanwhile``, most frequent first."""
     views: "ViewsMeanwhile | None" = None
-    """Staleness of views; None: none were read."""
+    """Staleness of views during the fault, or None if no view was read."""
     parameters: dict[str, Any] = field(default_factory=dict)
-    """The scenario's parameters: ``share``, ``groups``, …"""
+    """The fault's parameters in the scenario: ``share``, ``groups``, …"""
     waiting: Waiting | None = None
-    """Of a takeover or failover: how long it kept drivers waiting."""
+    """How long a takeover or failover kept drivers waiting. None for other faults."""
     interrupted: int = 0
-    """Requests that were under way when it began, and got no decision."""
+    """Number of requests that were under way when the fault began, and got no decision."""
 
     @property
     def lasted_s(self) -> float | None:
-        """The time from its beginning to recovery; None: it never recovered."""
+        """Time from the beginning of the fault to recovery, or None if there was no recovery."""
         return None if self.mended is None else self.mended.at_s - self.broken.at_s
 
     @property
     def recovery_s(self) -> float | None:
-        """The time from the end of the fault to recovery; None: it never recovered."""
+        """Time from the end of the fault to recovery, or None if there was no recovery."""
         return None if self.mending is None or self.mended is None else self.mended.at_s - self.mending.at_s
 
     @property
@@ -177,11 +180,11 @@ class Fault:
 
     @property
     def details(self) -> str:
-        """The fault's parameters: ``20 % of all messages``; empty if it has none."""
+        """The fault's parameters in words (``20 % of all messages``); empty if there are none."""
         return details(self.kind, self.parameters)
 
     def touches(self, node_id: str) -> bool:
-        """Whether it affects that node, or what all nodes share."""
+        """Whether the fault affects ``node_id``, or something that all nodes share."""
         if self.node is not None:
             return self.node == node_id
         lists = [self.parameters.get(name) for name in ("hosts", "from", "to")]
@@ -196,7 +199,7 @@ class Faults:
         self._found: list[dict[str, Any]] = []
 
     def add(self, kind: str, node: str | None, at_ns: int, civil_ms: int, value: Mapping[str, Any]) -> None:
-        """Process a ``nemesis`` line. Raises ``ValueError`` if it ends a fault that hasn't begun."""
+        """Process a ``nemesis`` line. Raises ``ValueError`` if the line ends a fault that hasn't begun."""
         state = value["state"]
         moment = Moment(at_ns / 1e9, civil_ms)
         parameters = {name: member for name, member in value.items() if name != "state"}
@@ -214,7 +217,7 @@ class Faults:
         raise ValueError(f"{named(kind, node)}: is {state}, but was not broken")
 
     def longest_recovery_s(self) -> float | None:
-        """Return the longest recovery time; None if there was no fault, or one never recovered."""
+        """Return the longest recovery time, or None if there was no fault or some fault had no recovery."""
         if any(fault["mending"] is None or fault["mended"] is None for fault in self._found):
             return None
         return max((fault["mended"].at_s - fault["mending"].at_s for fault in self._found), default=None)
@@ -239,7 +242,7 @@ class Faults:
 
 
 def _more(fault: Mapping[str, Any]) -> dict[str, Any]:
-    """Return the parameters without a member of their own."""
+    """Return the fault's parameters other than ``_MEMBERS``."""
     return {name: parameter for name, parameter in fault["parameters"].items() if name not in _MEMBERS}
 
 

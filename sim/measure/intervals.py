@@ -6,7 +6,7 @@ Interval = tuple[int, int]
 
 
 def clipped(intervals: Iterable[Interval], bounds: Interval) -> list[Interval]:
-    """Return the parts within the bounds, without empty ones."""
+    """Return the non-empty parts of the intervals within the bounds."""
     low, high = bounds
     cut = [
         (begin, end) if low <= begin and end <= high else (max(low, begin), min(high, end)) for begin, end in intervals
@@ -43,11 +43,11 @@ def length(intervals: Iterable[Interval]) -> int:
 
 
 def on_grid(intervals: Iterable[Interval], origin: int, step: int) -> list[Interval]:
-    """Return the intervals in steps from the origin, rounded, without those that become empty."""
+    """Return the intervals rounded to whole steps from the origin, dropping intervals that become empty."""
     steps = (((begin - origin + step // 2) // step, (end - origin + step // 2) // step) for begin, end in intervals)
     return [(begin, end) for begin, end in steps if begin < end]
 
 
 def covering_grid(intervals: Iterable[Interval], origin: int, step: int) -> list[Interval]:
-    """Return all steps from the origin that they touch, so that no interval disappears."""
+    """Return all steps from the origin that the intervals touch, so that no interval disappears."""
     return union(((begin - origin) // step, -((origin - end) // step)) for begin, end in intervals)

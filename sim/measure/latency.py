@@ -1,7 +1,7 @@
-"""Latency of requests, from their intended and from their actual sending time.
+"""Latency of requests, from the intended and from the actual sending time.
 
-A load generator that waits for slow responses before it sends the next request hides their latency (coordinated omission).
-Latency from the intended time doesn't have this error.
+A load generator that waits for slow responses before sending the next request hides part of the latency (coordinated
+omission). Latency from the intended time doesn't have this error.
 """
 
 from array import array
@@ -13,13 +13,13 @@ from sim.measure.columns import Operations, Outcome
 from sim.statistics.samples import curve, percentile
 
 ALL = "all"
-"""In place of an outcome: all requests with a response."""
+"""Key used in place of an outcome, for all requests with a response."""
 _NS_PER_MS = 1e6
 
 
 @dataclass(frozen=True, slots=True)
 class Latency:
-    """A distribution in milliseconds; percentiles are exact, by nearest rank."""
+    """A latency distribution in milliseconds; percentiles are exact, by nearest rank."""
 
     mean: float
     p50: float
@@ -28,15 +28,18 @@ class Latency:
     p99_9: float
     max: float
     curve: list[tuple[float, float]]
-    """(share of requests, at most this long), denser towards share 1."""
+    """Cumulative distribution, as pairs of a share of the requests and the latency that this share doesn't exceed.
+
+    Denser towards share 1.
+    """
 
 
 @dataclass(frozen=True, slots=True)
 class LatencyPair:
-    """The requests of one kind with one outcome."""
+    """Latency from the intended and from the actual sending time, for the requests of a kind with an outcome."""
 
     count: int
-    """Completed requests; those without a completion have no latency."""
+    """Number of completed requests. Requests without a completion have no latency."""
     from_intended: Latency
     from_sent: Latency
 

@@ -1,8 +1,7 @@
-"""Latency breakdown of requests into waiting, deciding, writing and network; and the queues in the points'
-mailboxes.
+"""Breakdown of request latency into waiting, deciding, writing and network; and the queues in the points' mailboxes.
 
-The mean queue length follows from the waiting times (Little, 1961): their sum, divided by the time. Trips and
-searches wait in no mailbox.
+The mean queue length is the sum of the waiting times divided by the elapsed time (Little, 1961). Trips and searches
+wait in no mailbox.
 """
 
 from array import array
@@ -21,7 +20,7 @@ _PARTS = 6
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """A part of the time, in milliseconds."""
+    """Mean, percentiles and maximum of a component of the latency, in milliseconds."""
 
     mean_ms: float
     p50_ms: float
@@ -38,19 +37,22 @@ class WaySpread:
     late: Spread
     """Delay of the load generator."""
     queue: Spread
-    """At the point's owner, or a trip's coordinator, before execution began."""
+    """Wait at the point's owner, or at a trip's coordinator, before execution began."""
     decide: Spread
     write: Spread
-    """Until it was on disk."""
+    """Time until the result was on disk."""
     forward: Spread
-    """Between the nodes; of a trip also waiting for the owners of its stops."""
+    """Time between the nodes. For a trip, also the wait for the owners of the stops."""
     network: Spread
-    """The rest: between the vehicle and its node."""
+    """The remaining time, spent between the vehicle and its node."""
 
 
 @dataclass(frozen=True, slots=True)
 class SlowRequest:
-    """One of the slowest requests. Parts in milliseconds; None: no ``Server-Timing``."""
+    """One of the slowest requests.
+
+    The components of the latency are in milliseconds, and None without ``Server-Timing``.
+    """
 
     kind: str
     node: str
@@ -60,7 +62,7 @@ class SlowRequest:
     at_s: float
     """Intended sending time, in the history's time."""
     took_ms: float
-    """Latency from that time."""
+    """Latency from the intended sending time."""
     late_ms: float
     queue_ms: float | None
     decide_ms: float | None
@@ -141,28 +143,28 @@ _DEPTH = "mailbox_depth"
 
 @dataclass(frozen=True, slots=True)
 class Queue:
-    """The mailboxes of one node's points."""
+    """Queueing statistics of the mailboxes of a node's points."""
 
     node: str
     requests: int
-    """Requests with ``Server-Timing``."""
+    """Number of requests with ``Server-Timing``."""
     p50_ms: float
     p99_ms: float
     max_ms: float
     service_p50_ms: float
-    """Time for deciding and writing, of the same requests."""
+    """Median time for deciding and writing, over the same requests."""
     service_p99_ms: float
     mean_waiting: float
     """Mean queue length."""
     deepest: int | None
-    """Greatest length of one mailbox. None: known in virtual runs only."""
+    """Greatest length of any mailbox. Known in virtual runs only, otherwise None."""
     bound: int | None
     """Capacity of a mailbox."""
 
 
 @dataclass(frozen=True, slots=True)
 class Queues:
-    """All mailboxes."""
+    """Queueing statistics of all mailboxes, by node and over time."""
 
     nodes: list[Queue]
     waiting: list[float]

@@ -39,48 +39,54 @@ class LimitVerdict:
 
     limit: str
     strict: bool
-    """Whether it is strict, so that the run can fail by it."""
+    """Whether the limit is strict, so that a violation fails the run."""
     abort_after_s: float | None
     verdict: str
     figure: float | None
-    """The measured left side; None: no data, or a payback that never comes."""
+    """Measured value of the left side. None if there is no data, or a site never pays back."""
     bound: float | None
-    """The right side."""
+    """Value of the right side."""
     margin: float | None
-    """Distance to the bound; negative: the limit doesn't hold."""
+    """Distance to the bound; negative if the limit doesn't hold."""
     note: str | None
     """The reason for ``NO DATA``, or why the limit was not tested."""
     tested: bool = True
-    """False: a latency limit that holds, but that no load could break, because the run was in virtual time."""
+    """False for a latency limit that holds, but that no load could have broken because the run was in virtual time."""
 
     @property
     def fails_the_run(self) -> bool:
-        """Whether the run fails by it, also for lack of data."""
+        """Whether this result fails the run. A strict limit without data also fails the run."""
         return self.strict and self.verdict in (FAIL, NO_DATA)
 
 
 @dataclass(slots=True)
 class Measured:
-    """Looks up figures. Those that exist only after the run are passed in."""
+    """Looks up the figures that limits refer to. Figures that exist only after the run are passed in."""
 
     recording: Recording
     points: Sequence[PointFigures] = ()
     staleness_ms: Sequence[float] = ()
-    """Rising."""
+    """Staleness of each view that was read, in rising order."""
     _ordered: dict[Figure, Sequence[float]] = field(default_factory=dict)
     counts_lateness: bool = True
-    """False: ``latency_ms`` counts from the send time, too."""
+    """Whether ``latency_ms`` counts from the intended time.
+
+    If false, ``latency_ms`` counts from the actual sending time.
+    """
 
     ocpp: OcppMeasures | None = None
     power: Sequence[SitePower] = ()
     economics: Sequence[SiteEconomics] = ()
     warm_up_s: float = 0.0
-    """Requests that were due earlier, in civil time, count only for a limit with a window of its own."""
+    """End of the warm-up in civil time. Requests due earlier count only for a limit with an explicit window."""
     load_s: float = inf
-    """``time.duration_s``, where a rate ends by default: the idle time after it would lower the rate."""
+    """Default end of the window of a rate, which is ``time.duration_s``.
+
+    The idle time afterwards would lower the rate.
+    """
 
     def value(self, figure: Figure) -> float | None:
-        """Return a figure; None if there is no data for it."""
+        """Return the value of a figure, or None if there is no data."""
         if figure.name in OF_STATIONS:
             return None if self.ocpp is None else self.ocpp.value(figure)
         if figure.needs_nodes and not self.recording.begin.has_nodes:
@@ -122,7 +128,7 @@ class Measured:
         return part / whole if whole else None
 
     def _of_count(self, figure: Figure) -> float | None:
-        """Return a count or its rate; None if the run hasn't reached the time that it is about."""
+        """Return a count or its rate, or None if the run hasn't reached the figure's window."""
         from_s, until_s = self._span_s(figure)
         played_s = min(until_s, self.recording.duration_s) - from_s
         if figure.function == RATE:
@@ -214,30 +220,30 @@ class Measured:
         return self.recording.vehicle_outcomes.by_class()
 
     def gini(self) -> float | None:
-        """See ``sim.scenario.limits``."""
+        """Return the Gini coefficient of the demand for points."""
         return concentration(self.points).gini
 
     def jain(self) -> float | None:
-        """See ``sim.scenario.limits``."""
+        """Return Jain's fairness index between vehicle classes."""
         return fairness(self.fates).jain
 
     def attempts(self) -> float | None:
-        """See ``sim.scenario.limits``."""
+        """Return the mean number of reservations or points that a vehicle tried."""
         counts = [(number, count) for class_fates in self.fates for number, count in class_fates.attempts.items()]
         vehicles = sum(count for _, count in counts)
         return sum(number * count for number, count in counts) / vehicles if vehicles else None
 
     def share_of(self, fate: str) -> float | None:
-        """Return the share of vehicles with that outcome."""
+        """Return the share of vehicles with the outcome ``fate``."""
         vehicles = sum(class_fates.vehicles for class_fates in self.fates)
         return sum(class_fates.fates.get(fate, 0) for class_fates in self.fates) / vehicles if vehicles else None
 
     def energy(self) -> float | None:
-        """See ``sim.scenario.limits``."""
+        """Return the share of the wanted energy that vehicles got."""
         return self.recording.vehicle_outcomes.service().energy_share
 
     def utilisation(self) -> float | None:
-        """See ``sim.scenario.limits``."""
+        """Return the share of the points' time in which a point was reserved or a vehicle was plugged in."""
         return self.mean_of_points(lambda point: point.busy_share)
 
     def mean_of_points(self, figure: Callable[[PointFigures], float]) -> float | None:
@@ -246,7 +252,7 @@ class Measured:
         return sum(own) / len(own) if own else None
 
     def recovery(self) -> float | None:
-        """See ``sim.scenario.limits``."""
+        """Return the longest time from a fault's end to full recovery."""
         return self.recording.faults.longest_recovery_s()
 
 
@@ -281,8 +287,10 @@ NEVER = "it never pays back"
 def judge_limit(
     limit: Limit, measured: Measured, *, valid: bool = True, has_fixed_latency: bool = False
 ) -> LimitVerdict:
-    """Return the result of a limit. ``valid``: whether the load generator kept its schedule; if not, the run proves
-    nothing. ``has_fixed_latency``: whether the load could not slow requests (``sim.measure.simulated_latency``).
+    """Return the result of a limit.
+
+    ``valid`` says whether the load generator kept its schedule; if not, the run proves nothing. ``has_fixed_latency``
+    says that the load could not slow requests (``sim.measure.simulated_latency``).
     """
     comparison = limit.comparison
     missing: list[str] = []
@@ -311,18 +319,20 @@ def judge_limit(
 
 
 def is_undecided(measured: Measured) -> bool:
-    """Whether requests were due during the load, and none of them got a decision.
+    """Whether requests were due during the load, and none got a decision.
 
-    Later ones don't count: faults end with the load, so even a node that was down throughout answers the last retries.
+    Later requests don't count: faults end with the load, so even a node that was down throughout answers the last
+    retries.
     """
     offered, decided = (measured.value(Figure(name, window_s=(0, measured.load_s))) for name in ("offered", "goodput"))
     return bool(offered) and decided == 0
 
 
 def failed_by_lateness(limits: Sequence[Limit], recording: Recording) -> list[str]:
-    """Return the strict limits that fail, and would hold without the time before requests were sent.
+    """Return the strict limits that fail, and would hold without the delay before requests were sent.
 
-    Only of a run whose requests waited for the load generator's connections: then it is unknown what the nodes can do.
+    Applies only to a run whose requests waited for the load generator's connections, which leaves the nodes' capacity
+    unknown.
     """
     if recording.end is None or not recording.end.connection_waits:
         return []

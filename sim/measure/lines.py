@@ -1,4 +1,4 @@
-"""Who waited in the nodes' lines, and for how long. Taken from their tables of waiting entries."""
+"""Waiting times in the nodes' waiting lines, taken from the nodes' tables of waiting entries."""
 
 from collections import Counter, defaultdict
 from collections.abc import Mapping
@@ -16,21 +16,24 @@ _ENTRIES = (
 
 @dataclass(frozen=True, slots=True)
 class LineFigures:
-    """What became of one class's entries in one line. Waits last from an entry's beginning to its booking; None: none was booked."""
+    """Outcomes of a vehicle class's entries in a waiting line.
+
+    A wait lasts from an entry's creation to its booking. Waits are None if no entry was booked.
+    """
 
     place: str
-    """The site or the point."""
+    """Id of the site or point that the line is for."""
     vehicle_class: str
     entries: int
     booked: int
     expired: int
     cancelled: int
-    """By the driver, also at the end of their patience, or by the node."""
+    """Number of entries cancelled by the driver, also at the end of the driver's patience, or by the node."""
     median_wait_s: float | None
     p90_wait_s: float | None
     longest_wait_s: float | None
     longest_driver: str | None
-    """Who waited longest."""
+    """Id of the driver who waited longest."""
 
 
 class _Entry(NamedTuple):
@@ -42,7 +45,10 @@ class _Entry(NamedTuple):
 
 
 def line_figures(classes: Mapping[str, str], folder: Path) -> list[LineFigures]:
-    """Return the figures by place and class. ``classes``: those of the entries that drivers were told of, by id."""
+    """Return the figures by place and class.
+
+    ``classes`` maps the id of each entry reported to a driver to the driver's class.
+    """
     groups: dict[tuple[str, str], list[_Entry]] = defaultdict(list)
     for node_id in sorted({entry_id.partition(".")[0] for entry_id in classes}):
         with open_read_only(folder / f"{node_id}.db") as connection:

@@ -12,16 +12,21 @@ from math import ceil, expm1, floor, log
 
 Segment = Sequence[float]
 Steps = Sequence[tuple[float, float]]
-"""A step function, such as limits or prices: from when on each value holds, rising."""
+"""A step function, such as limits or prices, as ``(from_s, value)`` in rising order of time."""
 
 _LAST_SHARE_MIN = 1e-9
-"""An exponential never reaches 0: a last power that was rounded to it counts as this share of the first."""
+"""Lower bound of a segment's last power, as a share of the first power.
+
+An exponential never reaches 0, but the last power may have been rounded to 0.
+"""
 _MICRO = 1_000_000
-"""Sums of constant powers are kept in whole microwatts, so that they don't drift over a year of changes."""
+"""Microwatts per watt. Sums of constant powers are kept in whole microwatts, to avoid drift over a year of changes."""
 
 
 def clock_edges(from_s: float, until_s: float, step_s: float, clock_s: float) -> list[float]:
-    """Return the multiples of the step on a clock that shows ``clock_s`` at time 0, so that they enclose the time."""
+    """Return the multiples of ``step_s`` that enclose ``from_s`` to ``until_s``, on a clock showing ``clock_s`` at
+    time 0.
+    """
     phase_s = clock_s % step_s
     first = floor((from_s + phase_s) / step_s)
     last = ceil((until_s + phase_s) / step_s)
@@ -63,7 +68,7 @@ def energies_wh(segments: Iterable[Segment], edges: Sequence[float]) -> list[flo
 
 
 def peaks_w(segments: Iterable[Segment], edges: Sequence[float]) -> list[tuple[float, float]]:
-    """Return the highest total power in each interval, and when it was first reached.
+    """Return the highest total power in each interval, and the time when this power was first reached.
 
     No segment rises, so the total is highest where a segment or the interval begins.
     """
@@ -109,8 +114,9 @@ def _taper_w(segment: Segment, now_s: float) -> float:
 
 
 def levels(steps: Steps, edges: Sequence[float]) -> list[tuple[float, float, float]]:
-    """Return the lowest, the mean and the highest value of a step function in each interval. Its first value also holds
-    before it begins.
+    """Return the lowest, the mean and the highest value of a step function in each interval.
+
+    The first value also holds before the first step.
     """
     times = [from_s for from_s, _ in steps]
     found = []
@@ -125,7 +131,7 @@ def levels(steps: Steps, edges: Sequence[float]) -> list[tuple[float, float, flo
 
 
 def values_at(steps: Steps, times_s: Sequence[float]) -> list[float]:
-    """Return the value of a step function at each time; 0 if it has no steps."""
+    """Return the value of a step function at each time; 0 if the function has no steps."""
     if len(steps) < 2:
         return [steps[0][1] if steps else 0.0] * len(times_s)
     starts = [from_s for from_s, _ in steps]

@@ -11,32 +11,32 @@ from sim.measure.points import Demand, PointFigures, total_demand
 
 @dataclass(frozen=True, slots=True)
 class NodeFigures:
-    """The figures of one node: requests sent to it, and the use of its points."""
+    """The figures of a node: the requests received, and the use of the node's points."""
 
     id: str
     epoch: int
-    """Number of its starts."""
+    """Number of times that the node has started."""
     events: int
-    """Events in its journal."""
+    """Number of events in the node's journal."""
     points: int
     requests: Tally
-    """Requests that vehicles sent to it, also about other nodes' points."""
+    """Requests that vehicles sent to the node, including requests about other nodes' points."""
     reservations: int
     sessions: int
     energy_wh: int
     revenue_minor: dict[str, int]
-    """By currency, in its minor unit."""
+    """Revenue by currency, in the currency's minor unit."""
     busy_share: float
-    """Mean over its points."""
+    """Share of the time in which a point was reserved or a vehicle was plugged in, averaged over the node's points."""
     charging_share: float = 0.0
-    """Mean over its points."""
+    """Share of the time in which a vehicle took energy, averaged over the node's points."""
     no_shows: int = 0
     database_bytes: int = 0
-    """Size of its database."""
+    """Size of the node's database."""
     demand: Demand = field(default_factory=Demand)
-    """Demand for its points, through any node."""
+    """Demand for the node's points, through any node."""
     idle_share: float = 0.0
-    """Mean over its points."""
+    """Share of the time in which a vehicle was done charging but still plugged in, averaged over the node's points."""
 
 
 def node_figures(
@@ -68,7 +68,7 @@ def _node_figures(database: NodeDatabase, points: Sequence[PointFigures], reques
 
 
 def total_revenue(points: Sequence[PointFigures]) -> dict[str, int]:
-    """Return what the points earned, by currency."""
+    """Return the total revenue of the points, by currency."""
     total: Counter[str] = Counter()
     for point in points:
         total.update(point.revenue_minor)

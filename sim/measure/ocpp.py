@@ -18,24 +18,27 @@ from sim.statistics.samples import percentile
 OCPP = "ocpp"
 """Mode of runs against another central system: there are only stations, and no nodes."""
 CONNECT = "Connect"
-"""In place of an action: the WebSocket's handshake."""
+"""Name used in place of an OCPP action for the WebSocket handshake."""
 _BUCKETS = 120
 
 
 @dataclass(frozen=True, slots=True)
 class OcppAction:
-    """The stations' calls of one action, or the central system's commands."""
+    """Counts and latencies of the stations' calls of an OCPP action, or of the central system's commands."""
 
     action: str
     calls: int
     refused: int
-    """Answered, but the station or the card was not accepted."""
+    """Number of calls that were answered without accepting the station or the card."""
     errors: int
-    """CALLERROR, invalid or no response. Calls that the station itself cut off, as in a storm, aren't errors."""
+    """Number of calls with a CALLERROR, an invalid response or no response.
+
+    Calls that the station itself cut off, as in a storm, aren't errors.
+    """
     reasons: dict[str, int]
-    """Of refusals and errors, most frequent first."""
+    """Counts of the reasons for refusals and errors, most frequent first."""
     p50_ms: float | None = None
-    """From sending to the response or the timeout. None for commands."""
+    """Median time from sending to the response or the timeout. None for commands."""
     p90_ms: float | None = None
     p99_ms: float | None = None
     max_ms: float | None = None
@@ -48,10 +51,14 @@ class OcppStorm:
     from_s: float
     to_s: float | None
     stations: int
-    """Those that it hit and that had been accepted."""
+    """Number of accepted stations that the storm affected."""
     back: int = 0
     recovery_s: float | None = None
-    """From its end until all of them were connected and accepted again, with the stations' own pause. None: never."""
+    """Time from the storm's end until all affected stations were connected and accepted again, including the stations'
+    own pause.
+
+    None if some station never came back.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,11 +67,11 @@ class OcppTimeline:
 
     bucket_s: float
     connected: list[int]
-    """At the bucket's end."""
+    """Number of connected stations at the end of each bucket."""
     accepted: list[int]
-    """Of these, stations whose last ``BootNotification`` was accepted."""
+    """Number of the connected stations whose last ``BootNotification`` was accepted."""
     calls: list[int]
-    """Ended in the bucket, with handshakes."""
+    """Number of calls that ended in each bucket, including handshakes."""
     errors: list[int]
     p99_ms: list[float | None]
 
@@ -77,21 +84,21 @@ class OcppTransaction:
     protocol: str
     connector: int | None
     transaction: str | None
-    """Its id at the central system. None: OCPP 1.6, and the response to the start never came."""
+    """The transaction's id at the central system. None with OCPP 1.6 if the response to the start never came."""
     started: str
     ended: str | None
-    """RFC 3339, as in the station's messages."""
+    """End of the transaction in RFC 3339, as in the station's messages."""
     meter_start_wh: int
     meter_stop_wh: int | None
     energy_wh: int | None
     reason: str | None
     confirmed: bool
-    """Whether the central system answered the message about its end without an error."""
+    """Whether the central system answered the message about the transaction's end without an error."""
 
 
 @dataclass(frozen=True, slots=True)
 class StationLoad:
-    """What the charging stations saw of their central system."""
+    """The behaviour of the central system, as observed by the charging stations."""
 
     stations: int
     accepted: int
@@ -180,7 +187,7 @@ class _Reader:
         self.commands: defaultdict[str, _Tally] = defaultdict(_Tally)
         self.buckets = [_Tally() for _ in range(_BUCKETS)]
         self.levels: list[tuple[int, int]] = []
-        """Connected and accepted stations at the end of each bucket that is over."""
+        """Numbers of connected and of accepted stations at the end of each finished bucket."""
         self.connected: set[str] = set()
         self.registered: set[str] = set()
         self.ever_accepted: set[str] = set()
@@ -188,7 +195,7 @@ class _Reader:
         self.lost = 0
         self.storms: dict[int, OcppStorm] = {}
         self._away: dict[int, set[str]] = {}
-        """By storm: its stations that aren't back yet."""
+        """Affected stations that aren't back yet, by storm number."""
 
     def end_buckets(self, count: int) -> None:
         while len(self.levels) < count:
@@ -258,7 +265,10 @@ class _Reader:
 
 
 def _has_latency(line: Json) -> bool:
-    """Whether a call was answered or waited in vain. A connection that ends or is refused says nothing about speed."""
+    """Whether a call has a meaningful latency: the call was answered or timed out.
+
+    A lost or refused connection says nothing about speed.
+    """
     outcome = str(line["outcome"])
     reason = str(line["reason"])
     if line["action"] == CONNECT:
@@ -267,7 +277,10 @@ def _has_latency(line: Json) -> bool:
 
 
 def measure_stations(log: Path, record: Path) -> OcppMeasures | None:
-    """Read both files; None: the run had no stations, or is of an older version. Raises ``MeasureError``."""
+    """Compute the stations' figures from the OCPP log and the stations' record. Raises ``MeasureError``.
+
+    Returns None if the run had no stations, or is of an older version.
+    """
     if not log.exists() or not record.exists():
         return None
     place = str(record)

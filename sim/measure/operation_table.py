@@ -9,7 +9,7 @@ from sim.measure.columns import BOOKINGS, Operations, Outcome, Tally
 
 @dataclass(frozen=True, slots=True)
 class Reason:
-    """Why requests were not accepted."""
+    """Number of requests that were not accepted, for an outcome and an error."""
 
     outcome: str
     error: str
@@ -19,11 +19,11 @@ class Reason:
 
 @dataclass(frozen=True, slots=True)
 class OperationCounts:
-    """One kind of request."""
+    """Counts of a kind of request, by outcome and by reason."""
 
     total: Tally
     reasons: list[Reason]
-    """Reasons of all other outcomes, most frequent first."""
+    """Reasons for all outcomes other than acceptance, most frequent first."""
 
 
 def operation_table(operations: Operations) -> dict[str, OperationCounts]:

@@ -10,23 +10,26 @@ from sim.measure.intervals import Interval, clipped, length, union
 
 _FAILURE = "fault"
 _PLANNED = "maintenance"
-"""Members of the operator's requests: set, they begin an outage of that kind; empty or false, they end it."""
+"""Members of the operator's requests.
+
+A set member begins an outage of its kind, and an empty or false member ends the outage.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Outages:
     """The outages of all points in a run.
 
-    They are those of ``mtbf_h``, ``out_of_service`` and ``virtual.operator_acts_per_hour``, from the operator's
-    accepted requests; not the faults that ``network.stations`` report by OCPP. A driver whose session a failure ends
-    counts as charged.
+    These are the outages of ``mtbf_h``, ``out_of_service`` and ``virtual.operator_acts_per_hour``, taken from the
+    operator's accepted requests. Faults that ``network.stations`` report by OCPP are not included. A driver whose
+    session is ended by a failure counts as charged.
     """
 
     count: int = 0
     failures: int = 0
-    """How many of them were failures; the others were planned."""
+    """Number of outages that were failures; the others were planned."""
     time_share: float = 0.0
-    """Share of all points' time that they took."""
+    """Share of all points' time spent in outages."""
     sessions_ended: int = 0
     """Sessions that a failure ended. A planned outage ends none."""
 
@@ -38,11 +41,11 @@ class OutageLog:
         self._ended: list[tuple[str, str, Interval]] = []
         """Point, kind and time of the outages that are over."""
         self._since_ms: dict[tuple[str, str], int] = {}
-        """Start of the others, by point and kind."""
+        """Start of each ongoing outage, by point and kind."""
         self._keys: set[str] = set()
 
     def add(self, point: str, change: Json, key: str | None, at_ms: int) -> None:
-        """Add an accepted request. One with a known idempotency key is a duplicate, and has changed nothing."""
+        """Add an accepted request. A request with a known idempotency key is a duplicate, and has changed nothing."""
         if key in self._keys:
             return
         if key is not None:

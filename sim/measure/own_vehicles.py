@@ -10,20 +10,23 @@ from sim.measure.year import WEEK_S
 from sim.power_log import Json
 
 _VEHICLES_MAX = 30
-"""With a curve."""
+"""Maximum number of vehicles whose state of charge is plotted."""
 _STEP_S = 900
-"""Shorter parts of a charge are joined."""
+"""Minimum time between two plotted points of a charge. Shorter segments are joined."""
 
 
 @dataclass(frozen=True, slots=True)
 class ChargeCurve:
-    """One vehicle's state of charge."""
+    """A vehicle's state of charge over time."""
 
     vehicle: str
     lowest_soc: float
-    """In the whole run."""
+    """Lowest state of charge at any arrival in the whole run."""
     points: list[tuple[int, float]]
-    """Civil time in ms and state of charge. Between two stays it is taken to fall evenly."""
+    """Points of the curve, as civil time in ms and state of charge.
+
+    Between two stays the state of charge is taken to fall evenly.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -34,13 +37,13 @@ class OwnVehicles:
     returns: int
     from_ms: int
     until_ms: int
-    """The time of the curves: the week around the lowest state of charge, or all of a shorter run."""
+    """End of the curves' time span, which is the week around the lowest state of charge, or all of a shorter run."""
     curves: list[ChargeCurve]
-    """Of the 30 vehicles that came back with the least, those first."""
+    """Curves of the 30 vehicles that returned with the lowest state of charge, lowest first."""
 
 
 def own_vehicles(log: SiteLog) -> OwnVehicles | None:
-    """Return the figures; None if the site has no vehicles of its own."""
+    """Return the state of charge of the site's own vehicles, or None if the site has no such vehicles."""
     stays: defaultdict[str, list[Json]] = defaultdict(list)
     for visit in sorted((visit for visit in log.visits if visit.get("own")), key=itemgetter("arrival_s")):
         stays[visit["own"]["name"].removeprefix(f"{log.name} ")].append(visit)
@@ -63,7 +66,7 @@ def _soc(visit: Json) -> float:
 
 
 def _levels(visit: Json) -> Iterator[tuple[float, float]]:
-    """Yield times and states of charge from a vehicle's arrival until it leaves."""
+    """Yield times and states of charge from a vehicle's arrival until departure."""
     soc = _soc(visit)
     last_s = visit["arrival_s"]
     yield last_s, soc
@@ -79,7 +82,7 @@ def _levels(visit: Json) -> Iterator[tuple[float, float]]:
 
 
 def _cut(levels: Sequence[tuple[float, float]], from_s: float, until_s: float) -> Iterator[tuple[float, float]]:
-    """Yield the part of a polyline that is within a time."""
+    """Yield the part of a polyline between ``from_s`` and ``until_s``."""
     for (begin_s, first), (end_s, last) in zip(levels, [*levels[1:], levels[-1]], strict=True):
         if from_s <= begin_s <= until_s:
             yield begin_s, first

@@ -16,10 +16,10 @@ class PointUse:
     """The intervals in which a point was reserved or occupied."""
 
     windows: list[Interval] = field(default_factory=list)
-    """Reservations in force. They never overlap at a correct node."""
+    """Windows of the reservations in force, which never overlap at a correct node."""
     sessions: list[Interval] = field(default_factory=list)
     idle: list[Interval] = field(default_factory=list)
-    """The last parts of sessions, in which the vehicle had its energy and was still plugged in."""
+    """The last parts of sessions, in which the vehicle was done charging but still plugged in."""
 
     @property
     def charging(self) -> list[Interval]:
@@ -29,7 +29,7 @@ class PointUse:
 
     @property
     def busy_ms(self) -> int:
-        """The time in which it was reserved or a vehicle was plugged in."""
+        """Total time in which the point was reserved or a vehicle was plugged in."""
         return length(union([*self.windows, *self.sessions]))
 
     @property
@@ -46,8 +46,10 @@ class PointUse:
 def use_by_point(
     databases: Sequence[NodeDatabase], run: Interval, full_ms: Mapping[tuple[str, int], int] | None = None
 ) -> dict[str, PointUse]:
-    """Return the use of every point. ``run`` is the scenario's time that was played; an active session lasts until
-    its end. ``full_ms``: see ``VehicleOutcomes``.
+    """Return the use of every point.
+
+    ``run`` is the simulated span of the scenario's time, and an active session lasts until the end of this span. For
+    ``full_ms``, see ``VehicleOutcomes``.
     """
     windows: defaultdict[str, list[Interval]] = defaultdict(list)
     sessions: defaultdict[str, list[Interval]] = defaultdict(list)
@@ -71,20 +73,18 @@ _FATES = ELSEWHERE + 1
 class Demand:
     """Requested windows of a point by outcome; the five outcomes add up to ``offered``.
 
-    A ``reserve`` requests one window, a trip one per stop.
-
-    A stop with alternatives counts for the point that was reserved, else for the first that it names. A ``near`` stop
-    counts only if it was reserved.
+    A ``reserve`` requests a single window, and a trip a window per stop. A stop with alternatives counts for the
+    reserved point, or else for the first alternative. A ``near`` stop counts only if a point was reserved.
     """
 
     offered: int = 0
     accepted: int = 0
     refused: int = 0
-    """Refused by the point's owner."""
+    """Number of windows refused by the point's owner."""
     unavailable: int = 0
     unknown: int = 0
     elsewhere: int = 0
-    """Only of trips: refused because of another stop."""
+    """Number of trip stops that were refused because of another stop."""
 
     @classmethod
     def of(cls, counts: Sequence[int]) -> "Demand":
@@ -98,7 +98,7 @@ class Demand:
 
 
 def total_demand(parts: Iterable[Demand]) -> Demand:
-    """Return the sum."""
+    """Return the sum of several demands."""
     columns = zip(*map(astuple, parts), strict=True)
     return Demand(*map(sum, columns))
 
@@ -115,7 +115,7 @@ def demand_by_point(operations: Operations) -> dict[str, Demand]:
 
 
 def requests_by_node(operations: Operations) -> dict[str, Tally]:
-    """Return the number of requests that vehicles sent to each node, which forwards those about other nodes' points."""
+    """Return the number of requests that vehicles sent to each node, including requests that the node forwarded."""
     counts: defaultdict[int, list[int]] = defaultdict(lambda: [0, 0, 0, 0])
     for node, outcome in zip(operations.node, operations.outcome, strict=True):
         counts[node][outcome] += 1
@@ -125,33 +125,33 @@ def requests_by_node(operations: Operations) -> dict[str, Tally]:
 
 @dataclass(frozen=True, slots=True)
 class PointFigures:
-    """One charging point."""
+    """The figures of a charging point."""
 
     id: str
     node: str
     name: str
     max_power_w: int | None
-    """None, like ``connector``, if vehicles requested it but no node has it."""
+    """Maximum power of the point. None, like ``connector``, if vehicles requested a point that no node has."""
     connector: str | None
-    """Type of its connector."""
+    """Type of the point's connector."""
     demand: Demand
     reservations: int
     """Reservations made, walk-ins included."""
     sessions: int
     energy_wh: int
-    """Energy of its sessions."""
+    """Energy of the point's sessions."""
     revenue_minor: dict[str, int]
-    """By currency, in its minor unit; empty if the point has no price."""
+    """Revenue by currency, in the currency's minor unit; empty if the point has no price."""
     busy_share: float
-    """Share of the run's time in which it was reserved or a vehicle was plugged in."""
+    """Share of the run's time in which the point was reserved or a vehicle was plugged in."""
     charging_share: float
-    """Share in which a vehicle took energy."""
+    """Share of the run's time in which a vehicle took energy."""
     no_shows: int = 0
     """Reservations that nobody used."""
     idle_share: float = 0.0
-    """Share in which a vehicle had its energy and was still plugged in."""
+    """Share of the run's time in which a vehicle was done charging but still plugged in."""
     refused_by_terms: int = 0
-    """Of ``demand.refused``, windows that its terms don't allow, whether it is free or not."""
+    """The part of ``demand.refused`` that the point's terms don't allow, whether the point is free or not."""
 
 
 def point_figures(
@@ -220,11 +220,11 @@ def most_contended(points: Sequence[PointFigures]) -> list[PointFigures]:
 
 
 POINTS_MAX = 120
-"""Most rows of the chart."""
+"""Maximum number of rows in the occupancy chart."""
 _STEPS_MAX = 720
-"""Most steps: about one per pixel."""
+"""Maximum number of time steps in the occupancy chart: about one per pixel."""
 _INTERVALS_MAX = 16_000
-"""Most intervals of all rows, about 20 bytes each in the page. Wider steps reduce their number."""
+"""Maximum number of intervals over all rows, at about 20 bytes each in the page. Wider steps reduce the number."""
 _ROUND_STEPS_S = (1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 14_400, 43_200, 86_400)
 
 
@@ -235,18 +235,18 @@ class OccupancyRow:
     point: str
     node: str
     reserved: list[Interval]
-    """Reservations in force."""
+    """Intervals of reservations in force."""
     charging: list[Interval]
-    """Sessions, while the vehicle took energy."""
+    """Intervals of sessions in which the vehicle took energy."""
     conflicts: list[Interval]
     """Overlaps of reservations or sessions: none at a correct node."""
     idle: list[Interval] = field(default_factory=list)
-    """The rest of sessions."""
+    """Intervals of sessions in which the vehicle was done charging but still plugged in."""
 
 
 @dataclass(frozen=True, slots=True)
 class Occupancy:
-    """Points over the scenario's time."""
+    """Occupancy of points over the scenario's time."""
 
     civil_start_ms: int
     """The scenario's time at which the first step begins."""
@@ -257,7 +257,7 @@ class Occupancy:
     points: int
     """Number of all points; ``rows`` has the busiest."""
     rows: list[OccupancyRow]
-    """Sorted by node, then busiest first."""
+    """A row for each of the busiest points, sorted by node, then busiest first."""
 
 
 def occupancy(points: Sequence[PointFigures], use: Mapping[str, PointUse], run: Interval) -> Occupancy:

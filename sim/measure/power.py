@@ -31,41 +31,44 @@ from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
 
 _PROFILES_MAX = 6
-"""Sites with a chart."""
+"""Maximum number of sites with a load chart."""
 _QUEUED_MIN_S = 60
-"""A vehicle that plugs in sooner was not in a queue: requests take time, and drivers walk to a charger."""
+"""Minimum wait for a vehicle to count as queued.
+
+Shorter waits are normal: requests take time, and drivers walk to a charger.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class ClassEnergy:
-    """The vehicles of one class that came to a site."""
+    """Counts and energy of the vehicles of a class that came to a site."""
 
     name: str
     vehicles: int
     served: int
     """Vehicles that were plugged in."""
     satisfied: int
-    """Vehicles that left with the energy that they wanted."""
+    """Number of vehicles that left with the wanted energy."""
     energy_wh: int
     wanted_wh: int
     vehicles_without_energy: int = 0
 
     @classmethod
     def of_outcomes(cls, each: ClassOutcomes) -> Self:
-        """Return the figures of a class's vehicles, wherever they charged."""
+        """Return the figures of a class's vehicles, over all charging locations."""
         wanted_wh = each.wanted_wh + each.unserved_wh
         return cls(each.name, each.vehicles, each.served, each.satisfied or 0, each.energy_wh, wanted_wh)
 
 
 @dataclass(frozen=True, slots=True)
 class OptimalSchedule:
-    """The best schedule for the same stays under the same limits: the most energy, at its least cost."""
+    """The best schedule for the same stays under the same limits: the most energy, at the least cost."""
 
     energy_wh: int | None = None
-    """None: it was not computed."""
+    """Energy delivered by the best schedule, or None if the optimum was not computed."""
     cost_minor: int | None = None
     note: str = ""
-    """Why it was not computed."""
+    """Reason why the optimum was not computed."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -74,39 +77,44 @@ class MissedDuty:
 
     vehicle: str
     at_ms: int
-    """When it came back; when it left, if it doesn't come back within the run."""
+    """Time of the vehicle's return from the duty, or of the departure if the vehicle doesn't return within the run."""
     missing_wh: int
 
 
 @dataclass(frozen=True, slots=True)
 class SitePower:
-    """What a site's chargers drew together, and what its vehicles got."""
+    """Power drawn by a site's chargers together, and the energy that the site's vehicles got."""
 
     site: str
     limit_w: int | None
-    """What the grid connection left for the chargers, at most; None: it has no limit. A limit in A counts with three
-    phases."""
+    """Highest power that the grid connection left for the chargers, or None if the site has no limit.
+
+    A limit in A counts with three phases.
+    """
     peak_w: int
     """The highest power at any instant."""
     peak_15min_w: int
     """The highest mean power of a quarter of an hour by the clock."""
     energy_wh: int
     wanted_wh: int
-    """By all vehicles that came, also those that found no charger."""
+    """Energy wanted by all vehicles that came, including vehicles that found no charger."""
     energy_cost_minor: int | None
-    """What the chargers add to the site's bill for energy, without a battery's help: by its prices and ``economics.energy_price_per_kwh``,
-    with the feed-in that they displace. None: it has neither."""
+    """Amount that the chargers add to the site's energy bill, without a battery's help.
+
+    Computed from the site's prices and ``economics.energy_price_per_kwh``, including the feed-in that the chargers
+    displace. None if the site has neither price.
+    """
     vehicles_without_energy: int
     """Vehicles that wanted energy and got none."""
     vehicles: int
     satisfied: int
-    """Vehicles that left with the energy that they wanted."""
+    """Number of vehicles that left with the wanted energy."""
     classes: list[ClassEnergy]
     scheduler: str | None
     lowest_limit_w: int | None
-    """What it left them at least."""
+    """Lowest power that the grid connection left for the chargers."""
     excess_w: int
-    """By how much the power was above the limit of its time, at most."""
+    """Largest amount by which the chargers' power exceeded the limit in force at the time."""
     peak_at_ms: int | None
     """When ``peak_w`` was first reached."""
     peak_15min_from_ms: int | None
@@ -119,45 +127,64 @@ class SitePower:
     """The most vehicles that waited for a charger at once."""
     currency: str
     demand_charge_minor: int | None
-    """What they add to its demand charge, in each calendar month of the run; None: the site has none."""
+    """Amount that the chargers add to the site's demand charge, over the calendar months of the run.
+
+    None if the site has no demand charge.
+    """
     optimum: OptimalSchedule | None = None
-    """None: the site has no limit, or no vehicle wanted energy."""
+    """The best possible schedule. None if the site has no limit, or no vehicle wanted energy."""
     optimum_share: float | None = None
-    """``energy_wh`` divided by that of the optimum."""
+    """``energy_wh`` divided by the energy of the optimum."""
     profile: LoadProfile | None = None
-    """For a chart, of six sites at most; the table ``load_profile`` has all."""
+    """Load profile for a chart, given for at most six sites. The table ``load_profile`` has all sites."""
     peak_day: LoadProfile | None = None
-    """The 24 hours around the peak, if the steps of ``profile`` are longer than a quarter of an hour."""
+    """Load profile of the 24 hours around the peak, if the steps of ``profile`` are longer than a quarter of an
+    hour.
+    """
     grid_peak_w: int | None = None
-    """The highest power from the grid at any instant. This and the following are None in files of older versions."""
+    """The highest power from the grid at any instant.
+
+    This field and the following fields are None in files of older versions.
+    """
     grid_energy_wh: int | None = None
-    """Bought from the grid, until the end of arrivals or of the last charge."""
+    """Energy bought from the grid, until the end of arrivals or of the last charge."""
     solar_used_wh: int | None = None
     """Solar energy that building, chargers and battery took."""
     fed_in_wh: int | None = None
     battery_losses_wh: int | None = None
     overload_w: int | None = None
-    """By how much ``grid_peak_w`` was above the grid connection; None: it has no limit."""
+    """Amount by which ``grid_peak_w`` exceeded the grid connection, or None if the site has no limit."""
     saving_per_year_minor: int | None = None
-    """Against uncontrolled charging of the same energy; None: the site has no limit, or pays nothing."""
+    """Yearly saving against uncontrolled charging of the same energy.
+
+    None if the site has no limit, or pays nothing.
+    """
     delay_mean_s: float | None = None
-    """How much longer a vehicle needed for its energy than without the limit; None: there is none."""
+    """Mean extra time that a vehicle needed for its energy because of the limit, or None if the site has no limit."""
     delay_max_s: float | None = None
     missed_duties: int | None = None
-    """None: the site has no vehicles of its own."""
+    """Number of duties for which a vehicle had too little energy, or None if the site has no vehicles of its own."""
     first_missed_duty: MissedDuty | None = None
     balance: Balance | None = None
-    """None: the site has only chargers, and pays nothing."""
+    """Energy and bills at the site's meter. None if the site has only chargers, and pays nothing."""
     bill_minor: int | None = None
-    """All that the site pays in the run, with its building until ``time.duration_s``; None: it pays nothing."""
+    """The site's whole bill for the run, counting the building until ``time.duration_s``.
+
+    None if the site pays nothing.
+    """
     curtailed_wh: int = 0
-    """The part of ``fed_in_wh`` that the connection can't carry. It earns nothing."""
+    """The part of ``fed_in_wh`` that the connection can't carry. Curtailed energy earns nothing."""
     seasonal: list[str] = field(default_factory=list)
-    """What a run that is shorter than a year takes from files for all seasons, in words: ``prices``, ``sun``."""
+    """Names of the inputs from files, such as ``prices`` and ``sun``, that stand for all seasons although the run
+    is shorter than a year.
+    """
     own_vehicles: OwnVehicles | None = None
-    """For a chart. None: the site has none."""
+    """State of charge of the site's own vehicles, for a chart. None if the site has no such vehicles."""
     bill_per_year_minor: int | None = None
-    """All that the site pays in a year like the run; None: it pays nothing, or the file is of an older version."""
+    """The site's whole bill for a year like the run.
+
+    None if the site pays nothing, or the file is of an older version.
+    """
 
 
 def has_sites(scenario: Scenario) -> bool:
@@ -166,7 +193,7 @@ def has_sites(scenario: Scenario) -> bool:
 
 
 def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
-    """Return the scenario's sites. The points in no site are one only with ``network.power``."""
+    """Return a log for each site. The points outside sites count as a site only with ``network.power``."""
     names = {site.name for site in scenario.network.sites}
     logs = [
         SiteLog(scenario, site_records)
@@ -179,9 +206,10 @@ def site_logs(scenario: Scenario, records: Iterable[Json]) -> list[SiteLog]:
 
 
 def limits_of_run(scenario: Scenario, records: Sequence[Json]) -> list[Limit]:
-    """Return the scenario's limits, and the implied ones, unless it names their figure.
+    """Return the scenario's limits, plus the implied limits on figures that the scenario's limits don't name.
 
-    No duty may be missed, and no building may overload its connection. Where neither can have happened, they are left out.
+    The implied limits are that no duty is missed, and that no building overloads its connection. Each is left out if
+    the violation can't have happened.
     """
     implied = {
         "missed_duties": any(site.duties for site in scenario.network.sites)
@@ -205,10 +233,10 @@ def _is_overloaded(log: SiteLog) -> bool:
 def sites_power(
     scenario: Scenario, records: Iterable[Json], from_s: float = 0.0, *, optimum: bool = False, charts: bool = False
 ) -> list[SitePower]:
-    """Return the figures of each site, of the time and the vehicles from ``from_s`` on.
+    """Return the figures of each site, counting the time and the vehicles from ``from_s`` on.
 
-    The optimum takes long, so it is computed only on request, or if a limit of the scenario names it. So is the saving of
-    a site that has only chargers.
+    The optimum takes long, and so is computed only on request, or if a limit of the scenario names ``optimum_share``.
+    The same holds for the saving of a site that has only chargers.
     """
     named = {figure.name for limit in scenario.slo for figure in limit.comparison.figures}
     logs = {log.name: log for log in site_logs(scenario, records)}
@@ -231,7 +259,9 @@ def sites_power(
 
 
 def by_interest(sites: Iterable[SitePower]) -> list[SitePower]:
-    """Return the sites with those first that have a limit, then by missed duties and the vehicles that left without their energy."""
+    """Sort sites by interest: sites with a limit first, then by missed duties and by vehicles that left without
+    their energy.
+    """
     return sorted(
         sites,
         key=lambda site: (
@@ -244,7 +274,10 @@ def by_interest(sites: Iterable[SitePower]) -> list[SitePower]:
 
 
 def over_sites(name: str, sites: Sequence[SitePower]) -> float | None:
-    """Return a figure of ``OF_POWER`` for several sites: their sum, or the worst. None: no site has it."""
+    """Return a figure of ``OF_POWER`` for several sites, as the sum or the worst value.
+
+    None if no site has the figure.
+    """
     values = [float(value) for site in sites if (value := getattr(site, name)) is not None]
     if not values:
         return None
@@ -332,7 +365,7 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
 
 
 def _at_the_meter(site: SitePower, meter: Meter, *, is_compared: bool) -> SitePower:
-    """Add the costs, and what building, sun and battery change."""
+    """Return the site's figures with the costs added, and the effects of building, solar power and battery."""
     log = meter.log
     balance = balance_of(meter, is_compared=is_compared)
     bill = balance.bill
@@ -422,7 +455,10 @@ def _longest_queue(visits: Iterable[Json]) -> int:
 
 
 def _with_optimum(site: SitePower, log: SiteLog) -> SitePower:
-    """Add the optimum. It is of the whole run: vehicles of a warm-up share the limit with later ones."""
+    """Return the site's figures with the optimum added.
+
+    The optimum covers the whole run, because vehicles of a warm-up share the limit with later vehicles.
+    """
     from nodes.sites.optimum import NoOptimum, Stay, optimum  # only sites with a limit need it
 
     visits = [visit for visit in log.visits if visit["plugged_s"] is not None]

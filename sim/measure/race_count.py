@@ -14,20 +14,27 @@ from sim.measure.exchanges import BUSY
 
 @dataclass(frozen=True, slots=True)
 class Races:
-    """Requests for one point and overlapping times that were under way at once, and reached the point's owner."""
+    """Counts of races.
+
+    A race is a set of concurrent requests for the same point and overlapping times, all of which reached the point's
+    owner.
+    """
 
     count: int = 0
     requests: int = 0
-    """Requests in all of them."""
+    """Number of requests in all races."""
     won: int = 0
-    """Races in which a request was accepted. In the others the time was taken before, so nobody could have got it."""
+    """Number of races in which a request was accepted.
+
+    In the other races the time was already taken, so nobody could win.
+    """
 
 
 class _Claim(NamedTuple):
-    """One request's wish for a window."""
+    """A window at a point that a request asks for."""
 
     row: int
-    """Of the request in ``Operations``."""
+    """Row of the request in ``Operations``."""
     point: int
     start_ms: float
     end_ms: float
@@ -43,7 +50,7 @@ class Claims:
     end_ms: "array[float]" = column("d")
 
     def add(self, operations: Operations, row: int, invoked: Json, now_ms: int) -> None:
-        """Add what a request asks for, from its ``invoke`` line."""
+        """Add the windows that a request asks for, from the request's ``invoke`` line."""
         for point_id, window in _windows(invoked):
             self.row.append(row)
             self.point.append(operations.points[point_id])
@@ -55,7 +62,10 @@ class Claims:
 
 
 def _windows(invoked: Json) -> list[tuple[str, Mapping[str, Any]]]:
-    """Return the points that a request wants, each with its window. Of a stop's alternatives the first is asked first."""
+    """Return the points that a request wants, each with the window.
+
+    A stop with alternatives counts for the first alternative, which is asked first.
+    """
     asked = invoked.get("value") or {}
     if invoked["f"] == "trip":
         stops = zip(wishes_of(asked), asked.get("stops", ()), strict=True)
@@ -67,7 +77,10 @@ def _windows(invoked: Json) -> list[tuple[str, Mapping[str, Any]]]:
 
 
 def count_races(claims: Claims, operations: Operations) -> Races:
-    """Return the races of a run. A request joins the race of its first rival that is in one, or else begins one."""
+    """Count the races of a run.
+
+    A request joins the race of the first rival that is already in a race, or else begins a new race.
+    """
     under_way: defaultdict[int, list[_Claim]] = defaultdict(list)
     race_of: dict[_Claim, _Claim] = {}  # a race is known by the claim that began it
     for claim in claims:

@@ -1,4 +1,4 @@
-"""Finds what is worth a sequence diagram: the fiercest races for a point, and a trip with its journal events."""
+"""Finds the subjects of sequence diagrams: the most contended races for a point, and a trip with its journal events."""
 
 import sqlite3
 from bisect import bisect_right
@@ -18,18 +18,21 @@ from sim.measure.columns import Operations, Outcome
 from sim.measure.exchanges import BUSY, TAKEN, Exchange, exchanges_of, lines_between, window_holder
 
 _TRIES_MAX = 100
-"""Races whose lines are read. The columns don't have windows, so most near misses turn out not to conflict."""
+"""Maximum number of candidate races whose history lines are read.
+
+The columns don't have windows, so most near misses turn out not to conflict.
+"""
 _TRIPS_READ = 20
 _STOPS_BEST = 3
-"""A trip with more stops shows nothing new."""
+"""Number of stop owners that makes a trip a good example. A trip with more stops shows nothing new."""
 
 
 class Race(NamedTuple):
-    """A granted reservation, and all for the same point that were under way with it, itself included."""
+    """A granted reservation, and all concurrent requests for the same point, including the winner."""
 
     winner: Exchange
     loser: Exchange
-    """The first that was refused as busy, or because of the winner's window."""
+    """The first request that was refused as busy, or because of the winner's window."""
     contenders: list[Exchange]
 
 
@@ -38,7 +41,7 @@ class JournalEvent(NamedTuple):
 
     node: str
     subject: str
-    """A point or a trip."""
+    """Id of the point or trip that the event concerns."""
     version: tuple[int, int]
     type: str
     at_ms: int
@@ -46,9 +49,9 @@ class JournalEvent(NamedTuple):
 
 
 def fiercest_races(operations: Operations, history: Path) -> Iterator[Race]:
-    """Yield races that share no request, those with the most losers first.
+    """Yield races that share no request, starting with the races that have the most losers.
 
-    They are followed by near misses: a reservation, and the refusal that came soonest after it.
+    Near misses follow: a reservation, and the first refusal afterwards.
     """
     rows_by_point: defaultdict[int, list[int]] = defaultdict(list)
     for row in operations.rows_of("reserve"):
@@ -112,7 +115,7 @@ def _candidates(operations: Operations, rows: Sequence[int]) -> Iterator[tuple[i
 
 
 def typical_trip(operations: Operations, history: Path) -> Exchange | None:
-    """Return one of the first trips: if possible a confirmed one with few stops, at several owners."""
+    """Return an example among the first trips: if possible a confirmed trip with few stops, at several owners."""
     if "trip" not in operations.functions:
         return None
     decided = [
@@ -139,13 +142,15 @@ def _trip_rank(trip: Exchange) -> tuple[bool, int, int]:
 
 
 def process_ends(history: Path) -> list[tuple[int, str]]:
-    """Return when nodes' processes ended during a virtual run, and whose. Each writes its gauges then."""
+    """Return time and node of each process that ended during a virtual run, found by the gauges that an ending
+    process writes.
+    """
     lines = takewhile(lambda line: line["f"] == "gauges", select_history(history, ("gauges", "heal")))
     return [(line["time_ns"], line["node"]) for line in lines]
 
 
 def trip_events(databases: Path, nodes: Sequence[str], trip_id: str) -> list[JournalEvent]:
-    """Return the events of a trip, and of each of its stops the preparation and the next event."""
+    """Return the events of a trip, and for each stop the preparation and the next event."""
     events: list[JournalEvent] = []
     for node in nodes:
         for event in journal_events(databases, node, "point_id = ? OR instr(data, ?)", trip_id, f'"{trip_id}"'):

@@ -19,7 +19,7 @@ from sim.scenario.faults import STANDBY_KINDS
 from sim.scenario.visits import TERMS_BY_ERROR
 
 OnLines = Callable[[int], None]
-"""Called every ``_LINES_PER_CALL`` lines, and at the end, with the number of lines read."""
+"""Progress callback, called with the number of lines read every ``_LINES_PER_CALL`` lines, and at the end."""
 _LINES_AT_ONCE = 128
 _LINES_PER_CALL = 20_000
 _UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)
@@ -28,10 +28,15 @@ _IN_LINE = "in-line"
 _TRIP = "trip"
 _PENDING = "PENDING"
 _AFTERMATH = range(-3_999_999, -3_000_000)
-"""Process numbers of the liveness phase (``SingleUseIdentities``). It repeats vehicles' requests after the run, so no
-driver waits for these."""
+"""Process numbers of the liveness phase (``SingleUseIdentities``).
+
+This phase repeats vehicles' requests after the run, so no driver waits for the responses.
+"""
 OBSERVERS = frozenset({"watcher", "reader", "aftermath"})
-"""Clients with which the laboratory observes the nodes, for the audit. Their requests are not the scenario's load."""
+"""Clients with which the simulator observes the nodes, for the audit.
+
+These clients' requests are not part of the scenario's load.
+"""
 
 
 @dataclass(slots=True)
@@ -40,9 +45,9 @@ class Recording:
 
     begin: RunBegin
     end: RunEnd | None = None
-    """None: the run was not completed."""
+    """The run's ``end`` line, or None if the run was not completed."""
     duration_s: float = 0.0
-    """From its first line to its last, in the history's time."""
+    """Time from the history's first line to the last, in the history's time."""
     operations: Operations = field(default_factory=Operations)
     vehicle_outcomes: VehicleOutcomes = field(default_factory=VehicleOutcomes)
     faults: Faults = field(default_factory=Faults)
@@ -52,12 +57,14 @@ class Recording:
     resources: list[ProcessUse] = field(default_factory=list)
     outages: OutageLog = field(default_factory=OutageLog)
     refused_by_terms: Counter[str] = field(default_factory=Counter)
-    """By point: requested windows that its terms don't allow."""
+    """Number of requested windows that a point's terms don't allow, by point."""
     claims: Claims = field(default_factory=Claims)
     repeats: int = 0
-    """Requests that were sent again although they may have had their effect, by their sender or by the network."""
+    """Number of requests sent again, by the sender or by the network, although the first attempt may have had an
+    effect.
+    """
     entry_classes: dict[str, str] = field(default_factory=dict)
-    """By id of a waiting entry: the class of its driver."""
+    """The driver's class for each waiting entry, by the entry's id."""
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -65,12 +72,15 @@ class Recording:
 
     @property
     def civil_duration_s(self) -> float:
-        """How much of the scenario's time was played."""
+        """Simulated length of the run, in the scenario's time."""
         return self.duration_s * self.begin.scale if self.end is None else self.end.civil_s
 
 
 def read_recording(path: Path, on_lines: OnLines = lambda _: None) -> Recording:
-    """Read a history. Raises ``MeasureError`` naming file and line when it is missing, cut or not well formed."""
+    """Read a history.
+
+    Raises ``MeasureError`` naming file and line if the history is missing, truncated or malformed.
+    """
     reader: Recorder | None = None
     number = 0
     try:
@@ -100,11 +110,14 @@ class SharedReading:
         self._recorder: Recorder | None = None
         self._is_valid = True
         self._lines: list[Json] = []
-        """Not processed yet. It takes less time to process many in a row than to take turns with the audit."""
+        """Buffer of unprocessed lines. Processing many lines in a row is faster than taking turns with the audit."""
 
     @property
     def recording(self) -> Recording | None:
-        """What the lines hold; None if none came or one was not well formed, which ``read_recording`` then reports."""
+        """The recording built from the lines.
+
+        None if no line came or a line was malformed, which ``read_recording`` then reports.
+        """
         self._process()
         return self._recorder.recording if self._recorder is not None and self._is_valid else None
 
@@ -128,18 +141,25 @@ class SharedReading:
 
 
 class Recorder:
-    """Processes the lines of a history in order, from a file or while they are written."""
+    """Builds a ``Recording`` from the lines of a history in order, read from a file or received while the run
+    writes them.
+    """
 
     def __init__(self, first: Json) -> None:
         if first["process"] != "run" or first["f"] != "begin":
             raise ValueError("a history begins with the run's begin line")
         self.recording = Recording(facts_from(RunBegin, first["value"]))
         self._open: dict[tuple[object, ...], tuple[int | None, int, Json]] = {}
-        """Requests without a completion: row (None: of an observer), row of the first stop (-1: no trip), ``invoke``
-        line.
+        """Requests without a completion so far.
+
+        Each value holds the row (None for an observer's request), the row of the first stop (-1 unless the request is a
+        trip), and the ``invoke`` line.
         """
         self._undecided: dict[str, int] = {}
-        """Idempotency keys whose last request was unavailable or unknown, with its row: the next one is a retry."""
+        """Row of the last request for each idempotency key whose last outcome was unavailable or unknown.
+
+        The next request with such a key is a retry.
+        """
         self._pending: dict[str, int] = {}
         """Trips whose drivers haven't read the decision yet, by id, with the row that was answered as pending."""
         self._has_takeovers = False
@@ -225,7 +245,7 @@ class Recorder:
             self._take_view(line, invoked, outcome)
 
     def _take_trip_wait(self, row: int, asked: Json, line: Json) -> None:
-        """Note which nodes a trip needed, and when its driver read the decision of a pending one."""
+        """Note which nodes a trip needed, and when the driver read the decision on a pending trip."""
         operations = self.recording.operations
         trip = line.get("value") or {}
         if line["f"] == _TRIP:

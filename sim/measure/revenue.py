@@ -1,4 +1,4 @@
-"""What drivers were billed, in runs of every mode."""
+"""Amounts billed to drivers, in runs of every mode."""
 
 from collections.abc import Iterator, Sequence
 
@@ -8,7 +8,7 @@ from sim.measure.intervals import Interval
 __all__ = ["KINDS", "Sale", "sales_of", "share_within"]
 
 KINDS = ("energy", "time", "idle", "start", "reservation", "limit", "refund")
-"""What drivers pay for. ``limit``: what a tariff's minimum or maximum price adds or takes."""
+"""Kinds of item on a bill. ``limit`` is the amount that a tariff's minimum or maximum price adds or takes off."""
 
 
 def sales_of(databases: Sequence[NodeDatabase]) -> Iterator[Sale]:
@@ -21,7 +21,7 @@ def sales_of(databases: Sequence[NodeDatabase]) -> Iterator[Sale]:
 
 
 def share_within(sale: Sale, span: Interval) -> float:
-    """Return the share of a sale that falls into a time, 0 to 1."""
+    """Return the share of a sale that falls into ``span``, 0 to 1."""
     from_ms = sale.from_ms
     until_ms = span[1] if sale.until_ms is None else sale.until_ms
     if until_ms <= from_ms:

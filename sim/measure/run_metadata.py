@@ -1,6 +1,4 @@
-"""Metadata of a run: its ``begin`` and ``end`` lines, limited quantities of the nodes, and the load generator's
-health.
-"""
+"""Metadata of a run: the ``begin`` and ``end`` lines, the nodes' gauges, and the load generator's health."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -16,14 +14,14 @@ VIRTUAL = "virtual"
 """Mode of runs in virtual time: the load generator is never late, and latencies are simulated."""
 
 MODEL = "model"
-"""Mode of runs without nodes: requests take no time, and there is nothing that promises could be about."""
+"""Mode of runs without nodes: requests take no time, and the nodes' promises don't apply."""
 
 FactsT = TypeVar("FactsT", "RunBegin", "RunEnd")
 
 
 @dataclass(frozen=True, slots=True)
 class RunBegin:
-    """The ``begin`` line."""
+    """The content of a history's ``begin`` line."""
 
     name: str
     seed: int
@@ -31,29 +29,29 @@ class RunBegin:
     scenario_hash: str
     command: str
     started_ms: int
-    """Wall-clock time, Unix epoch."""
+    """Start of the run in wall-clock time, since the Unix epoch."""
     civil_start_ms: int
-    """The scenario's time at which it begins."""
+    """Start of the run in the scenario's time."""
     scale: float
     """Seconds of the scenario's time per second of the history's."""
     vehicles: int
     points: int
     run_id: str = ""
     through_api: bool = False
-    """Virtual runs: whether requests went through the nodes' HTTP API."""
+    """Whether requests went through the nodes' HTTP API. Applies to virtual runs."""
     planted: str | None = None
-    """The planted bug, if there was one."""
+    """Name of the planted bug, or None if no bug was planted."""
     versions: dict[str, str] = field(default_factory=dict)
     driver_suffix: str = ""
-    """Remote runs: what the ids of the run's drivers end with. The nodes have data of others, too."""
+    """Suffix of the ids of the run's drivers in a remote run, where the nodes also have other clients' data."""
     unused_points: list[str] = field(default_factory=list)
-    """Remote runs: points of the nodes that are not the scenario's."""
+    """Points of the nodes that don't belong to the scenario, in a remote run."""
     ignored: list[str] = field(default_factory=list)
-    """Remote runs: keys of the scenario that had no effect."""
+    """Keys of the scenario that had no effect, in a remote run."""
     warnings: list[str] = field(default_factory=list)
-    """Probable mistakes in the files that the scenario names, and in its demand."""
+    """Probable mistakes in the scenario's demand, and in the files that the scenario names."""
     cpu: str | None = None
-    """Virtual runs: the name of the CPU profile; None: computing took no time."""
+    """Name of the CPU profile of a virtual run, or None if computing took no time."""
 
     @property
     def has_nodes(self) -> bool:
@@ -63,10 +61,10 @@ class RunBegin:
 
 @dataclass(frozen=True, slots=True)
 class RunEnd:
-    """The ``end`` line."""
+    """The content of a history's ``end`` line."""
 
     civil_s: float
-    """Time played in the scenario."""
+    """Simulated length of the run, in the scenario's time."""
     departed: int
     """Vehicles that finished."""
     unfinished: int
@@ -74,21 +72,21 @@ class RunEnd:
     """99th percentile of the delay between intended and actual sending time."""
     late_ms_max: float
     late_ms_p99_max: float
-    """The scenario's limit."""
+    """The scenario's limit on ``late_ms_p99``."""
     trace_hash: str | None = None
-    """Virtual runs: the trace hash, equal for equal scenarios."""
+    """Trace hash of a virtual run, equal for equal scenarios."""
     callbacks: int | None = None
-    """Virtual runs: number of callbacks."""
+    """Number of callbacks in a virtual run."""
     figures: dict[str, int] = field(default_factory=dict)
-    """Virtual runs: counters of the simulated world."""
+    """Counters of the simulated world of a virtual run."""
     aborted_by: str | None = None
     """The limit that aborted the run."""
     connection_waits: int = 0
-    """Runs on real nodes: requests that waited for one of the load generator's own connections."""
+    """Number of requests that waited for a free connection of the load generator, in runs on real nodes."""
     connections_max: int | None = None
-    """Its connections to each node."""
+    """The load generator's maximum number of connections to each node."""
     lost_workers: list[str] = field(default_factory=list)
-    """Its workers that ended or fell silent during the run: which, and how."""
+    """Descriptions of the load generator's workers that ended or fell silent during the run."""
 
 
 def facts_from(kind: type[FactsT], value: Any) -> FactsT:
@@ -103,7 +101,7 @@ def facts_from(kind: type[FactsT], value: Any) -> FactsT:
 
 
 def _adapter(kind: type[FactsT]) -> TypeAdapter[FactsT]:
-    """Return the adapter of a class, which takes several milliseconds to build."""
+    """Return the pydantic adapter of a class. Cached, because building an adapter takes several milliseconds."""
     if kind not in _ADAPTERS:
         _ADAPTERS[kind] = TypeAdapter(kind)
     return _ADAPTERS[kind]
@@ -123,7 +121,7 @@ class Gauge:
     node: str
     name: str
     highest: int
-    """The highest value over all its processes."""
+    """The highest value over all processes of the node."""
     bound: int
 
 
@@ -147,15 +145,18 @@ class Gauges:
 
 @dataclass(frozen=True, slots=True)
 class ProcessUse:
-    """Resources that a process used: a real one, or a simulated one while vehicles arrived."""
+    """Resources used by a real process, or by a simulated process while vehicles arrived."""
 
     name: str
-    """A node's id, ``broker``, or ``vehicles``: the load generator."""
+    """Name of the process: a node's id, ``broker``, or ``vehicles`` for the load generator."""
     cpu_s: float
     rss_peak_bytes: int
-    """0 in virtual runs."""
+    """Peak resident memory; 0 in virtual runs."""
     busy_share: float | None = None
-    """Virtual runs, which also list each node's writer: the share of ``time.duration_s`` in which it computed."""
+    """Share of ``time.duration_s`` in which the process computed.
+
+    Given in virtual runs, which also list each node's writer.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -172,7 +173,7 @@ class Agreed:
 
     @classmethod
     def of(cls, value: Mapping[str, Any]) -> "Agreed":
-        """Return the figures in the run's line."""
+        """Return the figures of the history's ``agreement`` line."""
         after_ms = sorted(value["after_ms"])
         late = len(value.get("late", ()))
         p50_ms, max_ms = (percentile(after_ms, 0.5), after_ms[-1]) if after_ms else (None, None)
@@ -180,7 +181,7 @@ class Agreed:
 
     @classmethod
     def of_calm(cls, value: Mapping[str, Any]) -> "Agreed":
-        """Return the same for a local run, which measures only when all views agreed."""
+        """Return the figures of the ``calm`` line of a local run, which measures only when all views agreed."""
         agreed_ms = value["agreed_ms"]
         late = len(value.get("late") or ())
         return cls(int(value["views"]), late, None, None, None if late else agreed_ms)
@@ -199,20 +200,23 @@ class GeneratorHealth:
 
     verdict: str
     reasons: list[str]
-    """The reason, if it is invalid."""
+    """Reasons for the verdict ``INVALID``; empty if the run is valid."""
     late_ms_p99: float | None
     """99th percentile of how late requests were sent."""
     late_ms_max: float | None
-    """The most that a request was late."""
+    """Longest delay with which a request was sent."""
     late_ms_p99_max: float | None
-    """The limit."""
+    """The scenario's limit on ``late_ms_p99``."""
     unfinished: int | None
     """Vehicles that had not started or not finished when the run ended."""
     begun_share: float | None = None
-    """Share of the requests to reserve that were refused because their window had begun over 60 s before they arrived.
-    Requests under way during a fault are left out."""
+    """Share of the reservation requests that were refused because the window had begun over 60 s before the request
+    arrived.
+
+    Requests under way during a fault are left out.
+    """
     begun_share_max: float | None = None
-    """The limit."""
+    """The scenario's limit on ``begun_share``."""
     connection_waits: int = 0
     """Requests that were sent late because all of the generator's connections to their node were in use."""
 
@@ -224,9 +228,9 @@ def generator_health(
     begun_share_max: float = 1.0,
     failed_by_lateness: Sequence[str] = (),
 ) -> GeneratorHealth:
-    """Judge the load generator by the run's ``end`` line, and by the windows that had begun too early.
+    """Judge the load generator by the run's ``end`` line, and by the share of windows that had begun on arrival.
 
-    ``failed_by_lateness``: strict limits that fail only by the time before requests were sent.
+    ``failed_by_lateness`` lists the strict limits that fail only because of the delay before requests were sent.
     """
     if end is None:
         reasons = ["the history has no end line: the run was interrupted"]
@@ -262,7 +266,7 @@ def generator_health(
 
 
 def connection_wait_words(end: RunEnd) -> str:
-    """Return how many requests waited for a connection, and what to do about it."""
+    """Return a message with the number of requests that waited for a connection, and the remedy."""
     return (
         f"{count(end.connection_waits, 'request')} waited for one of the load generator's own connections: "
         f"raise client.connections_max, which is {end.connections_max}"

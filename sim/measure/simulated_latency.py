@@ -1,4 +1,7 @@
-"""Whether the load can slow requests in a virtual run. If not, a latency limit that holds there was not tested."""
+"""Determines whether the load can slow requests in a virtual run.
+
+If not, a latency limit that holds there was not tested.
+"""
 
 from statistics import fmean
 
@@ -13,25 +16,28 @@ _HARMLESS_FAULTS = frozenset(
     {"crash", "restore", "broker_crash", "broker_pause", "clock_jump", "clock_drift", "duplicate"}
     | {"gossip_loss", "gossip_repeat", "gossip_forge", "disk_full"}
 )
-"""Requests fail under these, or don't notice them, but none takes longer."""
+"""Kinds of fault that make no request slower: requests either fail or are unaffected."""
 _CRASHES = frozenset({"crash", "restore"})
-"""A trip's coordinator waits for the owner of a stop to come back."""
+"""Kinds of fault that slow down trips, because a trip's coordinator waits for the owner of a stop to come back."""
 _WAITING_STRATEGIES = ("row_lock", "optimistic")
 _WAITING_LIMITS = ("segment_records", "peer_requests_max")
-"""Limits of the nodes at which requests wait. At the others they are refused, or don't notice."""
+"""Node limits at which requests wait. At the other limits, requests are refused or unaffected."""
 _WAITING_FAULT_POINTS = frozenset({"peers.no_answer"})
-"""The other fault points cost a turn of the loop or a read, or refuse a request."""
+"""Fault points at which requests wait.
+
+The other fault points cost a turn of the loop or a read, or refuse a request.
+"""
 _SLOWER = 2.0
-"""How many times the default's mean a duration has to be to count as slower, whatever its distribution."""
+"""Factor by which a duration's mean has to exceed the default's mean to count as slower, whatever the distribution."""
 _DRAWS = 1_000
 
 
 def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> bool:
     """Whether a request in virtual time takes no longer than the default network and disk, whatever the load.
 
-    Without a CPU profile requests don't wait for each other, except under the strategies with locks and retries.
-    Only what makes requests slower tests a limit then: a faster disk or network leaves it as untested as before.
-    ``has_cpu``: whether a run had a profile, as its history says; default: as the scenario says.
+    Without a CPU profile requests don't wait for each other, except under the strategies with locks and retries. Only
+    settings that make requests slower test a limit then: a faster disk or network leaves the limit untested.
+    ``has_cpu`` says whether a run had a profile according to the history. By default the scenario decides.
     """
     virtual = scenario.virtual
     if virtual.cpu != "none" if has_cpu is None else has_cpu:
@@ -45,7 +51,7 @@ def has_fixed_latency(scenario: Scenario, *, has_cpu: bool | None = None) -> boo
 
 
 def _slows_requests(virtual: Virtual) -> bool:
-    """Whether the simulated world is slower than the default one in some respect."""
+    """Whether the simulated world is slower than the default world in some respect."""
     usual = Virtual()
     limits = virtual.node_limits()
     durations = [

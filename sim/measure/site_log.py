@@ -1,4 +1,4 @@
-"""One site's records of ``sim.power_log``, and its power over time."""
+"""A site's records from ``sim.power_log``, and the site's power over time."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
@@ -14,7 +14,10 @@ from sim.scenario.schema import Scenario
 QUARTER_S = 900
 DAY_S = 86_400
 _STEPS_MAX = {10: 450, 60: 450, 300: 450, QUARTER_S: 450, 3_600: 450, 10_800: 260, DAY_S: 130, 7 * DAY_S: inf}
-"""Steps of a chart, and their highest number. With more, the rhythm of days or weeks would be mere stripes."""
+"""Possible step lengths of a chart, each with the maximum number of steps.
+
+With more steps, the rhythm of days or weeks would be mere stripes.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -29,16 +32,19 @@ class LoadProfile:
     """The highest limit in each step."""
     lowest_limit_w: list[int]
     price: list[float]
-    """Mean over time, in the currency per kWh."""
+    """Mean price over each step, in the currency per kWh."""
     building_w: list[int] = field(default_factory=list)
-    """This and the following are means, and empty if the site has only chargers behind its meter."""
+    """Mean load of the building in each step.
+
+    This list and the following lists are empty if only chargers are behind the site's meter.
+    """
     solar_w: list[int] = field(default_factory=list)
     battery_w: list[int] = field(default_factory=list)
-    """Below 0: it gives power."""
+    """Mean power of the battery in each step; negative while discharging."""
     grid_w: list[int] = field(default_factory=list)
-    """Building, chargers and battery, less solar. Below 0: the site feeds in."""
+    """Mean grid power in each step: building, chargers and battery, less solar. Negative while the site feeds in."""
     connection_w: list[int] = field(default_factory=list)
-    """The most that the grid may give."""
+    """Mean limit of the grid connection in each step."""
 
 
 class SiteLog:
@@ -66,22 +72,22 @@ class SiteLog:
         self.power: Power = (scenario.network.power if self.described is None else self.described.power) or Power()
         self.economics = None if self.described is None else self.described.economics
         self.curves: dict[str, Steps] = self.site.setdefault("curves", {})
-        """The watts of what else is behind the meter: ``load``, ``solar``, and ``battery`` once it has been operated."""
+        """Power in watts of the other devices behind the meter: ``load``, ``solar``, and ``battery`` once simulated."""
         self.connection: Steps = self.site.get("connection") or [(0.0, inf)]
         self.rated_w: float = self.site.get("rated_w") or inf
         self.demand_charge_per_kw: float | None = self.site.get("demand_charge_per_kw")
         self.missed_duties = [record for record in records if record["type"] == "duty"]
         self.end_s: float = max(scenario.time.duration_s, max((segment[1] for segment in self.segments), default=0))
-        """Until when its meter counts: the end of arrivals, or of the last charge."""
+        """Time until which the site's meter counts: the end of arrivals or of the last charge, whichever is later."""
 
     @property
     def surcharge_per_kwh(self) -> float:
-        """What ``economics`` adds to the prices."""
+        """Price per kWh that ``economics`` adds to the site's prices."""
         return (self.economics and self.economics.energy_price_per_kwh) or 0.0
 
     @property
     def demand_charge_period(self) -> str:
-        """``month`` or ``year``."""
+        """Billing period of the demand charge: ``month`` or ``year``."""
         return self.power.demand_charge_period or (self.economics.demand_charge_period if self.economics else "month")
 
     def others_w(self, edges: Sequence[float]) -> list[float]:
@@ -96,7 +102,7 @@ class SiteLog:
         return min(others_w), max(others_w)
 
     def civil_ms(self, at_s: float) -> int:
-        """Return a time in milliseconds since 1970."""
+        """Convert seconds since the scenario's start to milliseconds since 1970."""
         return self.start_ms + round(1000 * at_s)
 
     def minor(self, amount: float) -> int:
@@ -104,7 +110,7 @@ class SiteLog:
         return round(amount * 10.0 ** minor_digits(self.currency))
 
     def edges(self, from_s: float, until_s: float, step_s: int) -> list[float]:
-        """Return the steps of the clock that enclose a time."""
+        """Return the edges of the steps, aligned to the local clock, that enclose ``from_s`` to ``until_s``."""
         return clock_edges(from_s, until_s, step_s, self._clock_s)
 
     def profile(self, from_s: float, until_s: float, step_s: int | None = None) -> LoadProfile:

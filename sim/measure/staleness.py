@@ -1,7 +1,7 @@
-"""Staleness of the views by which drivers chose points, and its share in refusals.
+"""Staleness of the views by which drivers chose points, and the share of refusals caused by stale views.
 
-A view is another node's copy of a point. It is compared with the owner's journal: the first event that it lacks
-shows since when it is stale. Times are the scenario's, by the owner's clock; staleness is measured in the history's
+A view is another node's copy of a point. Each view is compared with the owner's journal: the view is stale since the
+first event that the view lacks. Times are the scenario's, by the owner's clock. Staleness is measured in the history's
 time, in which gossip travels.
 """
 
@@ -15,7 +15,7 @@ from sim.measure.databases import NodeDatabase, PointLog
 from sim.statistics.samples import percentile
 
 Seen = tuple[int, int]
-"""Sequence number of the last event in the view, and the scenario's time when it was read."""
+"""Sequence number of the last event in a view, and the scenario's time when the view was read."""
 
 
 @dataclass(slots=True)
@@ -30,7 +30,7 @@ class Views:
     at_ms: "array[int]" = column("q")
     refused_point: "array[int]" = column("I")
     refused_seen: "array[int]" = column("q")
-    """Sequence number in the driver's view; -1: the driver had read none."""
+    """Sequence number in the driver's view, or -1 if the driver had read no view."""
     refused_seen_ms: "array[int]" = column("q")
     refused_told: "array[int]" = column("q")
     """Sequence number of the state that the owner decided on."""
@@ -52,17 +52,20 @@ class Views:
 
 @dataclass(frozen=True, slots=True)
 class RefusedByView:
-    """Refusals because of a taken window, by the view that the driver had seen. They add up to ``refused``."""
+    """Refusals because of a taken window, classified by the view that the driver had seen.
+
+    The classes add up to ``refused``.
+    """
 
     refused: int
     fresh: int
-    """The view was current and showed the conflict: the driver had nothing better."""
+    """Refusals where the view was current and showed the conflict: the driver had nothing better."""
     overtaken: int
-    """The view was current when read, and another driver was faster."""
+    """Refusals where the view was current when read, and another driver was faster."""
     stale: int
-    """The view was stale when read: gossip had not arrived yet."""
+    """Refusals where the view was stale when read: gossip had not arrived yet."""
     unseen: int
-    """The driver had read no view: it wants only that point, or found nothing free."""
+    """Refusals where the driver had read no view, because the driver wants only this point or found nothing free."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -71,7 +74,7 @@ class Staleness:
 
     at_ms: "array[int]" = column("q")
     behind_ms: "array[float]" = column("d")
-    """0: the view was current."""
+    """Staleness of each view; 0 if the view was current."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,14 +82,14 @@ class StalenessFigures:
     """Statistics of the staleness of views."""
 
     looked: int
-    """Views that were read."""
+    """Number of views that were read."""
     behind: int
-    """Stale views."""
+    """Number of stale views."""
     p50_ms: float | None
     p99_ms: float | None
     max_ms: float | None
     worst_ms: list[float]
-    """Greatest staleness per bucket of the timeline; -1: no view was read."""
+    """Greatest staleness per bucket of the timeline; -1 if no view was read."""
 
 
 def staleness_figures(told: Staleness, start_ms: int, bucket_ms: int, buckets: int) -> StalenessFigures:

@@ -1,4 +1,4 @@
-"""Requests to reserve over time by outcome, and their latency: as percentiles and as a heatmap."""
+"""Reservation requests over time by outcome, and the requests' latency as percentiles and as a heatmap."""
 
 from array import array
 from collections import Counter, defaultdict
@@ -12,28 +12,28 @@ from sim.statistics.samples import percentile
 
 _WIDTHS_S = (0.1, 0.5, 1, 2, 5, 10, 30, 60, 300, 600, 1_800, 3_600, 10_800, 43_200, 86_400, 604_800)
 _BUCKETS_MAX = 200
-"""Most buckets: more could not be distinguished in a chart."""
+"""Maximum number of buckets: more could not be distinguished in a chart."""
 REASONS_MAX = 6
-"""Reasons with a series of their own."""
+"""Maximum number of reasons with a separate series."""
 OTHER = "other"
 _SHORT_RUN_S = 20
-"""Runs at least as long are shown in whole seconds."""
+"""Run length from which buckets are at least a second wide."""
 
 
 @dataclass(frozen=True, slots=True)
 class Timeline:
-    """Requests to reserve (a reservation, or a whole trip) per bucket.
+    """Reservation requests (a reservation, or a whole trip) per time bucket.
 
-    A request counts in the bucket of its intended time, whenever it was answered. So the four outcomes of a bucket
-    add up to ``offered``.
+    A request counts in the bucket of its intended time, regardless of when the response came. So the four outcomes of a
+    bucket add up to ``offered``.
     """
 
     bucket_s: float
-    """Width in the history's time."""
+    """Width of a bucket in the history's time."""
     civil_start_ms: int
     """The scenario's time at which the first bucket begins."""
     civil_bucket_ms: int
-    """Width in the scenario's time."""
+    """Width of a bucket in the scenario's time."""
     offered: list[int]
     accepted: list[int]
     refused: list[int]
@@ -46,7 +46,7 @@ class Timeline:
     by_kind: dict[str, list[int]] = field(default_factory=dict)
     """Requests by kind: ``reserve`` and ``trip``."""
     by_reason: dict[str, list[int]] = field(default_factory=dict)
-    """Refused and unavailable requests by error, most frequent first; ``other`` is the sum of the rare ones."""
+    """Refused and unavailable requests by error, most frequent first; ``other`` is the sum of the rare errors."""
 
     def counts(self, outcome: Outcome) -> list[int]:
         """Return the counts of one outcome."""
@@ -116,7 +116,7 @@ def bucket_width_s(duration_s: float) -> float:
 
 
 _PER_DECADE = 5
-"""Rows per factor of ten: each is about 1.6 times the one below."""
+"""Rows of the heatmap per factor of ten in latency: each row's bound is about 1.6 times the bound below."""
 _LEAST_MS = 0.01
 _COLUMNS_MAX = 100
 
@@ -165,7 +165,7 @@ def heatmap(recording: Recording, kind: str) -> Heatmap | None:
 
 
 _PERCENTILE_COLUMNS = 40
-"""Most columns of the percentiles over time. With more, a column would have too few requests for its p99."""
+"""Maximum number of columns of the percentiles over time. With more, a column would have too few requests for a p99."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -16,8 +16,11 @@ GAVE_UP = "gave_up"
 NO_SHOW = "no_show"
 TOO_EXPENSIVE = "too_expensive"
 FATES = (SERVED, GAVE_UP, "canceled", NO_SHOW, "refused_at_start", "left", "lost", "not_allowed", TOO_EXPENSIVE)
-"""All outcomes: charged; found no point; cancelled; didn't come; was refused at the point; was sent away when the run
-ended; got no clear response; was refused by the points' terms; found no price acceptable."""
+"""All outcomes of a vehicle.
+
+In order, the driver: charged; found no point; cancelled; didn't come; was refused at the point; was sent away when the
+run ended; got no clear response; was refused by the points' terms; found no price acceptable.
+"""
 GOT_ONE = (SERVED, "canceled", NO_SHOW)
 _RULES = frozenset(
     {
@@ -37,12 +40,12 @@ _RULES = frozenset(
 )
 """Keys that keep a vehicle from charging although chargers may be free."""
 _ATTEMPTS_MAX = 50
-"""Higher numbers are counted as this one."""
+"""Highest number of attempts that is counted separately. Higher numbers are counted as this number."""
 
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """Waiting time of served vehicles, from the wished start to plugging in; negative: they came early."""
+    """Waiting time of served vehicles, from the wished start to plugging in; negative for early arrivals."""
 
     p50_s: float
     p90_s: float
@@ -52,7 +55,7 @@ class Waiting:
 
 @dataclass(frozen=True, slots=True)
 class Service:
-    """How many vehicles charged, and how long those waited: from the wished start to plugging in."""
+    """Number of vehicles that charged, and these vehicles' waiting times from the wished start to plugging in."""
 
     vehicles: int
     """Vehicles with an outcome."""
@@ -62,15 +65,15 @@ class Service:
     waiting_p50_s: float | None = field(default=None, compare=False)
     waiting_p95_s: float | None = field(default=None, compare=False)
     satisfied: int | None = field(default=None, compare=False)
-    """Vehicles that left with the energy that they wanted; None in files of older versions."""
+    """Number of vehicles that left with the wanted energy; None in files of older versions."""
     wanted_wh: int = field(default=0, compare=False)
-    """Energy that all vehicles wanted, served or not, however long they could stay."""
+    """Energy that all vehicles wanted, served or not, regardless of the length of the stay."""
     energy_wh: int = field(default=0, compare=False)
-    """Energy that they got."""
+    """Energy that the vehicles got."""
 
     @property
     def satisfied_share(self) -> float | None:
-        """Share of the vehicles that left with the energy that they wanted."""
+        """Share of the vehicles that left with the wanted energy."""
         return self.satisfied / self.vehicles if self.vehicles and self.satisfied is not None else None
 
     @property
@@ -89,10 +92,12 @@ class Service:
 
 @dataclass(frozen=True, slots=True)
 class HourlyService:
-    """The same of vehicles that decided to charge in one hour of the day, over all days of the run."""
+    """Served vehicles and waiting times among the vehicles that decided to charge in an hour of the day, over all
+    days of the run.
+    """
 
     hour: int
-    """0 to 23, in the scenario's time zone."""
+    """Hour of the day, 0 to 23, in the scenario's time zone."""
     vehicles: int
     served: int
     waiting_mean_s: float | None
@@ -101,20 +106,23 @@ class HourlyService:
 
 
 class VehicleTimes(NamedTuple):
-    """When a vehicle decided to charge and when it ended, in the scenario's time."""
+    """Times and result of a vehicle's visit, from the decision to charge to the end, in the scenario's time."""
 
     decided_ms: int
     ended_ms: int
     waited_s: float
-    """NaN: it did not charge."""
+    """Waiting time, or NaN if the vehicle did not charge."""
     is_unserved: bool
-    """Whether it wanted to charge and could not."""
+    """Whether the vehicle wanted to charge and could not."""
     site: str = ""
-    """The site to which it came, if the scenario has sites."""
+    """The site to which the vehicle came, if the scenario has sites."""
     is_satisfied: bool = False
-    """Whether it left with the energy that it wanted."""
+    """Whether the vehicle left with the wanted energy."""
     is_barred: bool = False
-    """Whether a rule, the servers or the end of the run kept it from charging, so that it says nothing about scarcity."""
+    """Whether a rule, the servers or the end of the run kept the vehicle from charging.
+
+    Such a vehicle says nothing about scarcity.
+    """
     is_too_expensive: bool = False
     """Whether the driver stayed away because of the price."""
 
@@ -125,16 +133,16 @@ class ClassOutcomes:
 
     name: str
     vehicles: int
-    """Vehicles with an outcome; those still under way at the end are left out."""
+    """Number of vehicles with an outcome. Vehicles still under way at the end are left out."""
     fates: dict[str, int]
     """Number of vehicles by outcome (``served``, ``gave_up``, …), most frequent first."""
     attempts_mean: float | None
-    """Mean number of reservations or points tried, over the vehicles that record it."""
+    """Mean number of reservations or points tried, over the vehicles with recorded attempts."""
     waiting: Waiting | None
     wanted_wh: int
     """Energy that served vehicles wanted."""
     energy_wh: int
-    """Energy that they got."""
+    """Energy that served vehicles got."""
     cost_minor: int
     """Cost in the currency's minor unit."""
     unserved_wh: int = 0
@@ -142,9 +150,9 @@ class ClassOutcomes:
     attempts: dict[int, int] = field(default_factory=dict)
     """Number of vehicles by number of attempts."""
     gave_up: dict[int, int] = field(default_factory=dict)
-    """The same for vehicles that gave up."""
+    """Number of vehicles that gave up, by number of attempts."""
     satisfied: int | None = None
-    """Vehicles that left with the energy that they wanted; None in files of older versions."""
+    """Number of vehicles that left with the wanted energy; None in files of older versions."""
 
     @property
     def served(self) -> int:
@@ -158,7 +166,7 @@ class ClassOutcomes:
 
     @property
     def got_one(self) -> int:
-        """Number of vehicles that got a charger: they charged, cancelled, or didn't come."""
+        """Number of vehicles that got a charger, including drivers who then cancelled or didn't come."""
         return sum(self.fates.get(fate, 0) for fate in GOT_ONE)
 
 
@@ -167,7 +175,7 @@ class _Sums:
     fates: Counter[str] = field(default_factory=Counter)
     waited_s: "array[float]" = field(default_factory=lambda: array("d"))
     waited_at: defaultdict[str, "array[float]"] = field(default_factory=lambda: defaultdict(lambda: array("d")))
-    """The same by site."""
+    """Waiting times of served vehicles, by site."""
     attempts: int = 0
     attempted: int = 0
     tried: Counter[int] = field(default_factory=Counter)
@@ -187,9 +195,9 @@ class VehicleOutcomes:
         self._decided_ms = array("q")
         """When each vehicle decided to charge, in civil time."""
         self._waited_s = array("d")
-        """The waiting time of the same vehicle; NaN: it did not charge."""
+        """Waiting time of each vehicle, or NaN if the vehicle did not charge."""
         self._ended_ms = array("q")
-        """When the same vehicle ended."""
+        """When each vehicle's visit ended, in civil time."""
         self._unserved = array("b")
         self._site = array("H")
         self._sites: dict[str, int] = {}
@@ -198,11 +206,11 @@ class VehicleOutcomes:
         self._barred = array("b")
         self._too_expensive = array("b")
         self.limited_by: defaultdict[str, Counter[str]] = defaultdict(Counter)
-        """For each key that limited visits: the number of vehicles by class."""
+        """Number of vehicles whose visit a scenario key limited, by key and then by class."""
         self.start_refusals: Counter[str] = Counter()
-        """Vehicles with a reservation that could not plug in, by the error that they got."""
+        """Number of vehicles with a reservation that could not plug in, by error."""
         self.full_ms: dict[tuple[str, int], int] = {}
-        """When a vehicle that stayed plugged in had its energy, by the session's point and start."""
+        """Time at which a vehicle that stayed plugged in was done charging, by the session's point and start."""
 
     def add(self, class_name: str, value: Mapping[str, Any], ended_ms: int | None = None) -> None:
         """Add one vehicle; ``ended_ms`` is the scenario's time at its end."""
@@ -273,7 +281,10 @@ class VehicleOutcomes:
         )
 
     def by_hour(self, utc_offset: timedelta | tzinfo) -> list[HourlyService]:
-        """Return the figures by hour of the day, beginning with the hour of the first vehicle. It takes a time zone, too."""
+        """Return the figures by hour of the day, beginning with the hour of the first vehicle.
+
+        ``utc_offset`` may also be a time zone.
+        """
         if not self._decided_ms:
             return []
         zone = timezone(utc_offset) if isinstance(utc_offset, timedelta) else utc_offset

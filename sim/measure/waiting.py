@@ -1,4 +1,4 @@
-"""How long a takeover kept drivers waiting, from their requests alone."""
+"""Measures how long a takeover kept drivers waiting, from the drivers' requests alone."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -11,19 +11,30 @@ _DECIDED = (Outcome.ACCEPTED, Outcome.REFUSED)
 
 @dataclass(frozen=True, slots=True)
 class Waiting:
-    """The requests that needed a node from a fault until it served again, each with its retries. Durations are in the history's time."""
+    """Statistics of the requests that needed a node between a fault and the node's return to service.
+
+    A request and its retries count once. Durations are in the history's time.
+    """
 
     requests: int
-    """Sent to the node, about one of its points, or for a trip that it coordinates or has a stop of."""
+    """Number of requests sent to the node, about a point of the node, or for a trip with the node as coordinator or
+    as owner of a stop.
+    """
     failed: int
-    """Those of which an attempt got no decision."""
+    """Number of requests with at least one attempt that got no decision."""
     undecided: int
-    """Those whose senders never learned a decision."""
+    """Number of requests whose senders never learned a decision."""
     longest_s: float | None
-    """The longest time from a first attempt to the decision, or to the end of the last attempt; None: no requests."""
+    """The longest time from a first attempt to the decision, or to the end of the last attempt.
+
+    None without requests.
+    """
     served_after_s: float | None
-    """From the fault's beginning to the first attempt that the node served, of those sent after one had failed; None: there was none.
-    With few requests, the node was ready earlier. Of a fault of all nodes: that of the slowest."""
+    """Time from the fault's beginning until the node first served an attempt sent after a failed attempt.
+
+    None if there was no such attempt. With few requests, the node was ready earlier. For a fault of all nodes, the
+    slowest node counts.
+    """
 
 
 def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin_ns: int) -> Waiting:
@@ -43,7 +54,10 @@ def waiting(operations: Operations, rows: Iterable[int], node: str | None, begin
         return operations.outcome[row] in _DECIDED
 
     def shows_serving(row: int, node_id: str) -> bool:
-        """Whether the response proves that the node served. A read at another node may come from that node's view."""
+        """Whether the response proves that the node served.
+
+        A read at another node may come from the other node's view.
+        """
         has_decided = decider(row) == node_id and functions[operations.function[row]] != "read"
         return is_decided(row) and (has_decided or receiver(row) == node_id)
 

@@ -1,4 +1,4 @@
-"""How the time of a run stands for a year."""
+"""Scaling of a run's figures to a year."""
 
 from collections.abc import Iterator
 from datetime import timedelta
@@ -18,9 +18,10 @@ _SEASONAL = {"prices": "prices", "load": "load", "solar": "sun"}
 def expected_vehicles(
     scenario: Scenario, site: Site | None, from_s: float, until_s: float
 ) -> tuple[float, float] | None:
-    """Return the mean number of vehicles that come to a site in a time, and in a week.
+    """Return the mean number of vehicles that come to a site from ``from_s`` to ``until_s``, and in a week.
 
-    None if time alone scales the run: it has whole weeks or a year, or the site's own demand is not all that comes or has a timetable.
+    Returns None if the run is scaled by time alone: the span is whole weeks or at least a year, the site has a
+    timetable, or other vehicles come besides the site's own demand.
     """
     time = scenario.time
     length_s = until_s - from_s
@@ -42,7 +43,7 @@ def expected_vehicles(
 
 
 def year_factor(scenario: Scenario, site: Site | None, from_s: float, until_s: float) -> float:
-    """Return what makes a year of that time.
+    """Return the factor that scales figures of the time from ``from_s`` to ``until_s`` to a year.
 
     A part of a week counts by its share of the week's vehicles: neither a Saturday nor a rush hour is typical.
     """
@@ -52,7 +53,9 @@ def year_factor(scenario: Scenario, site: Site | None, from_s: float, until_s: f
 
 
 def seasonal_inputs(scenario: Scenario, power: Power | None) -> list[str]:
-    """Return what comes from files, and stands for all seasons in figures per year although the run is shorter."""
+    """Return the names of the inputs from files that stand for all seasons in yearly figures, although the run is
+    shorter.
+    """
     if power is None or scenario.time.duration_s >= YEAR_S:
         return []
     return [_SEASONAL[key] for key, _ in power.files() if key in _SEASONAL]

@@ -1,5 +1,6 @@
-"""A site's balance at its meter: grid = building + chargers + battery - solar, at every moment.
+"""A site's power balance at the meter: grid = building + chargers + battery - solar, at every moment.
 
-``meter`` turns power into a bill, and ``figures`` has what reports show. For a stationary battery, ``storage`` has the
-physical limits, ``optimum`` the linear program, and ``battery`` the controller that plans each day with it.
+``meter`` turns power into a bill, and ``figures`` computes the figures for reports. For a stationary battery,
+``storage`` has the physical limits, ``optimum`` the linear program, and ``battery`` the controller that plans each day
+with the program.
 """

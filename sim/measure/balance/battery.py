@@ -1,7 +1,8 @@
-"""The controller of a stationary battery: it keeps the connection's limit first, and lowers the bill second.
+"""The controller of a stationary battery, which first keeps the connection's limit and second lowers the bill.
 
-Each day it solves a linear program for that day and the next, and follows the first. Without a solver it follows a simple
-rule. If either would cost more, it does only what the limit needs. It ends the run no emptier than it starts.
+Each day the controller solves a linear program for two days, and follows the plan for the first day. Without a solver
+the controller follows a simple rule. If the plan or the rule would cost more, the battery is used only to keep the
+limit. The battery ends the run at least as full as at the start.
 """
 
 from enum import StrEnum
@@ -18,12 +19,14 @@ _WEEK = 7 * _DAY
 _TIE_BREAK = 0.001
 """An amount in the currency that decides between equal bills: far below any price, and far above the solver's tolerance."""
 _HALVINGS = 10
-"""Steps of the bisection for the lowest threshold. They find it within a thousandth of the connection."""
+"""Number of bisection steps in the search for the lowest threshold, enough for a thousandth of the connection."""
 _ROUNDING_WH = 1.0
 
 
 class BatteryControl(StrEnum):
-    """What decided a battery's power: daily plans, the rule that needs no solver, or only the connection's limit."""
+    """Method that decided a battery's power: daily plans, the rule that needs no solver, or only the connection's
+    limit.
+    """
 
     PLAN = "plan"
     RULE = "rule"
@@ -37,7 +40,7 @@ class _Operation(NamedTuple):
 
 
 def operate_battery(log: SiteLog) -> None:
-    """Add the battery's power and control to a site's record, if it has one. All later readers of the record find them."""
+    """Simulate the site's battery, if any, and add its power and control method to the site's log for later readers."""
     battery = log.power.storage
     if battery is None or "battery" in log.curves:
         return
@@ -73,7 +76,7 @@ def operate_battery(log: SiteLog) -> None:
 
 
 def _operation(control: BatteryControl, storage: Storage, wanted_w: list[float]) -> _Operation:
-    """Return the operation that follows these powers, and starts with just what the limit needs."""
+    """Return the operation that follows ``wanted_w``, starting with the least energy needed to keep the limit."""
     # The first floor is what the limit needs at the start. The battery must end with as much, which sets the floors anew.
     storage.end_with(0.0)
     start_wh = storage.floors_wh[0]
@@ -116,7 +119,9 @@ def _by_plan(storage: Storage) -> _Operation:
 
 
 def _by_rule(storage: Storage) -> _Operation:
-    """Return the operation that stores solar power for the site, and with a demand charge holds the lowest threshold it can."""
+    """Return the rule-based operation: store solar power for the site, and with a demand charge keep the grid power
+    below the lowest feasible threshold.
+    """
     held = storage
     if storage.meter.log.demand_charge_per_kw:
         low_w = 0.0

@@ -1,4 +1,4 @@
-"""What a site's meter shows: with its chargers, without them, and if they charged without control."""
+"""Figures at a site's meter: with the chargers, without the chargers, and with uncontrolled charging."""
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterator, Sequence
@@ -23,27 +23,36 @@ class BatteryUse:
     """How a stationary battery was operated (``sim.measure.balance.battery``)."""
 
     threshold_w: int
-    """The highest power that the grid gave."""
+    """Highest power drawn from the grid."""
     reserve_share: float
-    """The largest share of its capacity that it had to keep for the connection's limit."""
+    """Largest share of the capacity that the battery had to hold back to keep the connection's limit."""
     given_wh: int
     stored_wh: int
-    """What it has at the end."""
+    """Energy in the battery at the end of the run."""
     optimum_minor: int | None = None
-    """The bill, less the most that another operation could save in the run's time; None: it was not computed."""
+    """The bill less the most that another operation could save in the run's time, or None if not computed."""
     optimum_note: str = ""
-    """Why not."""
+    """Reason why the optimum was not computed."""
     start_wh: int = 0
-    """What it has at the start."""
+    """Energy in the battery at the start of the run."""
     control: BatteryControl = BatteryControl.RULE
     why_no_plan: str = ""
-    """Why no daily plans could be computed; empty if they were."""
+    """Reason why no daily plans could be computed; empty if there were plans."""
     bill_without: Bill | None = None
-    """For the same charging without the battery, even above the connection's limit. None in files of older versions."""
+    """Bill for the same charging without the battery, even above the connection's limit.
+
+    None in files of older versions.
+    """
     saving_per_year_minor: int | None = None
-    """Against the same charging without the battery. None: the site pays nothing, or the file is of an older version."""
+    """Yearly saving against the same charging without the battery.
+
+    None if the site pays nothing, or the file is of an older version.
+    """
     payback_years: float | None = None
-    """Its price, divided by its saving. None: it has no ``price_per_kwh``, or saves nothing."""
+    """The battery's price divided by the yearly saving.
+
+    None if the battery has no ``price_per_kwh``, or saves nothing.
+    """
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,27 +65,33 @@ class Balance:
     connection_w: int | None
     bill: Bill
     building_bill: Bill
-    """With building and solar power alone."""
+    """Bill for the building and solar power alone."""
     uncontrolled_bill: Bill | None = None
-    """If every vehicle took the same energy at once and at full power, without limit and battery. None: the site has no
-    limit, or a sweep didn't need it."""
+    """Bill if every vehicle took the same energy at once and at full power, without limit and battery.
+
+    None if the site has no limit, or a sweep didn't need this bill.
+    """
     battery: BatteryUse | None = None
     worst_day: LoadProfile | None = None
-    """The day with the highest quarter of an hour from the grid, and of equal ones the most energy. None: only
-    chargers are behind the meter."""
+    """Load profile of the day with the highest quarter of an hour from the grid.
+
+    Ties go to the day with the most energy. None if only chargers are behind the meter.
+    """
     typical_day: LoadProfile | None = None
-    """Of the other days with charging, the one with the median energy."""
+    """Load profile of the day with the median energy, among the other days with charging."""
     building_overrun_minor: float = 0.0
-    """The part of each bill that building and sun cause after ``time.duration_s``, until the last charge ends."""
+    """The part of each bill caused by the building and solar power after ``time.duration_s``, until the last charge
+    ends.
+    """
 
     @property
     def bill_without_battery(self) -> Bill:
-        """The bill of building, sun and chargers."""
+        """The bill for building, solar power and chargers, without the battery."""
         return self.bill if self.battery is None or self.battery.bill_without is None else self.battery.bill_without
 
 
 def balance_of(meter: Meter, *, is_compared: bool) -> Balance:
-    """Return the balance. ``is_compared``: with uncontrolled charging."""
+    """Return the balance at a site's meter. ``is_compared`` adds the bill for uncontrolled charging."""
     log = meter.log
     starts = meter.edges[:-1]
 
@@ -130,7 +145,7 @@ def _battery_use(meter: Meter, bill: Bill) -> BatteryUse:
 
 
 def uncontrolled_segments(visit: Json) -> Iterator[Segment]:
-    """Yield how a vehicle would have taken its energy with all the power of its point."""
+    """Yield the power segments in which a vehicle would have taken its energy at the point's full power."""
     if visit["segments"]:
         from_s = visit["plugged_s"]
         yield from _battery_of(visit).segments(visit["max_w"], from_s, from_s + uncontrolled_s(visit))
@@ -142,12 +157,12 @@ def uncontrolled_s(visit: Json) -> float:
 
 
 def _battery_of(visit: Json) -> Battery:
-    """Return the vehicle's battery; if it is unknown, as at a station, one that takes full power throughout."""
+    """Return the vehicle's battery. An unknown battery, as at a station, is taken to accept full power throughout."""
     return Battery(*visit.get("battery") or (1e9, 0.0, visit["max_w"], ((0.5, 1.0), (1.0, 0.1))))
 
 
 def saving_per_year_minor(meter: Meter, bill: Bill, other: Bill | None) -> int | None:
-    """Return what a year like the run costs less than a year with another bill; None if the site pays nothing for power."""
+    """Return the yearly saving of ``bill`` against ``other``, or None if the site pays nothing for power."""
     log = meter.log
     until_s = log.scenario.time.duration_s
     if other is None or not (bill.total_minor or other.total_minor) or meter.edges[0] >= until_s:
@@ -173,7 +188,7 @@ def bill_per_year_minor(meter: Meter, balance: Balance) -> int | None:
 
 
 def with_battery_optimum(meter: Meter, balance: Balance) -> Balance:
-    """Add how far the battery's operation is from the optimum."""
+    """Return the balance with the bill under the battery's optimal operation added, or the reason why there is none."""
     from nodes.sites.optimum import NoOptimum  # only sites with a battery need it
     from sim.measure.balance.optimum import Program
 
@@ -192,7 +207,7 @@ def with_battery_optimum(meter: Meter, balance: Balance) -> Balance:
 
 
 def with_days(meter: Meter, balance: Balance) -> Balance:
-    """Add the worst and a typical day."""
+    """Return the balance with the load profiles of the worst and a typical day added."""
     log = meter.log
     quarter_wh = meter.by_quarter_wh(meter.grid_w)
     edges = _midnights(meter.log)

@@ -1,4 +1,4 @@
-"""A site's meter: what power from the grid comes to in energy, peaks and money."""
+"""A site's meter: converts the power drawn from the grid into energy, peaks and money."""
 
 from bisect import bisect_left, bisect_right
 from collections.abc import Sequence
@@ -19,37 +19,44 @@ _WHOLE_MONTH_S = 27 * DAY_S
 
 @dataclass(frozen=True, slots=True)
 class Bill:
-    """What a meter has counted in a run. Amounts are in the minor unit, unrounded, and 0 without a price."""
+    """Energy, peaks and costs counted by a meter in a run.
+
+    Amounts are in the minor unit, unrounded, and 0 without a price.
+    """
 
     bought_wh: float
     fed_in_wh: float
     peaks_w: dict[str, int]
-    """The highest quarter of an hour in each calendar month (``2026-05``). What follows ``time.duration_s`` counts for the last."""
+    """Highest mean power of a quarter of an hour, by calendar month (``2026-05``).
+
+    The time after ``time.duration_s`` counts for the last month.
+    """
     energy_cost_minor: float
-    """By the site's ``prices``."""
+    """Cost of the bought energy at the site's ``prices``."""
     surcharge_minor: float
-    """By ``economics.energy_price_per_kwh``."""
+    """Added cost of the bought energy at ``economics.energy_price_per_kwh``."""
     feed_in_minor: float
     demand_charge_minor: float
     curtailed_wh: float = 0.0
-    """The part of ``fed_in_wh`` that the connection can't carry. It earns nothing."""
+    """The part of ``fed_in_wh`` that the connection can't carry. Curtailed energy earns nothing."""
 
     @property
     def for_energy_minor(self) -> float:
-        """All but the demand charge."""
+        """The bill without the demand charge: energy cost and surcharge, less the payment for feed-in."""
         return self.energy_cost_minor + self.surcharge_minor - self.feed_in_minor
 
     @property
     def total_minor(self) -> float:
-        """What the site pays."""
+        """Total amount that the site pays."""
         return self.for_energy_minor + self.demand_charge_minor
 
 
 class Meter:
-    """Cuts a run into intervals in which prices, building, sun and limit are constant, and has their mean powers.
+    """Cuts a run into intervals with constant prices, building load, solar power and limit, and holds each interval's
+    mean powers.
 
-    With solar power or a battery, an interval also ends wherever a vehicle's power jumps, so that the site either buys or
-    feeds in during each.
+    With solar power or a battery, an interval also ends wherever a vehicle's power jumps, so that the site either buys
+    or feeds in during each interval.
     """
 
     def __init__(
@@ -75,7 +82,7 @@ class Meter:
         self.battery_w = values_at(curves.get("battery", ()) if has_battery else (), starts)
         self.grid_w = list(map(add, map(add, self.others_w, self.chargers_w), self.battery_w))
         self.quarter_of = [bisect_right(self.quarters, at_s) - 1 for at_s in starts]
-        """The number of each interval's quarter of an hour."""
+        """Index of the quarter of an hour that contains each interval."""
         self.months, self._whole_months = self._months(from_s)
         """The quarters of each calendar month, and the names of the months that the run covers nearly whole."""
         periods = billing_periods(log.scenario.time, log.demand_charge_period, from_s)
@@ -103,7 +110,7 @@ class Meter:
         return months, whole
 
     def by_quarter_wh(self, powers_w: Sequence[float]) -> list[float]:
-        """Return the energy of each quarter of an hour, of the intervals in which the power is above 0."""
+        """Return the energy of each quarter of an hour, counting only the intervals in which the power is above 0."""
         found = [0.0] * (len(self.quarters) - 1)
         for quarter, power_w, hours in zip(self.quarter_of, powers_w, self.hours, strict=True):
             if power_w > 0:
@@ -111,7 +118,7 @@ class Meter:
         return found
 
     def bill(self, grid_w: Sequence[float], most_w: float = inf) -> Bill:
-        """Return the bill for a power in each interval. ``most_w``: no peak counts as higher."""
+        """Return the bill for the given grid power in each interval. Billed peaks are capped at ``most_w``."""
         power = self.log.power
         quarter_wh = self.by_quarter_wh(grid_w)
         bought_wh = fsum(quarter_wh)
@@ -129,7 +136,7 @@ class Meter:
             cost = fsum(watts * hours * price for watts, hours, price in intervals if watts > 0)
 
         def in_minor(thousandths: float) -> float:
-            """Convert watt-hours times a price per kWh, or watts times one per kW, to the minor unit."""
+            """Convert watt-hours times a price per kWh, or watts times a price per kW, to the minor unit."""
             return round(thousandths * self._minor / 1000, 6)
 
         return Bill(
@@ -150,7 +157,9 @@ class Meter:
         return bill.for_energy_minor + self._of_peak(fsum(map(mul, billed_w, self.period_shares)))
 
     def building_overrun_minor(self) -> float:
-        """Return what building and sun cost after ``time.duration_s``, while the last charges keep the meter running."""
+        """Return the cost of building and solar power after ``time.duration_s``, while the last charges keep the
+        meter running.
+        """
         duration_s = self.log.scenario.time.duration_s
         intervals = zip(self.edges, self.others_w, strict=False)
         return self.bill([watts if from_s >= duration_s else 0.0 for from_s, watts in intervals]).for_energy_minor
@@ -163,7 +172,11 @@ class Meter:
         return max(0.0, *map(add, self.others_w, chargers_peaks_w))
 
     def demand_charge_per_year_minor(self, bill: Bill) -> float:
-        """Return a year's demand charge: a month pays as the run's whole months do on average, or else on the run's peak."""
+        """Return a year's demand charge.
+
+        With monthly billing, each month pays on the mean peak of the run's whole months, or on the run's peak if there
+        is no whole month.
+        """
         peak_w = max(bill.peaks_w.values())
         if self.log.demand_charge_period == "year":
             return self._of_peak(peak_w)
@@ -173,7 +186,10 @@ class Meter:
         return peak_w * (self.log.demand_charge_per_kw or 0) * self._minor / 1000
 
     def left_in_battery_minor(self, bill: Bill) -> float:
-        """Return what the energy has cost that is in the battery at the end. A year doesn't pay for that in each of its weeks."""
+        """Return the cost of the energy that the battery has gained by the end.
+
+        A year doesn't pay this cost in every week.
+        """
         battery = self.log.power.storage
         if battery is None or not bill.bought_wh:
             return 0.0

@@ -1,6 +1,7 @@
 """The linear program of a stationary battery, in kWh by quarters of an hour.
 
-Over two days it gives the controller's plan. Over the whole run it gives the lowest bill that the same charging can have.
+Solved over two days, the program gives the controller's plan. Solved over the whole run, the program gives the lowest
+possible bill for the same charging.
 """
 
 from bisect import bisect_left
@@ -17,11 +18,14 @@ from sim.measure.site_log import QUARTER_S
 _TIME_LIMIT_S = 30.0
 _QUARTER_H = QUARTER_S / 3_600
 _HOLDING_SHARE = 0.001
-"""The share of the tie-break that a kWh earns in each quarter that it is stored. So the battery charges early and discharges late."""
+"""Share of the tie-break that a kWh earns for each quarter in store.
+
+This reward makes the battery charge early and discharge late.
+"""
 
 
 class _Flow:
-    """One way for energy into or out of the battery, with the most that it carries."""
+    """A path for energy into or out of the battery, with the path's capacity."""
 
     def __init__(self, storage: Storage, most_w: list[float]) -> None:
         self.most_w = most_w
@@ -39,8 +43,9 @@ class Plan(NamedTuple):
 
     start_wh: float
     flows_kwh: dict[int, list[float]]
-    """The energies of each quarter: from sun that the connection couldn't carry, from other sun, from the grid, and to the
-    site beyond what the limit requires."""
+    """Four energies for each quarter: charged from solar power that the connection couldn't carry, charged from
+    other solar power, charged from the grid, and discharged to the site beyond the amount that the limit requires.
+    """
     peaks_w: dict[range, float]
     """The billed peak of each billing period."""
     cost: float
@@ -48,10 +53,10 @@ class Plan(NamedTuple):
 
 
 class Program:
-    """The program for any part of a run. The battery feeds nothing into the grid.
+    """Builds and solves the battery's linear program for any part of a run. The battery feeds nothing into the grid.
 
-    ``tie_break`` is a small amount of money per kWh and per kW. Among equal bills, it prefers to buy less, to have a lower
-    peak, and to start emptier.
+    ``tie_break`` is a small amount of money per kWh and per kW. Among equal bills, the tie-break prefers buying less, a
+    lower peak, and an emptier battery at the start.
     """
 
     def __init__(self, storage: Storage, tie_break: float = 0.0) -> None:
@@ -99,10 +104,11 @@ class Program:
         *,
         is_typical: bool = False,
     ) -> Plan:
-        """Return the cheapest plan for these quarters. Raises ``NoOptimum``.
+        """Return the cheapest plan for ``quarters``. Raises ``NoOptimum``.
 
-        Without ``start_wh`` the plan chooses its start, and ends no emptier. ``free_w``: the peak that each billing period
-        pays for anyway. ``is_typical``: the quarters stand for their periods, and bear only their share of the demand charge.
+        Without ``start_wh`` the plan chooses the initial energy, and ends with at least as much. ``free_w`` holds the
+        peak that each billing period pays for anyway. With ``is_typical``, the quarters stand for their whole billing
+        periods, and bear only a proportional share of the demand charge.
         """
         storage = self._storage
         log = storage.meter.log
@@ -180,7 +186,10 @@ class Program:
                 yield taken_w - given_w
 
     def least_cost_minor(self) -> float:
-        """Return the prorated bill that no operation gets below, if it ends no emptier than it starts. Raises ``NoOptimum``."""
+        """Return the lowest prorated bill of any operation that ends at least as full as at the start.
+
+        Raises ``NoOptimum``.
+        """
         meter = self._storage.meter
         limited_w = list(map(min, self._storage.load_w, self._storage.ceilings_w))
         cost_minor = self.solve(self.quarters).cost * 10.0 ** minor_digits(meter.log.currency)

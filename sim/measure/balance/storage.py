@@ -1,4 +1,4 @@
-"""What a stationary battery can do with a run's load, and what the connection's limit requires of it."""
+"""Physical limits of a stationary battery under a run's load, and the reserve needed to keep the connection's limit."""
 
 from collections.abc import Iterable
 from math import fsum, inf
@@ -10,7 +10,7 @@ from sim.scenario.power import SiteBattery
 
 
 class Storage:
-    """A battery behind a meter. Lists have a value for each interval of the meter. Power above 0 charges it.
+    """A battery behind a meter. Lists have a value for each interval of the meter. Power above 0 charges the battery.
 
     ``threshold_w`` lowers the connection's limit.
     """
@@ -21,25 +21,27 @@ class Storage:
         self.load_w: list[float] = list(map(add, meter.others_w, meter.chargers_w))
         limits_w = [min(threshold_w, limit_w) for limit_w in values_at(meter.log.connection, meter.edges[:-1])]
         self.ceilings_w = limits_w
-        """The most that the grid may give: the limit, or more where no battery of this size can keep that."""
+        """Maximum grid power in each interval: the limit, or more where no battery of this size can keep the limit."""
         self.floors_wh = [0.0] * len(meter.edges)
-        """What the battery must hold at each edge, to keep all later ceilings."""
+        """Minimum energy that the battery must hold at each interval edge, to keep all later ceilings."""
 
         # No operation keeps the limit longer than one that fills the battery whenever it can. The vehicles were promised
         # that of a battery that starts empty (``sim.fleet.battery_reserve``), so a fuller one keeps the promise too.
         always_filling = [inf] * len(limits_w)
         _, self.start_max_wh = self.follow(always_filling, 0.0)
-        """Any operation that starts with at most this can end as full as it started."""
+        """Highest initial energy with which any operation can end as full as at the start."""
         safest_w, _ = self.follow(always_filling, self.start_max_wh)
         safest_grid_w = map(add, self.load_w, safest_w)
         self.ceilings_w = list(map(max, limits_w, safest_grid_w))
         excesses = zip(self.ceilings_w, limits_w, meter.hours, strict=True)
         self.excess_wh = fsum((ceiling_w - limit_w) * hours for ceiling_w, limit_w, hours in excesses)
-        """What the grid must give above the limit."""
+        """Energy that the grid must supply above the limit."""
         self.end_with(0.0)
 
     def end_with(self, end_wh: float) -> None:
-        """Set the floors, backwards from what the battery must hold at the end of the run."""
+        """Compute ``floors_wh`` backwards from ``end_wh``, the energy that the battery must hold at the end of the
+        run.
+        """
         most_w = self.battery.max_power_w
         one_way = self.battery.one_way_efficiency
         self.floors_wh[-1] = end_wh
@@ -50,7 +52,9 @@ class Storage:
             self.floors_wh[at] = min(max(0.0, floor_wh), self.battery.capacity_wh)
 
     def follow(self, wanted_w: Iterable[float], stored_wh: float, first: int = 0) -> tuple[list[float], float]:
-        """Return the possible powers nearest to the wanted ones, from the interval ``first`` on, and the energy after them."""
+        """Return the feasible powers nearest to ``wanted_w``, from the interval ``first`` on, and the energy stored
+        afterwards.
+        """
         most_w = self.battery.max_power_w
         one_way = self.battery.one_way_efficiency
         powers_w = []
