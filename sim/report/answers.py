@@ -1,4 +1,6 @@
-"""The answers at the top of a report: were the drivers served, did the servers hold, and why the verdict is what it is."""
+"""The answers at the top of a report: whether the drivers were served, whether the servers held, and the reasons
+for the verdict.
+"""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -43,33 +45,33 @@ OUTCOMES: Mapping[str, str] = {
     "left": "had not charged yet when the run ended",
     UNFINISHED: "had not finished when the run ended",
 }
-"""What became of a driver, by the outcome's name."""
+"""Description of each outcome of a driver, by the outcome's name."""
 _START_REFUSALS = {
     "owner-unreachable": "arrived while the charger's server was down or cut off",
     "reservation-over": "found that their reservation had lapsed",
     "point-occupied": "found the previous car still plugged in",
     "point-unavailable": "found the charger out of service",
 }
-"""Why a driver with a reservation could not plug in, by the node's error."""
+"""Reasons why a driver with a reservation could not plug in, by the node's error."""
 MISSED = "MISSED"
-"""A limit that doesn't hold, and that the run doesn't fail by."""
+"""Verdict of a limit that doesn't hold but isn't strict, and so doesn't fail the run."""
 _DAYS_MAX = 14
 _FULL_MIN_S = 60
 _FAILED_SHOWN = 3
 
 
 def is_about_servers(report: Report) -> bool:
-    """Whether the run measured real servers, so that what they did comes first."""
+    """Whether the run measured real servers, so that the report puts the servers' figures first."""
     return report.run.mode not in (VIRTUAL, MODEL)
 
 
 def outcome_words(name: str) -> str:
-    """Return what became of the drivers with this outcome."""
+    """Return the description of a driver outcome, such as ``found no charger in time``."""
     return OUTCOMES.get(name, name.replace("_", " "))
 
 
 def start_refusal_words(report: Report) -> str:
-    """Return why drivers with a reservation could not plug in; empty if all of them could."""
+    """Return a sentence on why drivers with a reservation could not plug in; empty if there were no such drivers."""
     causes = []
     for error, number in report.drivers.start_refusals.items():
         cause = _START_REFUSALS.get(error) or f"got the error “{meaning_of(error) or error or 'unknown'}”"
@@ -86,7 +88,10 @@ def shortage(report: Report) -> list[str]:
 
 
 def outage_words(report: Report) -> str:
-    """Return how often and how long chargers were out of service, and how many sessions that ended; empty if none was."""
+    """Return how often and how long chargers were out of service, and how many sessions were cut short.
+
+    Empty if there was no outage.
+    """
     found = report.outages
     if found is None or not found.count:
         return ""
@@ -103,7 +108,7 @@ def outage_words(report: Report) -> str:
 
 
 def _nobody_waited(report: Report) -> str:
-    """Say so, unless the history has no times (those of older versions)."""
+    """Return a sentence if every driver charged without waiting; otherwise an empty string."""
     found = report.drivers
     all_got_one = found.outcomes.keys() <= set(GOT_ONE) and found.outcomes.get("served")
     waited = found.waiting is not None and found.waiting.max_s > 0
@@ -135,7 +140,7 @@ def _where(report: Report) -> str:
 
 
 def _full(report: Report, place: str) -> str:
-    """Return how long all chargers of a place were taken; empty if that was short."""
+    """Return a sentence on how long all chargers of a place were taken; empty if the time was under a minute."""
     full = next(
         (
             full_time
@@ -155,7 +160,10 @@ def _full(report: Report, place: str) -> str:
 
 
 def _period(report: Report, from_ms: int, until_ms: int) -> str:
-    """Return ``from 17:00 to 18:00``, with the day if the run had several, and both days if it ends on another."""
+    """Format a period as ``from 17:00 to 18:00``.
+
+    The day is added if the run had several days, and both days if the period ends on another day.
+    """
     begin = moment(from_ms, report.run.zone)
     end = moment(until_ms, report.run.zone)
     day = f"on {_day(begin)} " if report.run.civil_start.date() != report.run.civil_end.date() else ""
@@ -199,7 +207,7 @@ def day_rows(report: Report) -> list[DayRow]:
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """A large figure with what it means."""
+    """A key figure shown in large type, with a label and an optional detail."""
 
     value: str
     words: str
@@ -230,7 +238,7 @@ def server_figures(report: Report) -> list[Figure]:
 
 
 def _recovery(faults: Sequence[Fault]) -> Figure:
-    """Return the longest recovery, with the fault that came before it."""
+    """Return the longest recovery, with the preceding fault."""
     slowest = max(faults, key=lambda fault: inf if fault.recovery_s is None else fault.recovery_s)
     if slowest.mending is None or slowest.recovery_s is None:
         return Figure("never", "longest recovery", f"after the {slowest.words}")
@@ -274,11 +282,11 @@ class Reason:
     verdict: str
     words: str
     is_partial: bool = False
-    """Whether it only counts what failed, so that the page has to show the rest."""
+    """Whether the reason only counts further failures, so that the page has to list the failures elsewhere."""
 
 
 def reasons(report: Report) -> list[Reason]:
-    """Return what the verdict is made of, what failed first."""
+    """Return the reasons for the verdict, failures first."""
     found = [*_about_generator(report), *_about_promises(report), *_about_limits(report)]
     order = (FAIL, INVALID, MISSED, PASS, NO_DATA)
     return sorted(found, key=lambda reason: order.index(reason.verdict))
@@ -331,7 +339,10 @@ def _kept_promises(report: Report) -> list[str]:
 
 
 def explanation_words(report: Report) -> str:
-    """Return the verdict's explanation for the page. Unlike the one in ``report.json``, it claims no untested promise."""
+    """Return the verdict's explanation for the page.
+
+    Unlike the explanation in ``report.json``, this text claims no untested promise as kept.
+    """
     passed = [name for name, promise in report.promises.items() if promise.verdict == PASS]
     claim = kept_sentence(passed)
     if not claim:
@@ -341,7 +352,7 @@ def explanation_words(report: Report) -> str:
 
 
 def _kept_words(name: str, promise: Promise) -> str:
-    """``no charger was booked twice (58 races)``."""
+    """Describe a kept promise with its challenge: ``no charger was booked twice (58 races)``."""
     return PROMISES[name].kept + ("" if promise.challenge is None else f" ({promise.challenge.words})")
 
 

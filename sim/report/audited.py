@@ -1,4 +1,4 @@
-"""From a run's files to its report."""
+"""Audits a run's files and writes the run's report."""
 
 from pathlib import Path
 

@@ -1,4 +1,6 @@
-"""A site's balance at the meter in words and rows, for the page and the terminal; and its audit."""
+"""Text and table rows about a site's balance at the meter, for the page and the terminal; and the audit of the
+balance.
+"""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import asdict, replace
@@ -18,7 +20,7 @@ from sim.scenario.schema import Scenario
 
 
 def balance_problems(scenario: Scenario, records: Sequence[Json], sites: Sequence[SitePower]) -> list[str]:
-    """Return what the audit finds wrong in the balances of sites that have more than chargers behind their meter."""
+    """Return the errors that the audit finds in the balances of sites with more than chargers behind the meter."""
     problems = []
     of_site = by_site(records)
     for site in sites:
@@ -46,7 +48,7 @@ def is_shared(site: SitePower) -> bool:
 
 
 def has_building(site: SitePower) -> bool:
-    """Whether the site would have a bill without its chargers: for a building, or from its solar power."""
+    """Whether the site would have a bill even without chargers: for a building, or from solar power."""
     return site.balance is not None and bool(site.balance.building_wh or site.balance.solar_wh)
 
 
@@ -56,7 +58,9 @@ def has_duties(report: Report) -> bool:
 
 
 def failures(report: Report) -> Iterator[str]:
-    """Yield the duties that were missed and the connections that were overloaded, which come before all other figures."""
+    """Yield sentences about missed duties and overloaded connections, which the report shows before all other
+    figures.
+    """
     for site in report.power:
         if (first := site.first_missed_duty) is not None:
             yield (
@@ -71,7 +75,9 @@ def failures(report: Report) -> Iterator[str]:
 
 
 def sentences(site: SitePower) -> Iterator[str]:
-    """Yield what the limit cost drivers in time, what control saved, and what a reader must know about the battery."""
+    """Yield sentences on the drivers' delay caused by the limit, the saving from controlled charging, and caveats
+    about the battery.
+    """
     if site.delay_mean_s is not None and site.delay_mean_s >= 1:
         yield f"Sharing the power made a charge {wait_words(site.delay_mean_s)} longer on average, and {wait_words(site.delay_max_s)} at most."
     if (found := site.balance) is None:
@@ -129,7 +135,7 @@ def _cost(site: SitePower, minor: float) -> str:
 
 
 def table(site: SitePower) -> tuple[list[str], list[list[str]]] | None:
-    """Return titles and rows of the run's bills side by side; None if there is only one."""
+    """Return titles and rows of the run's bills side by side; None if there is only a single bill."""
     if (found := site.balance) is None:
         return None
     named = {

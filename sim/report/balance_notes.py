@@ -1,4 +1,6 @@
-"""The report's notes on a site's balance: defaults that apply, the length of the run, and what nodes ignore."""
+"""The report's notes on a site's balance: defaults that apply, the length of the run, and settings that nodes
+ignore.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -14,11 +16,13 @@ from sim.wording import percent
 from sim.wording import power as power_words
 
 _SETTLED_S = 4 * WEEK_S
-"""After this long, a fleet that gets a few percent too little has used up the energy that it started with."""
+"""Run length after which a fleet that gets a few percent too little energy has used up its initial charge."""
 
 
 def seasons_sentence(inputs: Sequence[str], duration_s: float) -> str:
-    """Return what figures per year take from a shorter run, and how to simulate the year."""
+    """Return a note's text on the inputs that yearly figures extrapolate from a shorter run, and how to simulate
+    the year.
+    """
     return (
         f"Figures per year take the {listed(inputs)} of these {duration(duration_s)} for all seasons, and may be far off. "
         f"Simulate the year with --set time.duration_s={YEAR_S}."
@@ -26,7 +30,7 @@ def seasons_sentence(inputs: Sequence[str], duration_s: float) -> str:
 
 
 def timetable_notes(files: RunFiles) -> Iterator[Note]:
-    """Yield a warning if vehicles with a timetable may get through the run only because they start full."""
+    """Yield a warning if vehicles with a timetable may get through the run only by starting full."""
     sites = {site.name for site in files.scenario.network.sites if site.duties}
     stays = (record for record in files.power if record["type"] == "charge" and record["site"] in sites)
     if files.scenario.time.duration_s < _SETTLED_S and not all(map(_leaves_full, stays)):
@@ -58,7 +62,7 @@ def _about_feed_in(files: RunFiles) -> Iterator[Note]:
 
 
 def _about_control(files: RunFiles) -> Note:
-    """Return what the batteries knew in advance."""
+    """Return the note on how the batteries were controlled, and how much the controller knew in advance."""
     batteries = [record["battery"] for record in files.power if record["type"] == "site" and "battery" in record]
     reasons = [battery["why_no_plan"] for battery in batteries if battery["why_no_plan"]]
     if reasons:

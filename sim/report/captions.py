@@ -1,4 +1,6 @@
-"""Titles of the report's charts: a fixed name with the chart's main figures, and the lines of figures beside them."""
+"""Titles of the report's charts, each a fixed name with the chart's main figures; and the lines of figures beside
+the charts.
+"""
 
 from collections.abc import Sequence
 from math import inf
@@ -19,7 +21,7 @@ _FAULTS_SHOWN = 3
 
 
 def _title(name: str, *figures: str) -> str:
-    """Return ``Latency (reserve, p50 12 ms, p99 48 ms)``, or ``Latency (no data)``."""
+    """Build a title such as ``Latency (reserve, p50 12 ms, p99 48 ms)``, or ``Latency (no data)``."""
     return f"{name} ({', '.join(figures) or 'no data'})"
 
 
@@ -62,7 +64,7 @@ def contended_caption(contended: Sequence[PointFigures]) -> str:
 
 
 def latency_caption(report: Report) -> str:
-    """Title the latency percentiles. Of fewer than 100 requests there is no 99th."""
+    """Title the latency percentiles. The 99th percentile is left out for fewer than 100 requests."""
     if not report.latency_ms:
         return _title("Latency by operation")
     name = report.main_booking if report.main_booking in report.latency_ms else next(iter(report.latency_ms))
@@ -101,7 +103,7 @@ def first_faults(report: Report) -> str:
 
 
 def longest_fault(report: Report) -> str:
-    """Return the longest fault in a sentence, with its duration beside its recovery; empty if there was none."""
+    """Return a sentence on the longest fault, with duration and recovery time; empty if there was no fault."""
     if not report.faults:
         return ""
     fault = max(report.faults, key=lambda fault: inf if fault.lasted_s is None else fault.lasted_s)
@@ -114,7 +116,7 @@ def longest_fault(report: Report) -> str:
 
 
 def races_words(report: Report) -> str:
-    """Return how many races there were, and what a race is."""
+    """Return sentences on the number of races, with the definition of a race."""
     races = report.races or Races()
     meaning = "requests for one point and overlapping times that were under way at once"
     if not races.count:
@@ -123,7 +125,9 @@ def races_words(report: Report) -> str:
 
 
 def world_words(report: Report) -> str:
-    """Return the faults that a virtual run injected in addition to those of its scenario; empty if there were none."""
+    """Return a sentence on the faults that a virtual run injected beyond the scenario's faults; empty if there were
+    none.
+    """
     crashes = report.run.figures.get("crash_at_commit", 0)
     places = report.run.figures.get("buggified", 0)
     if not crashes and not places:
@@ -132,14 +136,16 @@ def world_words(report: Report) -> str:
 
 
 def unfinished_words(report: Report) -> str:
-    """Return how many vehicles had not finished at the end; empty if that is unknown, after an interruption."""
+    """Return a sentence on how many vehicles had not finished at the end; empty after an interruption, when the
+    number is unknown.
+    """
     if report.generator.unfinished is None:
         return ""
     return f"Vehicles that had not finished at the end: {report.generator.unfinished:,} of {report.run.vehicles:,}."
 
 
 def vehicles_caption(report: Report) -> str:
-    """Title the vehicles over time, with their highest mean of a bucket: more may have been there at once."""
+    """Title the vehicles over time, with the highest mean of a bucket. More vehicles may have been there at once."""
     found = report.drivers
     series = report.timeline
     most = max(found.under_way, default=0)
@@ -161,13 +167,13 @@ def waiting_caption(report: Report) -> str:
 
 
 def sites_caption(report: Report) -> str:
-    """Title the figures by site, with the one at which most vehicles could not charge."""
+    """Title the figures by site, naming the site at which most vehicles could not charge."""
     worst = report.drivers.sites[0]
     return _title("Charging by site", f"{worst.served:,} of {worst.vehicles:,} charged at {worst.site}")
 
 
 def days_caption(days: Sequence[DayRow]) -> str:
-    """Title the figures by day, with the one on which most vehicles could not charge."""
+    """Title the figures by day, naming the day on which most vehicles could not charge."""
     worst = max(days, key=lambda day: day.vehicles - day.served)
     return _title("Charging by day", f"{worst.served:,} of {worst.vehicles:,} charged on {worst.name}")
 
@@ -210,7 +216,7 @@ def concentration_caption(report: Report) -> str:
 
 
 def views_caption(report: Report) -> str:
-    """Title the refusals by what the driver had seen."""
+    """Title the refusals by the view that the driver had seen."""
     seen = report.refused_by_view
     figures = [f"{seen.stale:,} of {seen.refused:,} after a stale view"] if seen.refused else []
     return _title("Refusals of taken windows", *figures)
@@ -232,7 +238,7 @@ def attempts_caption(report: Report) -> str:
 
 
 def fairness_words(report: Report) -> str:
-    """Explain the fairness between classes; empty if there is one class."""
+    """Explain the fairness between classes; empty if there is only a single class."""
     if report.fairness.jain is None:
         return ""
     return f"Jain's fairness index of the classes' shares that got a charger: {decimal(report.fairness.jain, 2)} (1: equal shares)."

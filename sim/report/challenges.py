@@ -1,4 +1,7 @@
-"""What put each promise to the test. Without such an event in the run, its ``PASS`` says little."""
+"""Counts the challenges of each promise: the events of a run that put the promise to the test.
+
+Without such an event, a ``PASS`` says little.
+"""
 
 from sim.measure.columns import Operations
 from sim.measure.exchanges import BUSY
@@ -16,7 +19,7 @@ _OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
 
 
 def with_challenges(report: Report, recording: Recording, strategy: str) -> dict[str, Promise]:
-    """Return the report's promises; those that were checked have their challenge."""
+    """Return the report's promises, with the challenge added to each promise that was checked."""
     challenges = _challenges(report, recording, strategy)
     return {
         name: promise if promise.verdict == NO_DATA else promise.model_copy(update={"challenge": challenges[name]})
@@ -55,14 +58,20 @@ def _challenges(report: Report, recording: Recording, strategy: str) -> dict[str
 
 
 def _races(races: Races) -> Challenge:
-    """Races for times that were all taken before can't end in a double booking."""
+    """Return the challenge of races.
+
+    A race for a time that was already taken can't end in a double booking, so at least one race must have a winner.
+    """
     if races.count and not races.won:
         return Challenge("race with a winner", 0, "virtual.crowds_per_hour")
     return Challenge("race", races.count, "virtual.crowds_per_hour")
 
 
 def _lies(lies: int, roaming_charges: int) -> Challenge:
-    """A company can lie about bills only if partners' drivers charge at its points."""
+    """Return the challenge of lies between companies.
+
+    A company can lie about bills only if partners' drivers charge at its points.
+    """
     if lies or roaming_charges:
         return Challenge("lie", lies, "network.companies.0.lies")
     return Challenge("roaming charge", 0, "network.companies")
@@ -75,12 +84,15 @@ def _overloads(operations: Operations, strategy: str) -> int:
 
 
 def _forwarded(operations: Operations) -> int:
-    """Return the number of requests for which a node asked another one."""
+    """Return the number of requests for which a node called another node."""
     return sum(forward_us > 0 for forward_us in operations.forward_us)
 
 
 def challenge_words(promise: Promise, mode: str) -> str:
-    """Return ``58 races``, or ``no race: set virtual.crowds_per_hour``; empty if the promise wasn't checked."""
+    """Describe a promise's challenge: ``58 races``, or ``no race: set virtual.crowds_per_hour``.
+
+    Empty if the promise wasn't checked.
+    """
     challenge = promise.challenge
     if challenge is None:
         return ""
@@ -91,7 +103,7 @@ def challenge_words(promise: Promise, mode: str) -> str:
 
 
 def untested_sentence(report: Report) -> str:
-    """Return which promises passed although nothing put them to the test; empty if there are none."""
+    """Return a sentence naming the promises that passed without any challenge; empty if there are none."""
     untested = [name for name, promise in report.promises.items() if promise.shown_verdict == NOT_TESTED]
     if len(untested) == 1:
         untested = [f"{untested[0]} “{PROMISES[untested[0]].title}”"]

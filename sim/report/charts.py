@@ -1,4 +1,4 @@
-"""All charts of the page, which of them come first, and the data for its script."""
+"""All charts of the page, the choice of the charts shown first, and the data for the page's script."""
 
 from collections.abc import Mapping, Sequence
 from datetime import timedelta
@@ -32,9 +32,11 @@ _WAITING_MIN = 0.001
 _CHARTS_MIN = 3
 _CHARTS_MAX = 4
 _BESIDE_POWER = 2
-"""Runs with sites have one or two charts of power among their answers."""
+"""Maximum number of other charts shown first in a run with sites, which already has one or two charts of power at
+the top.
+"""
 _SITES_MAX = 12
-"""Rows up to which the bars by site are no taller than a chart."""
+"""Maximum number of sites for the bars by site to be shown first. With more rows, the bars are taller than a chart."""
 _OF_DRIVERS = ("vehicles", "waiting", "sites", "hours", "demand", "percentiles")
 _OF_SITES = ("connections", "vehicles", "waiting", "sites")
 _OF_SERVERS = ("demand", "percentiles", "ways")
@@ -42,7 +44,7 @@ _OF_BOTH = ("vehicles", "demand", "percentiles")
 
 
 def chart_data(report: Report) -> Markup:
-    """Return JSON that is safe inside a ``script`` element."""
+    """Return the data of the interactive charts, as JSON that is safe inside a ``script`` element."""
     text = orjson.dumps(_data(report)).decode()
     for character in "<>&":
         text = text.replace(character, f"\\u{ord(character):04x}")
@@ -241,7 +243,10 @@ def _curves(report: Report) -> list[tuple[str, int, Markup]]:
 
 
 def first_charts(report: Report) -> list[str]:
-    """Return the names of the first charts, among those that have data. The diagram of a violation takes their place."""
+    """Return the names of the charts shown first, among the charts with data.
+
+    The list is empty if the diagram of a violation is shown instead.
+    """
     if any(diagram.kind in report.promises for diagram in report.diagrams):
         return []
     has_data = {

@@ -4,11 +4,11 @@ from sim.report.model import Report
 from sim.report.wording import energy, money, whole
 
 Table = tuple[str, list[str], list[list[str]]]
-"""Title, columns and rows. The first two columns are companies."""
+"""A table as title, column names and rows. The first two columns are companies."""
 
 
 def tables(report: Report) -> list[Table]:
-    """Return who charged where and who owes whom; no table without rows."""
+    """Return the tables of charges and of debts between companies. A table without rows is left out."""
     charged = [
         [company.home, company.owner, whole(company.charges), energy(company.energy_wh)] for company in report.companies
     ]
@@ -29,7 +29,7 @@ def key_figure(report: Report) -> str:
 
 
 def lies(report: Report) -> str | None:
-    """Return how the companies have lied, if any has."""
+    """Return sentences on the lies that companies told, or None if no company lied."""
     untrue_bills = report.run.figures.get("untrue_bill", 0)
     false_replies = report.run.figures.get("false_reply", 0)
     if not (untrue_bills or false_replies):

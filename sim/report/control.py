@@ -20,15 +20,18 @@ class Control(BaseModel):
 
     schema_version: int = SCHEMA_VERSION
     strategy: str
-    """The strategy of the run itself, which the control run lacked."""
+    """Concurrency strategy of the main run, which the control run lacked."""
     double_bookings: int
-    """Reservations that were granted although another held some of their time."""
+    """Number of reservations granted although another reservation held part of the window."""
     diagram: Diagram | None
-    """The first of them."""
+    """Sequence diagram of the first double booking."""
     command: str
-    """Plays the control run alone, with a report of its own."""
+    """Command that plays the control run alone, with a separate report."""
     error: str | None = None
-    """Why the control run ended early; the count is then of the time before."""
+    """Name of the error that ended the control run early.
+
+    ``double_bookings`` then covers only the time before the error.
+    """
 
     @property
     def words(self) -> str:

@@ -30,7 +30,7 @@ def play_control(
 ) -> bytes:
     """Play the control run of a scenario in the folder ``scratch``, and return the content of ``control.json``.
 
-    ``changes``, ``strategy`` and ``command`` are those of the main run.
+    ``changes``, ``strategy`` and ``command`` describe the main run.
     """
     loaded = load_scenario(path, [*changes, _CHANGE])
     command = f"{command} --set {_CHANGE}"
@@ -52,7 +52,7 @@ def play_control(
 
 
 def run_worker() -> None:
-    """Run the worker process. Its request has the arguments of ``play_control``, without ``on_progress``."""
+    """Run the worker process. The worker's request holds the arguments of ``play_control``, without ``on_progress``."""
     exit_with_parent()
     gc.set_threshold(*GC_THRESHOLDS)
     gc.freeze()

@@ -1,8 +1,8 @@
-"""Notes that say which limits and defaults changed the run's answer, and the keys that change them.
+"""Notes on the limits and defaults that changed the run's answer, with the scenario keys to adjust.
 
-Vehicles record the keys that limited their visits (``limited_by``). A rule that keeps drivers from charging as the scenario
-describes is a warning, unless it hits only a few and the scenario asks for it. What drivers do by default is an
-assumption.
+Vehicles record the keys that limited their visits (``limited_by``). A rule that keeps drivers from charging as the
+scenario describes gives a warning, unless the rule affects only a few drivers and the scenario sets the rule
+explicitly. The drivers' default behaviour is reported as an assumption.
 """
 
 from collections import Counter
@@ -27,7 +27,7 @@ _TERMS = {
     "no_show_s": "came so late that the reservation had been released",
     "late_stop_s": "overstayed until the point ended the session",
 }
-"""What happened to the vehicles that a term limited."""
+"""Description of the effect on vehicles, for each reservation term that can limit a visit."""
 _DEFAULTS = {
     "stay_s": "left before having the wanted energy, when the stay ended",
     "leaves_when_full": "unplugged with the wanted energy before the stay ended",
@@ -40,12 +40,14 @@ _DEFAULTS = {
     "cancel_share": "reserved and cancelled",
     "battery.max_power_w": "took less power than the charger offers",
 }
-"""The same for keys of a class."""
+"""Description of the effect on vehicles, for each key of a vehicle class whose default can limit a visit."""
 _OUTCOMES = {"no_show_share": "no_show", "cancel_share": "canceled"}
 _FEW = 0.1
 """Share of the vehicles that a scenario's own ``drain_s`` or ``no_show_s`` may cut off without a warning."""
 _PARKED_S = 8 * 3_600
-"""Who stays longer is at work, asleep or on a journey, and hardly comes back to unplug."""
+"""Length of a stay above which the driver is probably at work, asleep or on a journey, and hardly comes back to
+unplug.
+"""
 
 
 def default_notes(files: RunFiles) -> list[Note]:
@@ -142,7 +144,10 @@ def _about_limits(scenario: Scenario, totals: Counter[str], few: float) -> Itera
 
 
 def _about_classes(scenario: Scenario, limited: Mapping[str, Counter[str]]) -> Iterator[Note]:
-    """Yield the defaults of classes that limited visits. What a class sets is part of the question, and gets no note."""
+    """Yield notes on the class defaults that limited visits.
+
+    A key that a class sets explicitly is part of the question, and gets no note.
+    """
     if (replay := scenario.fleet.replay) is not None and replay.site is not None:
         waits = "until shortly before they leave" if replay.patience_s is None else f"for {duration(replay.patience_s)}"
         text = (
@@ -208,7 +213,9 @@ def _default(name: str) -> str:
 
 
 def _about_batteries(scenario: Scenario) -> Iterator[Note]:
-    """Yield the default battery, if it decides how much energy a class wants, and the default charging curves."""
+    """Yield notes on the default battery, where the default decides a class's wanted energy, and on the default
+    charging curves.
+    """
     if scenario.fleet.replay is not None:
         return
     usual = VehicleClass().battery
@@ -247,7 +254,10 @@ def _about_start(scenario: Scenario) -> Iterator[Note]:
 
 
 def _about_chargers(scenario: Scenario) -> Iterator[Note]:
-    """Yield the defaults of chargers that the scenario describes. A replay takes what it needs from its file."""
+    """Yield notes on the defaults of the scenario's chargers.
+
+    A replay at the recorded stations gets no note, because the file supplies the chargers.
+    """
     network = scenario.network
     if scenario.fleet.replay is not None and scenario.fleet.replay.site is None:
         return

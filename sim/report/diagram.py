@@ -5,46 +5,53 @@ from dataclasses import dataclass, field, replace
 
 @dataclass(frozen=True, slots=True)
 class Lane:
-    """A client or a node."""
+    """The vertical lane of a client or a node in a sequence diagram."""
 
     name: str
     """A client's letter, or a node's id."""
     is_node: bool
     slots: int = 1
-    """Requests that it shows side by side."""
+    """Number of requests that the lane shows side by side."""
 
 
 @dataclass(frozen=True, slots=True)
 class Step:
-    """A row: a message, an event on one lane, or a heading."""
+    """A row of a sequence diagram: a message, an event on a single lane, or a heading."""
 
     text: str
     lanes: list[int]
-    """Numbers of the lanes that a message passes; one: an event there; none: a heading, or a fault of the network."""
+    """Numbers of the lanes that a message passes.
+
+    An event has a single lane. A heading, or a fault of the network, has no lane.
+    """
     kind: str = "event"
-    """``request``, ``response``, ``refusal`` (a response without a decision), ``event``,
-    ``journal``, ``fault`` or ``heading``."""
+    """Kind of step: ``request``, ``response``, ``refusal`` (a response without a decision), ``event``, ``journal``,
+    ``fault`` or ``heading``.
+    """
     outcome: str = ""
-    """``accepted``, ``refused``, ``unavailable``, ``unknown``, or empty."""
+    """Outcome shown by the step: ``accepted``, ``refused``, ``unavailable``, ``unknown``, or empty."""
     label: str = ""
     """A word on the arrow."""
     slot: int = 0
-    """Which of the requests at the node that decides."""
+    """Position of the request among the requests shown side by side at the deciding node."""
     at_ms: float | None = None
-    """Since the diagram's first step; None: only its place in the order is known."""
+    """Time since the diagram's first step, or None if only the step's place in the order is known."""
     is_inferred: bool = True
-    """False: the history has this time."""
+    """Whether the time is inferred. False if the history records the time."""
     is_violation: bool = False
     """Whether this step breaks the promise."""
 
 
 @dataclass(frozen=True, slots=True)
 class Bar:
-    """What a lane does from one step to another."""
+    """A vertical bar that shows a lane's activity between two steps."""
 
     kind: str
-    """``client``: waits for a response; ``queue``, ``read``: before the decision; ``write``: until the commit; ``lock``:
-    holds the row lock; ``held``: a trip's stop is prepared."""
+    """Kind of activity.
+
+    ``client``: waits for a response; ``queue``, ``read``: before the decision; ``write``: until the commit; ``lock``:
+    holds the row lock; ``held``: a trip's stop is prepared.
+    """
     lane: int
     slot: int
     first: int
@@ -53,24 +60,24 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class BookedWindow:
-    """A time window of a double booking. Its ends are in any one unit of time."""
+    """A time window of a double booking. Start and end may be in any common unit of time."""
 
     words: str
-    """The driver, and the window's times."""
+    """Label with the driver and the window's times."""
     start: int
     end: int
 
 
 @dataclass(frozen=True, slots=True)
 class Diagram:
-    """A race, a trip or a violation."""
+    """A sequence diagram of a race, a trip or a violation."""
 
     kind: str
-    """``race``, ``trip``, or the promise that a violation breaks: ``P1``."""
+    """Subject of the diagram: ``race``, ``trip``, or the promise that a violation breaks, such as ``P1``."""
     title: str
     summary: str
     at_s: float
-    """Of its first step, in the history's time."""
+    """Time of the diagram's first step, in the history's time."""
     lanes: list[Lane]
     steps: list[Step]
     bars: list[Bar]
@@ -80,7 +87,7 @@ class Diagram:
 
 @dataclass(slots=True)
 class Draft:
-    """Collects steps in any order. Those at the same time keep the order in which they were added."""
+    """Builds a diagram from steps added in any order. Steps with the same time keep the order of adding."""
 
     lanes: list[Lane]
     windows: list[BookedWindow] = field(default_factory=list)
@@ -92,7 +99,10 @@ class Draft:
         return next(at for at, lane in enumerate(self.lanes) if lane.is_node and lane.name == node)
 
     def add(self, at_ns: int, step: Step, *, has_time: bool = True) -> int:
-        """Add a step; return its number for ``bar``. Without ``has_time``, ``at_ns`` only sorts it."""
+        """Add a step, and return the step's number for ``bar``.
+
+        Without ``has_time``, ``at_ns`` is used only for sorting.
+        """
         self._steps.append((at_ns, replace(step, at_ms=0.0) if has_time else step))
         return len(self._steps) - 1
 

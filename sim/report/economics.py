@@ -1,4 +1,4 @@
-"""Whether sites pay off, in words and rows, for the page and the terminal."""
+"""Text and table rows about the profitability of sites, for the page and the terminal."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -13,7 +13,7 @@ from sim.report.wording import NOTHING, duration, figure, power, whole
 
 NOT_GIVEN = "not given"
 _SITES_MAX = 10
-"""Sites that are shown; ``report.json`` has all."""
+"""Maximum number of sites shown; ``report.json`` has all."""
 _KINDS = {
     "energy": "for energy",
     "time": "for time",
@@ -32,12 +32,12 @@ class Line:
     title: str
     amount: str
     is_part: bool = False
-    """Whether it is a part of the line above."""
+    """Whether this line is a part of the line above."""
     is_total: bool = False
 
 
 def amount(minor: float | None, currency: str, *, is_named: bool = True) -> str:
-    """``EUR 12,300``: in whole units, as an estimate of a year has no cents."""
+    """Format an amount as ``EUR 12,300``, in whole units, because an estimate of a year has no cents."""
     if minor is None:
         return NOT_GIVEN
     units: int = round(minor / 10 ** minor_digits(currency))
@@ -45,7 +45,7 @@ def amount(minor: float | None, currency: str, *, is_named: bool = True) -> str:
 
 
 def years(value: float | None) -> str:
-    """``4.3 years``; ``never`` for infinity and None."""
+    """Format a payback time as ``4.3 years``, or as ``never`` for infinity and None."""
     return "never" if value is None or value == inf else f"{value:,.1f} years"
 
 
@@ -64,7 +64,7 @@ def _outcome(who: str, margin: float, investment: float | None, interest: float 
 
 
 def sentences(site: SiteEconomics) -> str:
-    """Return whether a site pays off, and from which energy on it covers its costs."""
+    """Return sentences on whether a site pays off, and how much energy the site must sell to cover its costs."""
     outcome = _outcome(
         site.site, site.margin_per_year_minor, site.investment_minor, site.interest_per_year_minor, site.currency
     )
@@ -79,7 +79,7 @@ def sentences(site: SiteEconomics) -> str:
 
 
 def _together(report: Report) -> str:
-    """Return the outcome of several sites together; empty for one."""
+    """Return a sentence on the result of several sites together; empty for a single site."""
     sites = report.economics
     if len(sites) < 2:
         return ""
@@ -135,7 +135,7 @@ def _investment(site: SiteEconomics) -> Iterator[Line]:
 
 
 def accounts(site: SiteEconomics) -> list[tuple[str, list[Line]]]:
-    """Return the year and the investment, each with its title."""
+    """Return a site's two accounts, the year and the investment, each with a title."""
     scaled = f"A year: {duration(site.measured_s)} \N{MULTIPLICATION SIGN} {figure(site.year_factor)}"
     return [(scaled, list(_year(site))), ("Once", list(_investment(site)))]
 
@@ -150,12 +150,14 @@ def _figures(site: SiteEconomics) -> list[Figure]:
 
 
 def assumptions(report: Report) -> list[str]:
-    """Return the assumptions that are shown with these figures, not with the others."""
+    """Return the assumptions about economics, which are shown beside these figures instead of with the other
+    assumptions.
+    """
     return [note.text for note in report.notes if is_of_economics(note) and not note.is_warning]
 
 
 def other_assumptions(report: Report) -> list[str]:
-    """Return the rest."""
+    """Return the assumptions that aren't about economics."""
     return [note.text for note in report.notes if not is_of_economics(note) and not note.is_warning]
 
 
@@ -173,12 +175,12 @@ def lines(report: Report) -> list[str]:
 
 
 def headlines(report: Report) -> list[str]:
-    """Return that text without the accounts: of one site its result, of several their sum."""
+    """Return the terminal's text without the accounts: the result of a single site, or the total of several sites."""
     return [_together(report)] if len(report.economics) > 1 else [sentences(site) for site in report.economics]
 
 
 def page_parts(report: Report) -> Mapping[str, object]:
-    """Return what the templates show about economics."""
+    """Return the templates' variables about economics."""
     return {
         "economics": [
             (site, _figures(site), sentences(site), accounts(site)) for site in report.economics[:_SITES_MAX]

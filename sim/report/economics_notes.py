@@ -1,4 +1,6 @@
-"""What the year of a site rests on: how the run is scaled, and what the scenario doesn't give."""
+"""Notes on the assumptions behind a site's yearly figures: how the run is scaled, and the amounts missing from the
+scenario.
+"""
 
 from collections.abc import Iterator
 
@@ -16,16 +18,19 @@ from sim.scenario.sites import Site
 from sim.wording import numeral, percent
 
 _Text = tuple[str, str, bool]
-"""The key within ``economics``, the text, and whether it is a warning."""
+"""A note's key within ``economics``, the text, and whether the note is a warning."""
 
 
 def is_of_economics(note: Note) -> bool:
-    """Whether it is one of these notes."""
+    """Whether a note is about economics."""
     return ".economics" in note.key
 
 
 def economics_notes(files: RunFiles) -> Iterator[Note]:
-    """Yield the notes. They have no figure that differs between the runs of a sweep, which shows each once."""
+    """Yield the notes about economics.
+
+    The texts contain no figure that differs between the runs of a sweep, because a sweep shows each note once.
+    """
     sites = [(at, site, site.economics) for at, site in enumerate(files.scenario.network.sites) if site.economics]
     if not sites or files.recording.begin.mode == "remote":
         return

@@ -32,7 +32,7 @@ def write_report(report: Report, run_dir: Path) -> None:
 
 
 def read_report(run_dir: Path) -> Report:
-    """Read ``report.json``. Raises ``ReportError`` if it is missing, truncated, or of another schema."""
+    """Read ``report.json``. Raises ``ReportError`` if the file is missing, truncated, or of another schema."""
     path = RunFolder(run_dir).report_json
     advice = "; recarga report writes it anew"
     return read_versioned(path, SCHEMA_VERSION, Report.model_validate, ReportError, advice)

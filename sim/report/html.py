@@ -111,11 +111,11 @@ def _fate_names(report: Report) -> list[str]:
 
 
 VIOLATIONS_MAX = 10
-"""Violations shown per promise; ``report.json`` has more."""
+"""Maximum number of violations shown per promise; ``report.json`` has more."""
 SITES_MAX = 30
-"""Sites shown; ``report.json`` has all."""
+"""Maximum number of sites shown; ``report.json`` has all."""
 FAULTS_MAX = 50
-"""Faults shown."""
+"""Maximum number of faults shown."""
 _TITLES = {
     "companies": "Companies",
     "power": "Power",
@@ -130,7 +130,7 @@ _TITLES = {
     "verdicts": "Promises and limits",
     "appendix": "Appendix",
 }
-"""Sections in the order for planners, who ask about drivers and chargers."""
+"""Titles of the sections, in the order for planners, who ask about drivers and chargers."""
 _SERVERS_FIRST = (
     "companies",
     "verdicts",
@@ -150,7 +150,7 @@ _UPLOT = files("nodes.web") / "static" / "vendor" / "uplot"
 
 
 def render(report: Report, table_files: Collection[str] = ()) -> str:
-    """Return the page. ``table_files`` are the names of the files in the folder ``tables`` beside it, for links."""
+    """Return the page. ``table_files`` are the names of the files in the neighbouring folder ``tables``, for links."""
     context = {**_context(report), "table_files": table_files}
     return wording.visible(_environment().get_template("report.html").render(context))
 
@@ -212,9 +212,9 @@ def _environment() -> Environment:
 
 
 def _bytecode_cache() -> FileSystemBytecodeCache | None:
-    """Return a cache of the compiled templates beside Python's own of this module; None where that can't be written.
+    """Return a cache for the compiled templates, beside this module's bytecode, or None if the folder can't be written.
 
-    Compiling them takes longer than all the rest of the page.
+    Compiling the templates takes longer than all the rest of the page.
     """
     folder = Path(cache_from_source(__file__)).parent
     if sys.dont_write_bytecode or not os.access(folder, os.W_OK):
@@ -260,14 +260,17 @@ def _context(report: Report) -> Mapping[str, object]:
 
 
 def _first_race(report: Report) -> Diagram | None:
-    """Return the race for the top of the page. The diagram of a violation takes its place."""
+    """Return the race for the top of the page.
+
+    None if no race had a winner, or a violation's diagram is shown instead.
+    """
     if report.races is None or not report.races.won or answers.broken_promises(report):
         return None
     return next((diagram for diagram in report.diagrams if diagram.kind == "race"), None)
 
 
 def _further_diagrams(report: Report) -> list[Diagram]:
-    """Return the other races, and a trip."""
+    """Return the diagrams of the other races, and of a trip."""
     first = _first_race(report)
     return [diagram for diagram in report.diagrams if diagram.kind in ("race", "trip") and diagram is not first]
 
@@ -292,7 +295,7 @@ def _sections(report: Report) -> list[str]:
 
 
 def _answers(report: Report) -> Mapping[str, object]:
-    """Return what the page says first."""
+    """Return the templates' variables for the answers at the top of the page."""
     asked = ["answer_drivers", "answer_servers"] if report.run.has_nodes else ["answer_drivers"]
     is_broken = bool(answers.broken_promises(report))
     asked = asked[::-1] if is_broken or answers.is_about_servers(report) else asked
@@ -323,7 +326,7 @@ def _answers(report: Report) -> Mapping[str, object]:
 
 
 def _states(report: Report) -> Mapping[str, str]:
-    """Return the figures that show nothing: ``empty`` without data, ``zeros`` with nothing but zeros."""
+    """Return the state of each chart with nothing to show: ``empty`` without data, ``zeros`` with nothing but zeros."""
     waits = [queue.max_ms for queue in report.queues.nodes]
     empty = {
         "vehicles": not any(report.drivers.under_way),

@@ -1,6 +1,6 @@
 """The JSON Schema of ``report.json``.
 
-``python -m sim.report.json_schema`` prints it to ``docs/report.schema.json``, which CI compares.
+``python -m sim.report.json_schema`` prints the schema. ``docs/report.schema.json`` holds the output, which CI compares.
 """
 
 import ast
@@ -17,7 +17,10 @@ from sim.report.model import SCHEMA_VERSION, Report
 
 
 class _Described(GenerateJsonSchema):
-    """Describes members by their docstrings. Pydantic's ``use_attribute_docstrings`` would parse them in every run."""
+    """Schema generator that describes members by their docstrings.
+
+    Pydantic's ``use_attribute_docstrings`` would parse the docstrings in every run.
+    """
 
     def model_schema(self, schema: ModelSchema) -> JsonSchemaValue:
         return _with_docstrings(super().model_schema(schema), schema["cls"])
@@ -36,7 +39,7 @@ def _with_docstrings(schema: JsonSchemaValue, record: type) -> JsonSchemaValue:
 
 
 def report_json_schema() -> dict[str, Any]:
-    """Return the schema of what is written."""
+    """Return the JSON Schema of ``report.json`` as written."""
     schema = Report.model_json_schema(mode="serialization", schema_generator=_Described)
     schema["properties"]["schema_version"]["const"] = SCHEMA_VERSION
     return {"$schema": "https://json-schema.org/draft/2020-12/schema", "title": "Recarga load report", **schema}

@@ -1,4 +1,4 @@
-"""The key figures of a report's sections, which are all that a closed section shows."""
+"""The key figures of a report's sections. A collapsed section shows only its key figure."""
 
 from collections import Counter
 
@@ -32,7 +32,7 @@ def occupancy(report: Report) -> str:
 
 
 def contention(report: Report) -> str:
-    """Return what became of the requests to reserve."""
+    """Return the number of reservation requests, with the shares accepted and refused."""
     asked = report.bookings
     if not asked.offered:
         return "no requests to reserve"
@@ -41,7 +41,10 @@ def contention(report: Report) -> str:
 
 
 def latency(report: Report) -> str:
-    """Return the latency of the main kind of request. Of fewer than 100 requests there is no 99th percentile."""
+    """Return the latency of the main kind of request.
+
+    With fewer than 100 requests, the maximum replaces the 99th percentile.
+    """
     if not report.latency_ms:
         return "no data"
     kind = report.main_booking if report.main_booking in report.latency_ms else next(iter(report.latency_ms))

@@ -1,4 +1,4 @@
-"""The notes about how a run was played: keys that its mode ignores, its connections, other clients of its nodes."""
+"""The notes about a run's mode: ignored keys, waits for connections, and other clients of the nodes."""
 
 from collections.abc import Iterator
 
@@ -13,11 +13,11 @@ from sim.wording import count, duration, sentence, share
 _LATENCIES = ("latency_ms", "sent_latency_ms")
 _UNDECIDED_COUNTS = ("goodput", "unavailable", "unknown")
 _UNDECIDED_MAX = 0.01
-"""Share of undecided requests that can't decide a p99."""
+"""Share of undecided requests up to which these requests can't determine a p99."""
 
 
 def ignored_in_run(files: RunFiles) -> list[str]:
-    """Return the keys of the scenario that had no effect; of a run without nodes, whole parts."""
+    """Return the keys of the scenario that had no effect. For a run without nodes, return whole sections."""
     begin = files.recording.begin
     if begin.mode == "model":
         return ignored_without_nodes(files.scenario)
@@ -27,7 +27,7 @@ def ignored_in_run(files: RunFiles) -> list[str]:
 
 
 def mode_notes(files: RunFiles) -> Iterator[Note]:
-    """Yield the notes."""
+    """Yield all notes about the run's mode."""
     yield from _about_ignored_keys(files)
     yield from _about_connections(files)
     yield from _about_other_clients(files)
@@ -45,7 +45,7 @@ def _about_ignored_keys(files: RunFiles) -> Iterator[Note]:
 
 
 def _about_connections(files: RunFiles) -> Iterator[Note]:
-    """Yield the note about waits for a connection, unless they were so long that the verdict names them."""
+    """Yield the note about waits for a connection, unless the waits were so long that the verdict reports them."""
     end = files.recording.end
     if end is not None and end.connection_waits and end.late_ms_p99 <= end.late_ms_p99_max:
         text = f"{sentence(connection_wait_words(end))} Latency from the intended time includes that wait."
@@ -71,7 +71,9 @@ def _about_other_clients(files: RunFiles) -> Iterator[Note]:
 
 
 def _about_undecided_requests(files: RunFiles) -> Iterator[Note]:
-    """Yield a note if latency limits count requests that got no decision, and no limit is about those."""
+    """Yield a note if latency limits count undecided requests, and no limit restricts the number of undecided
+    requests.
+    """
     figures = [figure for limit in files.scenario.slo for figure in limit.comparison.figures]
     if not files.recording.begin.has_nodes or any(figure.name in _UNDECIDED_COUNTS for figure in figures):
         return

@@ -33,11 +33,14 @@ from sim.report.verdict import Promise
 from sim.report.wording import clock
 
 SCHEMA_VERSION = 3
-"""Raise it when a member is removed or changes its meaning; not for new members."""
+"""Version of the schema of ``report.json``.
+
+Must be raised when a member is removed or changes its meaning, but not for new members.
+"""
 
 
 class Run(BaseModel):
-    """Identification of the run, and how to repeat it."""
+    """Identification of the run, and how to repeat the run."""
 
     model_config = ConfigDict(frozen=True, defer_build=True)
 
@@ -47,27 +50,27 @@ class Run(BaseModel):
     seed: int
     """Seed of all random draws."""
     mode: str
-    """How it was played, such as ``virtual`` or ``local``."""
+    """Mode of the run, such as ``virtual`` or ``local``."""
     scenario_hash: str
     """Hash of the resolved scenario."""
     trace_hash: str | None
-    """Virtual runs: the trace hash, equal for equal scenarios."""
+    """Trace hash of a virtual run, equal for equal scenarios."""
     run_id: str
-    """Part of its idempotency keys, and in remote runs of its drivers' names."""
+    """Id of the run, which is part of the run's idempotency keys, and in remote runs of the drivers' names."""
     started: datetime
-    """When it began, by the wall clock."""
+    """Start of the run, by the wall clock."""
     command: str
-    """The command that started it."""
+    """The command that started the run."""
     versions: dict[str, str]
-    """Versions of the software that played it."""
+    """Versions of the software that played the run."""
     duration_s: float
-    """In the history's time: real time, or virtual time."""
+    """Length of the run in the history's time: real time, or virtual time."""
     scale: float
     """Seconds of the scenario's time per second of the history's."""
     civil_start: datetime
-    """The scenario's time at the beginning, in its time zone."""
+    """Start of the run in the scenario's time and time zone."""
     civil_end: datetime
-    """The same at the end."""
+    """End of the run in the scenario's time and time zone."""
     vehicles: int
     """Number of vehicles."""
     points: int
@@ -75,24 +78,28 @@ class Run(BaseModel):
     nodes: int
     """Number of nodes."""
     through_api: bool = False
-    """Virtual runs: whether requests went through the nodes' HTTP API."""
+    """Whether requests went through the nodes' HTTP API. Applies to virtual runs."""
     planted: str | None = None
-    """The planted bug, if there was one."""
+    """Name of the planted bug, or None if no bug was planted."""
     figures: dict[str, int] = {}
-    """Virtual runs: counters of the simulated world."""
+    """Counters of the simulated world of a virtual run."""
     aborted_by: str | None = None
     """The limit that aborted the run."""
     ignored: list[str] = []
-    """Keys of the scenario that had no effect in this mode; of a run without nodes, whole parts such as ``faults``."""
+    """Keys of the scenario that had no effect in this mode.
+
+    For a run without nodes, whole sections such as ``faults``.
+    """
     vehicles_expected: float | None = None
-    """Mean of ``vehicles`` over all seeds; None: the number isn't drawn."""
+    """Mean of ``vehicles`` over all seeds, or None if the number isn't drawn."""
     sweep_command: str | None = None
-    """Command that shows how much runs with other seeds differ. None: the vehicles aren't drawn, or the run is about
-    servers."""
+    """Command that shows how much runs with other seeds differ, or None if the vehicles aren't drawn or the run is
+    about servers.
+    """
     cpu: str | None = None
-    """Virtual runs: the name of the CPU profile; None: computing took no time."""
+    """Name of the CPU profile of a virtual run, or None if computing took no time."""
     time_zone: str | None = None
-    """The scenario's; None: its times have the offset of ``civil_start`` throughout."""
+    """The scenario's time zone, or None if all times have the offset of ``civil_start``."""
 
     @property
     def zone(self) -> tzinfo:
@@ -101,7 +108,7 @@ class Run(BaseModel):
 
     @property
     def local_start(self) -> datetime:
-        """``civil_start`` in that zone."""
+        """``civil_start`` in the time zone of clock times."""
         return self.civil_start.astimezone(self.zone)
 
     @property
@@ -111,31 +118,33 @@ class Run(BaseModel):
 
     @property
     def is_virtual(self) -> bool:
-        """Whether it ran in virtual time. Its latencies are simulated."""
+        """Whether the run was in virtual time, so that latencies are simulated."""
         return self.mode == VIRTUAL
 
     def clock(self, civil_ms: int, *, seconds: bool = False) -> str:
-        """Format a time of the scenario, with the date if it is longer than a day."""
+        """Format a time of the scenario, with the date if the run lasted a day or more."""
         return clock(civil_ms, self.zone, seconds=seconds, date=(self.civil_end - self.civil_start).days > 0)
 
 
 class Note(BaseModel):
-    """What to know before reading the figures: a limit or a default changed them."""
+    """A warning or assumption to read before the figures, such as a limit or a default that changed the figures."""
 
     model_config = ConfigDict(frozen=True, defer_build=True)
 
     key: str
-    """The key of the scenario that changes it."""
+    """The scenario key that the note is about."""
     text: str
-    """What happened, why, and what to do, in whole sentences."""
+    """Text of the note in whole sentences: what happened, why, and what to do."""
     vehicles: int | None = None
-    """Vehicles that it affected; None: it isn't about single vehicles."""
+    """Number of affected vehicles, or None if the note isn't about single vehicles."""
     is_warning: bool = True
-    """True: the figures may not answer the question that was asked. False: an assumption that they rest on."""
+    """True for a warning: the figures may not answer the question asked. False for an assumption behind the figures."""
 
     @property
     def is_about_import(self) -> bool:
-        """Whether it says how a file of prices, load or solar power was read, and has no doubt about its amounts."""
+        """Whether the note only says how a file of prices, load or solar power was read, without doubts about the
+        amounts.
+        """
         is_of_file = self.key in ("power.prices", "power.load", "power.solar") and self.vehicles is None
         doubts = (" gap", "VAT", "for cents", "kWp", "running total", "network.currency")
         return is_of_file and not any(words in self.text for words in doubts)
@@ -147,28 +156,28 @@ class Note(BaseModel):
 
 
 class Report(BaseModel):
-    """A report."""
+    """The report of a run: verdict, promises, limits and all measured figures."""
 
     model_config = ConfigDict(frozen=True, defer_build=True)
 
     schema_version: int
-    """Rises when a member is removed or changes its meaning; not for new members."""
+    """Version of this schema. Rises when a member is removed or changes its meaning, but not for new members."""
     run: Run
     verdict: str
-    """``PASS``, ``FAIL`` or ``INVALID``."""
+    """Verdict of the run: ``PASS``, ``FAIL`` or ``INVALID``."""
     explanation: str
     """The verdict's reasons."""
     promises: dict[str, Promise]
     """The audit's result, for ``P1`` to ``P16``."""
     generator: GeneratorHealth
     slo: list[LimitVerdict]
-    """Limits of the scenario."""
+    """Results of the scenario's limits."""
     operations: dict[str, OperationCounts]
     """Outcomes by kind of request."""
     latency_ms: dict[str, dict[str, LatencyPair]]
-    """By kind of request, then by outcome; ``all`` is all outcomes together."""
+    """Latencies by kind of request, then by outcome; ``all`` is all outcomes together."""
     heatmap: Heatmap | None
-    """Latencies of the more frequent kind of request to reserve. None: there were none."""
+    """Latency heatmap of the more frequent kind of reservation request, or None if there were no such requests."""
     ways: list[WaySpread]
     """Latency breakdown by kind of request."""
     slowest: list[SlowRequest]
@@ -179,54 +188,59 @@ class Report(BaseModel):
     refused_by_view: RefusedByView
     staleness: StalenessFigures
     gauges: list[Gauge]
-    """Virtual runs: the highest value of each limited resource of the nodes."""
+    """The highest value of each limited resource of the nodes, in virtual runs."""
     agreed: Agreed | None
     """How fast views agreed with their owners at the end, if measured."""
     queues: Queues
     resources: list[ProcessUse]
-    """CPU time of each process: in local runs on Linux, with its memory, and in virtual runs with a CPU profile."""
+    """CPU time of each process.
+
+    Given in local runs on Linux, together with memory, and in virtual runs with a CPU profile.
+    """
     fates: list[ClassOutcomes]
     """Outcomes of vehicles by class."""
     points: list[PointFigures]
     """Demand and use of each point."""
     nodes: list[NodeFigures]
-    """The same sums for each node."""
+    """Demand and use of each node's points, summed by node."""
     faults: list[Fault]
-    """Each fault, and what requests and views met meanwhile."""
+    """Each fault, with the outcomes of requests and the staleness of views during the fault."""
     occupancy: Occupancy
     """When the 120 busiest points were reserved and used."""
     scenario: str
     """The resolved scenario, as YAML."""
     service: Service | None = None
-    """Vehicles that charged and their waiting time; None in files of older versions."""
+    """Number of vehicles that charged, and the waiting times; None in files of older versions."""
     service_by_hour: list[HourlyService] = []
-    """The same by hour of the day in which the vehicles decided to charge."""
+    """The figures of ``service`` by the hour of the day in which the vehicles decided to charge."""
     drivers: Drivers = Drivers(0, {})
-    """Outcomes that add up, waiting times, and when and where chargers were short."""
+    """The drivers' results: outcomes, waiting times, and when and where chargers were scarce."""
     outages: Outages | None = None
     """Chargers that failed, or were out of service by plan; None in files of older versions."""
     stations: StationLoad | None = None
-    """What charging stations saw of their central system; None: there were none."""
+    """The behaviour of the central system as observed by the charging stations, or None if there were no stations."""
     power: list[SitePower] = []
     """Power and energy of each site, over the whole run; also the tables ``sites`` and ``site_classes``."""
     economics: list[SiteEconomics] = []
-    """A year of each site that has the key ``economics``."""
+    """Yearly revenue and costs of each site that has the key ``economics``."""
     companies: list[CompanyCharges] = []
-    """With ``network.companies``: who charged where, and who owes whom."""
+    """Charges and debts between companies, in runs with ``network.companies``."""
     lines: list[LineFigures] = []
-    """With ``asks_for: line``: who waited at which site, and for how long."""
+    """Entries and waiting times of the waiting lines by site, in runs with ``asks_for: line``."""
     notes: list[Note] = []
     """Limits and defaults that changed the figures, warnings first."""
     diagrams: list[Diagram] = []
-    """Sequence diagrams: violations, the fiercest races, a trip."""
+    """Sequence diagrams: violations, the most contended races, a trip."""
     balance_problems: list[str] = []
-    """What the audit has found wrong in the sites' balances. The verdict is then not ``PASS``."""
+    """Errors that the audit has found in the sites' balances. With any error, the verdict is not ``PASS``."""
     races: Races | None = None
-    """None: the run had no nodes, or the file is of an older version."""
+    """Counts of races for points, or None if the run had no nodes or the file is of an older version."""
     control: Control | None = None
-    """With ``--control``: what the same drivers cause without concurrency control."""
+    """Result of the control run (``--control``): the same drivers without concurrency control."""
     latency_over_time: LatencyOverTime | None = None
-    """p50, p95 and p99 of the same requests as in ``heatmap``. None: there were none, or the file is of an older version."""
+    """p50, p95 and p99 of the same requests as in ``heatmap``, or None if there were no such requests or the file
+    is of an older version.
+    """
 
     def to_json(self) -> dict[str, Any]:
         """Return the content of ``report.json``."""
@@ -239,7 +253,7 @@ class Report(BaseModel):
 
     @property
     def assumptions(self) -> list[str]:
-        """The texts of the other notes."""
+        """The texts of the notes that are assumptions."""
         return [note.text for note in self.notes if not note.is_warning]
 
     @property

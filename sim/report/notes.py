@@ -1,4 +1,4 @@
-"""The notes at the head of a report: which limits and defaults changed the run's answer, and the keys that change them."""
+"""The notes at the head of a report: the limits and defaults that changed the run's answer, with the keys to adjust."""
 
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
@@ -22,7 +22,7 @@ from sim.wording import numeral, percent
 
 _IGNORE_DEPARTURES = ("first_come", "equal_share")
 _IN_ORDER = ("first_come", "earliest_deadline", "least_laxity")
-"""They offer the first vehicles all that their chargers can give."""
+"""Schedulers that serve vehicles in order, offering the first vehicles the chargers' full power."""
 
 
 def notes_of(files: RunFiles) -> list[Note]:
@@ -58,7 +58,9 @@ def control_notes(control: Control | None) -> Iterator[Note]:
 
 
 def input_notes(files: RunFiles) -> Iterator[Note]:
-    """Yield one warning for each key: sweeps and comparisons tell notes apart by their keys."""
+    """Return the warnings about the run's inputs, merged into a single note per key, because sweeps and comparisons
+    tell notes apart by key.
+    """
     by_key: dict[str, list[str]] = {}
     for key, text in (*_about_settings(files), *_about_files_and_demand(files)):
         by_key.setdefault(key, []).append(f"{text}.")
@@ -72,7 +74,10 @@ def _about_settings(files: RunFiles) -> Iterator[tuple[str, str]]:
 
 
 def _about_files_and_demand(files: RunFiles) -> Iterator[tuple[str, str]]:
-    """Yield what the run found when it began. Files are named without their folder, as reports are passed on."""
+    """Yield key and text of the warnings found at the start of the run.
+
+    Files are named without the folder, as reports are passed on.
+    """
     replay = files.scenario.fleet.replay
     keys = dict.fromkeys(map(str, files.scenario.network.points_files.values()), "network.points_files")
     if replay is not None:
@@ -86,7 +91,7 @@ def _about_files_and_demand(files: RunFiles) -> Iterator[tuple[str, str]]:
 
 
 def price_notes(files: RunFiles) -> Iterator[Note]:
-    """Yield a note if points have no price, and one if the scenario's prices have no currency."""
+    """Yield notes about prices: points without a price, a missing currency, accepted prices and idle fees."""
     network = files.scenario.network
     currencies = [point.currency for database in files.databases for point in database.points]
     if without := currencies.count(NO_CURRENCY):
@@ -151,7 +156,7 @@ def _span(ends: tuple[float, float], words: Callable[[float], str]) -> str:
 
 
 def power_notes(files: RunFiles) -> Iterator[Note]:
-    """Yield the notes."""
+    """Yield the notes about the power of sites."""
     yield from timetable_notes(files)
     sections = [power for _, power in files.scenario.network.power_sections()]
     if not sections:
@@ -176,7 +181,10 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
 
 
 def _about_readings(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
-    """Yield why nodes deliver less than the model. It is a warning where the revenue depends on it."""
+    """Yield a note on why nodes deliver less energy than the model.
+
+    The note is a warning where the revenue depends on the difference.
+    """
     if names := listed(dict.fromkeys(power.scheduler for power in limited if power.scheduler in _IN_ORDER)):
         scenario = files.scenario
         text = (

@@ -1,7 +1,7 @@
 """A run's history in the Trace Event Format, which Perfetto opens.
 
-Slices on one thread must nest, but requests overlap freely. So each group of requests gets as many threads as it has
-requests at once. Times are whole microseconds, so that rounding can't make a part outlast its request.
+Slices on a thread must nest, but requests overlap freely. So each group of requests gets as many threads as the group
+has concurrent requests. Times are whole microseconds, so that rounding can't make a part outlast its request.
 """
 
 from bisect import bisect_left, insort
@@ -22,7 +22,7 @@ _INFERRED = "inferred: the way there counts as long as the way back"
 
 
 def write_trace(history: Path, file: BinaryIO, from_s: float, to_s: float) -> int:
-    """Write the requests that were sent in a period, and its faults; return the number of requests.
+    """Write the requests sent in a period, and the period's faults; return the number of requests.
 
     Only the requests under way are in memory. Raises ``HistoryError``, ``ReportError`` and ``OSError``.
     """
@@ -47,20 +47,23 @@ def write_trace(history: Path, file: BinaryIO, from_s: float, to_s: float) -> in
 
 
 class _Trace:
-    """Writes events. Processes are the clients, each node, and the run itself."""
+    """Writes trace events. The trace's processes are the clients, each node, and the run itself."""
 
     def __init__(self, file: BinaryIO) -> None:
         self._file = file
         self._separator = BEGINNING
         self._pids: dict[str, int] = {}
         self._threads: defaultdict[tuple[str, str], list[tuple[int, int]]] = defaultdict(list)
-        """By process and group: when each thread's last slice ends, and its id; sorted."""
+        """Sorted pairs of the end of a thread's last slice and the thread's id, by process and group."""
         self._last_id = 0
-        """Of processes and threads together: Perfetto takes a thread with its process's id for the main thread."""
+        """Last id given to a process or thread.
+
+        Both share the counter, because Perfetto takes a thread with its process's id for the main thread.
+        """
         self._pid("clients")
 
     def add_request(self, exchange: Exchange) -> None:
-        """Add a slice at the client, at a node that forwarded, and at the node that decided, connected by a flow."""
+        """Add a request as slices at the client, at a forwarding node and at the deciding node, connected by a flow."""
         invoke = exchange.invoke
         decider = exchange.decider
         name = f"{invoke['f']}: {exchange.error}" if exchange.error else invoke["f"]
@@ -119,7 +122,7 @@ class _Trace:
             self._slice("run", "phases", line["f"], at_us, at_us, {})
 
     def _slice(self, process: str, group: str, name: str, start_us: int, end_us: int, members: Json) -> Json:
-        """Add a slice on the group's thread that became free last, or on a new one; return that thread."""
+        """Add a slice on the group's most recently freed thread, or on a new thread; return the thread."""
         pid = self._pid(process)
         threads = self._threads[process, group]
         if free := bisect_left(threads, (start_us, 0)):
@@ -145,7 +148,10 @@ class _Trace:
 
 
 def _parts(exchange: Exchange, start_us: int) -> Iterator[tuple[str, int, int]]:
-    """Yield name, start and duration of the parts that took time. A trip's are sums; they don't follow one another."""
+    """Yield name, start and duration of the request's parts that took time.
+
+    A trip's parts are sums, and don't really follow each other.
+    """
     parts = [("queue", exchange.queue_ns), ("decide", exchange.decide_ns), ("write", exchange.write_ns)]
     if not exchange.point:
         parts.insert(2, ("other nodes", exchange.forward_ns))

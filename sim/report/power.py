@@ -21,13 +21,13 @@ from sim.report.verdict import energy_words
 from sim.report.wording import NOTHING, count, duration, energy, listed, moment, money, power, share, whole
 
 SITES_MAX = 30
-"""Sites in a table; ``report.json`` has all."""
+"""Maximum number of sites in a table; ``report.json`` has all."""
 _GROUPS_NAMED = 4
 _KINDS = (("bus", "buses"), ("van", "vans"), ("truck", "trucks"), ("car", "cars"), ("taxi", "taxis"))
 
 
 def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
-    """Return how many vehicles left with the energy that they wanted: all, and those of each class."""
+    """Return sentences on how many vehicles left with the wanted energy, in total and by class or site."""
     vehicles = sum(site.vehicles for site in sites)
     satisfied = sum(site.satisfied for site in sites)
     where = _name(sites[0]) if len(sites) == 1 else f"the {len(sites):,} sites"
@@ -56,7 +56,9 @@ def satisfied_sentences(sites: Sequence[SitePower]) -> list[str]:
 
 
 def first_sentences(report: Report) -> list[str]:
-    """Return what failed or that all duties were driven, and then how many vehicles left with their energy."""
+    """Return the opening sentences: the failures, or that all duties were driven; then how many vehicles left with
+    the wanted energy.
+    """
     if (own := only_own_vehicles(report)) is not None:
         return [*balance.failures(report), *_about_own_vehicles(report, report.power[0], own)]
     found = [*balance.failures(report), *satisfied_sentences(report.power)]
@@ -68,7 +70,7 @@ def first_sentences(report: Report) -> list[str]:
 
 
 def only_own_vehicles(report: Report) -> OwnVehicles | None:
-    """Return the vehicles of a run that has one site, to which no others come."""
+    """Return the site's own vehicles if the run has a single site and no other vehicles come there; otherwise None."""
     own = report.power[0].own_vehicles if len(report.power) == 1 else None
     return own if own is not None and own.returns == report.power[0].vehicles else None
 
@@ -84,7 +86,7 @@ def _about_own_vehicles(report: Report, site: SitePower, own: OwnVehicles) -> It
 
 
 def _counted(site: SitePower, number: int) -> str:
-    """Return ``12 buses``, if the name of the site's only class says what they are."""
+    """Return a number of vehicles in words, as ``12 buses`` if the name of the site's only class gives the type."""
     noun = re.split(r"[\W_]", site.classes[0].name.lower())[-1] if len(site.classes) == 1 else ""
     singular, plural = next((forms for forms in _KINDS if noun in forms), ("vehicle", "vehicles"))
     return count(number, singular, plural)
@@ -95,7 +97,7 @@ def _name(site: SitePower) -> str:
 
 
 def covers_the_fleet(report: Report) -> bool:
-    """Whether the vehicles at the sites are those of the whole run, so that their figures needn't be given twice."""
+    """Whether the vehicles at the sites are all vehicles of the run, so that the figures needn't be given twice."""
     service = report.service
     sites = report.power
     counts = sum(site.vehicles for site in sites), sum(site.satisfied for site in sites)
@@ -103,14 +105,14 @@ def covers_the_fleet(report: Report) -> bool:
 
 
 def without_repetition(report: Report, text: str) -> str:
-    """Return the text without the fleet's sentence on energy, if that of the sites says the same."""
+    """Return the text without the fleet's sentence on energy, if the sites' sentence says the same."""
     if report.service is None or not covers_the_fleet(report):
         return text
     return text.replace(f" {energy_words(report.service)}.", "")
 
 
 def limit_words(site: SitePower) -> str:
-    """Return ``100 kW``, ``40 kW to 100 kW`` or ``none``."""
+    """Format a site's limit as ``100 kW``, ``40 kW to 100 kW`` or ``none``."""
     if site.limit_w is None:
         return "none"
     return " to ".join(dict.fromkeys(power(limit_w) for limit_w in (site.lowest_limit_w, site.limit_w)))
@@ -211,7 +213,7 @@ def table(sites: Sequence[SitePower]) -> tuple[list[str], list[list[str]]]:
 
 
 def lines(report: Report) -> list[str]:
-    """Return the figures for the terminal. Of several sites, a table has the figures."""
+    """Return the lines about power for the terminal. With several sites, a table holds the figures instead."""
     if not report.power:
         return []
     first = by_interest(report.power)[0]
@@ -235,7 +237,7 @@ class Chart:
 
 
 def page_parts(report: Report) -> Mapping[str, object]:
-    """Return what the templates show about power. The first chart and the figures are those of the first site."""
+    """Return the templates' variables about power. The first chart and the figures belong to the first site."""
     if not report.power:
         return {}
     sites = by_interest(report.power)

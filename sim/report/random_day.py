@@ -1,4 +1,6 @@
-"""Says that a run is one random day of many: how many vehicles came, how many were expected, and how to see others."""
+"""Text explaining that a run is a single random sample: how many vehicles came, how many were expected, and how to
+see other samples.
+"""
 
 import shlex
 
@@ -11,11 +13,11 @@ from sim.scenario.week import mean_arrivals
 from sim.wording import numeral
 
 _LENGTHS_H = {"day": (6, 36), "week": (7 * 24, 8 * 24)}
-"""What a run of so many hours is called, with the time after the last arrival."""
+"""Names for a run, each with the range of lengths in hours, including the time after the last arrival."""
 
 
 def vehicles_expected(scenario: Scenario) -> float | None:
-    """Return the mean number of vehicles over all seeds; None if the number isn't drawn, or only a part of it."""
+    """Return the mean number of vehicles over all seeds; None if the number is wholly or partly fixed."""
     time = scenario.time
     fleet = scenario.fleet
     sites = scenario.visited_sites
@@ -28,9 +30,9 @@ def vehicles_expected(scenario: Scenario) -> float | None:
 
 
 def sweep_command(scenario: Scenario, mode: str, command: str) -> str | None:
-    """Return the command that runs the scenario with other seeds. ``command`` is the one that repeats the run.
+    """Return the command that runs the scenario with other seeds. ``command`` is the command that repeats the run.
 
-    None where vehicles aren't drawn, and for runs about servers: on real ones, or with faults.
+    Returns None where vehicles aren't drawn, and for runs about servers: on real servers, or with faults.
     """
     is_about_servers = mode not in (VIRTUAL, MODEL) or bool(ignored_without_nodes(scenario))
     if is_about_servers or scenario.fleet.replay is not None or scenario.fleet.only is not None:
@@ -44,7 +46,7 @@ def sweep_command(scenario: Scenario, mode: str, command: str) -> str | None:
 
 
 def random_day(run: Run) -> tuple[str, str] | None:
-    """Return the words that lead to a command, and the command; None for runs without ``sweep_command``."""
+    """Return an introductory sentence and the sweep command; None for runs without ``sweep_command``."""
     if run.sweep_command is None:
         return None
     hours = (run.civil_end - run.civil_start).total_seconds() / 3_600

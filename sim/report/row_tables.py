@@ -1,5 +1,6 @@
-"""Tables with a row per vehicle, charging session, request or quarter of an hour. They are written row by row, because a run
-may have millions.
+"""Tables with a row per vehicle, charging session, request or quarter of an hour.
+
+The tables are written row by row, because a run may have millions of rows.
 """
 
 import os
@@ -121,7 +122,10 @@ def write_row_tables(run_dir: Path) -> None:
 
 
 def write_requests(run_dir: Path) -> None:
-    """Write ``tables/requests`` in the same way. It is as long as the history, so only who wants it pays for it."""
+    """Write ``tables/requests`` as CSV and, if pyarrow is installed, as Parquet.
+
+    The table is as long as the history, and so is written only on request.
+    """
     _write(RunFolder(run_dir), "requests", _requests)
 
 
@@ -192,10 +196,13 @@ def _write_parquet(path: Path, columns: Columns) -> None:
 
 
 def _vehicles(folder: RunFolder) -> Iterator[Row]:
-    """Yield the vehicles in the order in which they ended. Those under way when the run was interrupted are left out."""
+    """Yield a row per vehicle, in the order in which the visits ended.
+
+    Vehicles under way when the run was interrupted are left out.
+    """
     currencies = dict(_read(folder, "SELECT id, currency FROM charging_point ORDER BY id"))
     charging: dict[int, tuple[str, int, int]] = {}
-    """Of vehicles that have plugged in: the first point, when that was, and how often they did."""
+    """First point, time of the first charge, and number of charges, for each vehicle that has plugged in."""
     for line in select_history(folder.history, ("start", "fate")):
         vehicle = line.get("vehicle", -1)
         if line["f"] == "start":
@@ -250,11 +257,17 @@ _SESSIONS = (
     " reason FROM session ORDER BY started_ms, id"
 )
 _DRIVER = "driver-"
-"""What the ids of vehicles' drivers begin with, before the vehicle's number. There are others, such as walk-ins of stations."""
+"""Prefix of the ids of vehicles' drivers, before the vehicle's number.
+
+Other drivers, such as walk-ins of stations, have other ids.
+"""
 
 
 def _sessions(folder: RunFolder) -> Iterator[Row]:
-    """Yield the run's sessions in the nodes' databases, by their start. Remote nodes have those of others, too."""
+    """Yield the run's sessions in the nodes' databases, in order of start.
+
+    Other clients' sessions on remote nodes are left out.
+    """
     suffix = next(read_history(folder.history))["value"].get("driver_suffix", "")
     billed = _billed(folder)
     for started_ms, session, driver, point, ended_ms, *bill, status, reason in _read(folder, _SESSIONS):
@@ -270,7 +283,7 @@ def _sessions(folder: RunFolder) -> Iterator[Row]:
 
 
 def _billed(folder: RunFolder) -> dict[str, int]:
-    """Return what the sessions' bills less their credits come to."""
+    """Return the total of each session's bills less credits, by session id."""
     billed: dict[str, int] = {}
     for path in folder.nodes.glob("*.db"):
         with open_read_only(path) as connection:
@@ -287,7 +300,9 @@ def _read(folder: RunFolder, query: str) -> Iterator[tuple[Any, ...]]:
 
 
 def _requests(folder: RunFolder) -> Iterator[Row]:
-    """Yield the vehicles' requests as they end, without those by which the laboratory observes the nodes."""
+    """Yield the vehicles' requests in order of completion, without the requests by which the simulator observes the
+    nodes.
+    """
     sent: dict[tuple[object, ...], Json] = {}
     for line in read_history(folder.history):
         if line["f"] not in FUNCTIONS or line.get("class") in OBSERVERS:

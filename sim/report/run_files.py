@@ -1,4 +1,4 @@
-"""A run's files as measures need them: scenario, history and databases, each read once."""
+"""The files of a run that the measures need: scenario, history and databases, each read once."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -30,7 +30,7 @@ class RunFiles:
 
 
 def read_run_files(run_dir: Path, on_lines: OnLines = lambda _: None, recording: Recording | None = None) -> RunFiles:
-    """Read a run folder; ``on_lines`` is called with the progress. ``recording`` holds its history if that was read before.
+    """Read a run folder; ``on_lines`` is called with the progress. ``recording`` holds the history if already read.
 
     Raises ``MeasureError``, ``DocumentError`` and ``OSError`` if files are missing or damaged.
     """

@@ -1,4 +1,4 @@
-"""Turns a run's races, one of its trips, and its violations into sequence diagrams."""
+"""Turns a run's races, an example trip, and the violations of promises into sequence diagrams."""
 
 import re
 from collections import Counter
@@ -25,20 +25,20 @@ from sim.report.verdict import PROMISES, Promise
 from sim.report.wording import clock, count, duration, in_zone, listed, meaning_of, milliseconds, request_name
 
 _DIAGRAMS_MAX = 3
-"""Of races, and of violations."""
+"""Maximum number of diagrams of races, and likewise of violations."""
 _SHOWN_MAX = 5
-"""Requests in a diagram, and likewise journal events and faults: more lanes don't fit a phone."""
+"""Maximum number of requests in a diagram, and likewise of journal events and faults: more lanes don't fit a phone."""
 _ALIGNED_MAX = 200
-"""Requests of a race whose times are made consistent; the work grows with the square."""
+"""Maximum number of a race's requests whose times are made consistent; the work grows with the square."""
 _NOTICEABLE_NS = 10_000
-"""A shorter wait gets no step of its own."""
+"""Minimum wait that a diagram shows separately."""
 _ARRIVALS = {
     "mailbox": "enters the mailbox",
     "row_lock": "locks the row and reads it",
     "optimistic": "reads the row, again if its version changes",
     "none": "reads the row without a lock",
 }
-"""What a reservation does first at the point's owner, by strategy."""
+"""Description of a reservation's first action at the point's owner, by strategy."""
 _RULES = {
     "mailbox": "The point's mailbox hands over one request at a time. Each is decided in memory, without waiting for the "
     "commit before it, and answered when it is on disk.",
@@ -110,7 +110,7 @@ def trip_draft(trip: Exchange, events: Sequence[JournalEvent]) -> Draft:
 def _add_preparation(
     draft: Draft, at_ns: int, centre: int, prepared: Sequence[JournalEvent], own: dict[str, JournalEvent]
 ) -> list[_Stop]:
-    """Add the first phase, up to the decision. ``own``: the trip's events at its coordinator, by type."""
+    """Add a trip's first phase, up to the decision. ``own`` holds the trip's events at the coordinator, by type."""
     draft.add(at_ns, Step("Phase 1: prepare", [], "heading"), has_time=False)
     stops: list[_Stop] = []
     slots = Counter([centre])
@@ -141,7 +141,7 @@ def _add_preparation(
 
 
 def _end_of(stop: _Stop, centre: int, event: JournalEvent | None) -> Step:
-    """Return what became of a prepared stop."""
+    """Return the step that shows the final state of a prepared stop."""
     if event is None:
         return Step(f"{stop.name} is still held at the end", [stop.lane], outcome="unavailable", slot=stop.slot)
     if event.type == "reservation.confirmed":
@@ -152,7 +152,7 @@ def _end_of(stop: _Stop, centre: int, event: JournalEvent | None) -> Step:
 
 
 def diagrams(files: RunFiles, promises: Mapping[str, Promise], faults: Sequence[Fault]) -> list[Diagram]:
-    """Return the first violations of broken promises, the fiercest races, and a trip."""
+    """Return the diagrams of the first violations of broken promises, the most contended races, and a trip."""
     if not files.recording.begin.has_nodes:
         return []
     writer = _Writer(files, faults)
@@ -186,7 +186,7 @@ class _Writer:
         self._has_lock = self._strategy == "row_lock"
 
     def race(self, race: Race) -> Diagram:
-        """Return the diagram of a race: its first requests, with the winner and a loser among them."""
+        """Return the diagram of a race, showing the first requests, including the winner and a loser."""
         winner, loser, everybody = race
 
         def by_priority(exchange: Exchange) -> tuple[bool, int]:
@@ -273,7 +273,9 @@ class _Writer:
         return BookedWindow(f"{driver}: {self._window(granted)}", granted.asked["start_ms"], granted.asked["end_ms"])
 
     def _events_of(self, violation: Mapping[str, Any]) -> list[JournalEvent]:
-        """Return a violation's journal events; without any, the last one of each reservation and session that it names."""
+        """Return a violation's journal events, or else the last event of each reservation and session that the
+        violation names.
+        """
         folder = self._folder.nodes
         events = []
         for node, ver in violation.get("journal", [])[-_SHOWN_MAX:]:
@@ -364,7 +366,7 @@ class _Writer:
         return left
 
     def _decision(self, exchange: Exchange, letters: Mapping[str, str], everybody: Sequence[Exchange]) -> str:
-        """Return what was decided about a request, and why, in words that follow its letter."""
+        """Return the decision about a request and the reason, in words that follow the client's letter."""
         if exchange.is_accepted:
             told = exchange.completion.get("value") or {}
             version = f", version {'-'.join(map(str, exchange.version))}" if exchange.version else ""
@@ -399,7 +401,9 @@ class _Writer:
             return "a window"
 
     def _add_event(self, draft: Draft, event: JournalEvent, shown: Sequence[Exchange]) -> int:
-        """Add a journal event at the decision that made it, or else by its node's clock; return that time."""
+        """Add a journal event at the time of the decision that caused the event, or else by the node's clock;
+        return the time.
+        """
         makers = (
             exchange for exchange in shown if exchange.is_accepted and (exchange.point, exchange.version) == event[1:3]
         )
@@ -422,7 +426,7 @@ class _Writer:
         return at_ns
 
     def _add_faults(self, draft: Draft, first_ns: int, last_ns: int, ends: Sequence[tuple[int, str]]) -> None:
-        """Add the faults of a period at the diagram's nodes, and the ends of their processes."""
+        """Add the faults of a period at the diagram's nodes, and the ends of the nodes' processes."""
         nodes = {lane.name: at for at, lane in enumerate(draft.lanes) if lane.is_node}
         meanwhile = [
             (round(fault.broken.at_s * 1e9), f"Fault: {fault.words}", fault.node)

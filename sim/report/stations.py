@@ -1,4 +1,6 @@
-"""What the report says about charging stations: sentences, notes, the verdict on another central system, and the chart."""
+"""The report's parts about charging stations: sentences, notes, the verdict on another central system, and the
+chart.
+"""
 
 from collections.abc import Iterator, Sequence
 
@@ -59,12 +61,12 @@ def calls_words(load: StationLoad) -> str:
 
 
 def energy_words(load: StationLoad) -> str:
-    """Return what the meters counted."""
+    """Return a phrase with the energy and the transactions that the meters counted."""
     return f"the meters counted {energy(load.energy_wh)} in {count(len(load.transactions), 'transaction')}"
 
 
 def storm_words(storm: OcppStorm) -> str:
-    """Return how the stations came back."""
+    """Return a phrase on how many stations came back after a storm, and how fast."""
     if not storm.stations:
         return f"the storm at {duration(storm.from_s)} hit no station that had been accepted"
     began = f"after the storm at {duration(storm.from_s)}"
@@ -74,7 +76,7 @@ def storm_words(storm: OcppStorm) -> str:
 
 
 def sentences(load: StationLoad) -> list[str]:
-    """Return the summary."""
+    """Return the summary of the stations' figures, in sentences."""
     storms = map(storm_words, load.storms[:_REASONS_NAMED])
     return [sentence(words) for words in (connections_words(load), calls_words(load), *storms, energy_words(load))]
 
@@ -93,7 +95,7 @@ def judge_central_system(
 
 
 def station_notes(load: StationLoad | None) -> Iterator[Note]:
-    """Yield warnings about what a run in real time may hide behind its verdict."""
+    """Yield warnings about station problems that the verdict of a real-time run may hide."""
     if load is None:
         return
     failed = [

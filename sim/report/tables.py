@@ -51,8 +51,8 @@ def tables(report: Report) -> dict[str, bytes]:
 def as_parquet(content: bytes) -> bytes | None:
     """Return a CSV table as typed Parquet; None if the extra ``parquet`` is not installed.
 
-    Arrow gets memory of its own: its threads outlive the call, and releasing a Python object from them while the
-    interpreter ends aborts the process (apache/arrow, issues 33975 and 34314).
+    The content is copied into Arrow's own memory: Arrow's threads outlive the call, and releasing a Python object from
+    these threads while the interpreter ends aborts the process (apache/arrow, issues 33975 and 34314).
     """
     try:
         from pyarrow import BufferOutputStream, BufferReader, csv, parquet
@@ -84,7 +84,7 @@ def no_formula(value: Any) -> Any:
 
 
 _OPTIONAL = {"waiting": Waiting, "mending": Moment, "mended": Moment, "views": ViewsMeanwhile}
-"""Nested members that may be None. Their columns are there all the same."""
+"""Types of the nested members that may be None. A table has these members' columns even then."""
 
 
 def _flat(row: Row, prefix: str = "", drop: Iterable[str] = ()) -> dict[str, Any]:

@@ -7,7 +7,7 @@ TITLES = ("Takeover", "Longest wait", "Back within", "Requests", "Failed", "Unde
 
 
 def takeover_rows(report: Report, at_most: int) -> list[list[str]]:
-    """Return the rows of those with the longest waits, in order of time."""
+    """Return the rows of the takeovers with the longest waits, in order of time."""
     measured = [(number, fault, fault.waiting) for number, fault in enumerate(report.faults, 1) if fault.waiting]
     longest = sorted(measured, key=lambda takeover: -(takeover[2].longest_s or 0))[:at_most]
     return [
@@ -22,7 +22,7 @@ def takeover_rows(report: Report, at_most: int) -> list[list[str]]:
 
 
 def sentence(report: Report) -> str:
-    """Return the longest wait of all and its fault; empty if no request met one."""
+    """Return a sentence on the longest wait of all and the fault behind it; empty if no request met a takeover."""
     waits = [(fault.waiting.longest_s, fault) for fault in report.faults if fault.waiting and fault.waiting.longest_s]
     if not waits:
         return ""

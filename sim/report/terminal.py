@@ -1,4 +1,4 @@
-"""The summary after a run, which fits one screen, and its details: coloured in a terminal, plain text otherwise."""
+"""The summary after a run, which fits one screen, and the details: coloured in a terminal, plain text otherwise."""
 
 import shlex
 from collections.abc import Iterator, Mapping, Sequence
@@ -47,7 +47,7 @@ _POINTS_MAX = 5
 _SITES_MAX = 10
 _TAKEOVERS_MAX = 10
 _OF_SITES = ("Site", "Satisfied", "Limit", "Peak", "15 min", "Energy cost")
-"""The columns that fit a terminal."""
+"""The columns of the table of sites that fit a terminal."""
 _VIOLATIONS_MAX = 3
 _STYLES = {"PASS": "green", "FAIL": "red", "INVALID": "yellow", NO_DATA: "dim", NOT_TESTED: "dim"}
 
@@ -65,7 +65,7 @@ class _Section:
 def print_report(report: Report, run_dir: Path, console: Console | None = None, *, details: bool = True) -> None:
     """Print the summary of the report in ``run_dir``, to standard output by default. The verdict is last.
 
-    ``details``: print the tables, the assumptions and the evidence of violations before it.
+    With ``details``, the tables, the assumptions and the evidence of violations are printed before the summary.
     """
     console = console or Console()
     if report.run.description:
@@ -99,7 +99,7 @@ def print_promises(audit: Mapping[str, Any], console: Console | None = None) -> 
 
 
 def _print(console: Console, *lines: str, style: str = "") -> None:
-    """Print lines as they are. Only a terminal wraps them."""
+    """Print lines without markup or line breaks, leaving any wrapping to the terminal."""
     for line in lines:
         console.print(Text(visible(line), style=style), soft_wrap=True)
 
@@ -147,7 +147,10 @@ def _bills(report: Report) -> list[_Section]:
 
 
 def _answers(report: Report, details: bool) -> list[str]:
-    """Return what the run says about money, power, drivers, load and faults. If a promise was broken, only the faults."""
+    """Return the lines about money, power, drivers, load and faults.
+
+    If a promise was broken, the summary without details has only the faults.
+    """
     faults = list(filter(None, (longest_fault(report), takeovers.sentence(report))))
     if broken_promises(report) and not details:
         return faults
@@ -159,7 +162,7 @@ def _answers(report: Report, details: bool) -> list[str]:
 
 
 def _load(report: Report) -> Iterator[str]:
-    """Yield how real servers answered the requests, and what stations saw."""
+    """Yield lines on how real servers answered the requests, and on the stations' observations."""
     if is_about_servers(report) and report.operations:
         requests = count(all_requests(report).offered, "request")
         yield f"{requests}; {key_figures.latency(report)}. {undecided_sentence(report)}"
@@ -202,7 +205,7 @@ def _first_violations(report: Report) -> Iterator[str]:
 
 
 def _last_lines(report: Report, run_dir: Path, details: bool) -> Iterator[str]:
-    """Yield the result of the control run, and where the rest is."""
+    """Yield the summary's last lines: the result of the control run, and where to find the details."""
     run = report.run
     folder = RunFolder(run_dir)
     if report.control is not None:
@@ -247,7 +250,7 @@ def _compared(promises: Mapping[str, Promise], more: Sequence[Sequence[str]] = (
 
 
 def _partly_checked(promises: Mapping[str, Promise]) -> list[str]:
-    """Return a sentence if promises weren't checked at nodes whose archives are missing."""
+    """Return a sentence on the promises left unchecked at nodes whose archives are missing, if any."""
     notes = {name: promise.note for name, promise in promises.items() if (promise.note or "").startswith(NOT_CHECKED)}
     return [f"{listed(notes)} were {str(next(iter(notes.values()))).partition('; ')[0]}"] if notes else []
 

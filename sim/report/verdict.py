@@ -18,7 +18,10 @@ NOT_TESTED = "not tested"
 _TITLES = ("title", "message", "text", "summary", "check")
 _STORIES = ("story", "lines", "steps")
 _LINES_MAX = 40
-"""Longer descriptions are cut; ``report.json`` has them whole."""
+"""Maximum number of lines in a violation's description.
+
+Longer descriptions are cut, but are whole in ``report.json``.
+"""
 _LINE_MAX = 400
 
 
@@ -31,7 +34,7 @@ class Story:
 
 
 def story_of(violation: Any) -> Story:
-    """Return the description of a violation. If the audit gives none, its members are listed."""
+    """Return the description of a violation. If the audit gives none, the violation's members are listed."""
     if not isinstance(violation, Mapping):
         return Story(_short(_text(violation)), [])
     title_key = next((key for key in _TITLES if violation.get(key)), None)
@@ -175,14 +178,14 @@ class Challenge:
     """The events of a run that put a promise to the test."""
 
     event: str
-    """Their kind, such as ``race``."""
+    """Kind of the events, such as ``race``."""
     count: int
     key: str
-    """The key of the scenario that adds some; with a value where few do."""
+    """The scenario key that adds such events, with a suggested value where only a few values work."""
 
     @property
     def words(self) -> str:
-        """``58 races``, ``2 crashes``, ``no race``."""
+        """The number of events in words: ``58 races``, ``2 crashes``, ``no race``."""
         if not self.count:
             return f"no {self.event}"
         return count(self.count, self.event, f"{self.event}es" if self.event.endswith("sh") else "")
@@ -197,18 +200,23 @@ class Promise(BaseModel):
     checked: int
     """Number of comparisons."""
     violations: list[Any]
-    """The first of ``violation_count``, as in the audit's result."""
+    """The first violations of ``violation_count``, as in the audit's result."""
     violation_count: int
     note: str | None
-    """What was not checked, and why."""
+    """Note on the parts that were not checked, and why."""
     double_bookings: int = 0
-    """Of P1: windows that were granted over another one. Each is several violations, as P1 has three sources."""
+    """Number of windows granted over another window, for P1.
+
+    Each double booking counts as several violations, as P1 has three sources.
+    """
     challenge: Challenge | None = None
-    """None: the promise was not checked, or the file is of an older version."""
+    """The events that put the promise to the test, or None if the promise was not checked or the file is of an
+    older version.
+    """
 
     @property
     def is_untested(self) -> bool:
-        """Whether nothing put it to the test."""
+        """Whether no event of the run put the promise to the test."""
         return self.challenge is not None and not self.challenge.count
 
     @property
@@ -218,14 +226,14 @@ class Promise(BaseModel):
 
     @property
     def damage(self) -> str:
-        """How badly it was broken: ``41 double bookings``, ``3 violations``."""
+        """Extent of the breach in words: ``41 double bookings``, ``3 violations``."""
         if self.double_bookings:
             return count(self.double_bookings, "double booking")
         return count(self.violation_count, "violation")
 
 
 def promises_from(audit: Mapping[str, Any]) -> dict[str, Promise]:
-    """Return all promises from the audit's result; missing ones are ``NO DATA``."""
+    """Return all promises from the audit's result; missing promises are ``NO DATA``."""
     return {name: _promise(audit.get(name)) for name in PROMISES}
 
 
@@ -274,7 +282,7 @@ def judge(
 
 
 def _failed_limits(limits: Sequence[LimitVerdict]) -> list[LimitVerdict]:
-    """Return the strict limits that failed, without those that had no data."""
+    """Return the strict limits that failed, leaving out limits without data."""
     return [limit for limit in limits if limit.strict and limit.verdict == FAIL]
 
 
@@ -285,8 +293,9 @@ def explain_model(
     aborted_by: str | None,
     ignored: Sequence[str] = (),
 ) -> str:
-    """Return the result of a run without nodes, and what it can't show. ``ignored``: parts of the scenario without
-    effect.
+    """Return the explanation of a run without nodes: the result, and the limits of such a run.
+
+    ``ignored`` lists the parts of the scenario without effect.
     """
     failed = _failed_limits(limits)
     sentences = served_sentences(service)
@@ -336,7 +345,10 @@ def explain(
 
 
 def kept_sentence(names: Sequence[str]) -> str:
-    """Return the sentence that says that these promises were kept; P1 has a sentence of its own. It may be empty."""
+    """Return a sentence saying that the named promises were kept.
+
+    P1 is left out, having a separate sentence. The result may be empty.
+    """
     others = [PROMISES[name].kept for name in names if name != "P1"]
     return sentence(listed(others)) if others else ""
 
@@ -351,7 +363,7 @@ def _untested(limits: Sequence[LimitVerdict]) -> list[str]:
 
 
 def served_words(service: Service) -> str:
-    """Return how many vehicles charged, and the waiting time of these."""
+    """Return how many vehicles charged, and how long these vehicles waited."""
     charged = f"{service.served:,} of {count(service.vehicles, 'vehicle')} charged"
     if service.waiting_p50_s is None:
         return charged
@@ -367,7 +379,7 @@ def served_words(service: Service) -> str:
 
 
 def energy_words(service: Service) -> str:
-    """Return how many vehicles left with the energy that they wanted, and its share; empty if that is not known."""
+    """Return how many vehicles left with the wanted energy, and the share of energy delivered; empty if unknown."""
     if service.satisfied is None or not service.wanted_wh:
         return ""
     satisfied = f"{service.satisfied:,} left with the energy they wanted ({share(service.satisfied, service.vehicles)})"
@@ -404,7 +416,9 @@ def failed_words(limit: LimitVerdict) -> str:
 
 
 def limit_value(limit: LimitVerdict, value: float | None) -> str:
-    """Return a side or the margin of a limit: in per cent if the limit is, and both sides are shares."""
+    """Format a side or the margin of a limit, in per cent if the limit is written in per cent and both sides are
+    shares.
+    """
     if value is None and limit.note == NEVER:
         return "never"
     sides = (limit.figure, limit.bound)

@@ -1,4 +1,7 @@
-"""The report's glossary, explanations of errors, times and money; and the figures of ``sim.wording``."""
+"""The report's glossary, explanations of errors, and formatting of times and money.
+
+Also re-exports the formatters of ``sim.wording``.
+"""
 
 import re
 from collections.abc import Mapping
@@ -95,11 +98,11 @@ _CLIENT_ERRORS = {
     "in-line": "No point was free, so the driver got a place in line",
     "no-completion": "There was no response when the run ended",
 }
-"""Errors that vehicles record themselves. All others are the nodes' problem types."""
+"""Explanations of the errors that vehicles record themselves. All other errors are the nodes' problem types."""
 
 
 def meaning_of(error: str) -> str:
-    """Return the explanation of an error; empty if it is unknown."""
+    """Return the explanation of an error; empty for an unknown error."""
     problem = PROBLEM_TYPES.get(error)
     return _CLIENT_ERRORS.get(error, "") if problem is None else problem.title
 
@@ -120,12 +123,12 @@ def typeset(text: str) -> str:
 
 
 def request_name(f: str) -> str:
-    """``cancel trip``: a kind of request in words."""
+    """Return a kind of request in words, such as ``cancel trip``."""
     return f.replace("_", " ")
 
 
 def staleness(value_ms: float | None) -> str:
-    """``0``, ``196 ms``, ``1.2 s``."""
+    """Format the staleness of a view: ``0``, ``196 ms``, ``1.2 s``."""
     if value_ms is None:
         return NOTHING
     return "0" if value_ms == 0 else f"{milliseconds(value_ms)} ms" if value_ms < 1_000 else duration(value_ms / 1000)
@@ -135,7 +138,7 @@ _ROUNDED_FROM_S = 600
 
 
 def wait_words(waited_s: float | None) -> str:
-    """Return a waiting time: ``none``, ``45 s``, ``24 min``. Long ones are given in whole minutes."""
+    """Format a waiting time: ``none``, ``45 s``, ``24 min``. Long waits are given in whole minutes."""
     if waited_s is not None and waited_s < 0.5:
         return "none"
     if waited_s is not None and waited_s >= _ROUNDED_FROM_S:
@@ -144,7 +147,7 @@ def wait_words(waited_s: float | None) -> str:
 
 
 def money(amounts_minor: Mapping[str, int]) -> str:
-    """``BRL 5,990.25``; several currencies are not added up."""
+    """Format amounts by currency, as ``BRL 5,990.25``. Several currencies are not added up."""
     parts = []
     for currency, minor in amounts_minor.items():
         digits = minor_digits(currency)
@@ -153,12 +156,14 @@ def money(amounts_minor: Mapping[str, int]) -> str:
 
 
 def clock(civil_ms: int, zone: tzinfo, *, seconds: bool = False, date: bool = False) -> str:
-    """``17:45``, ``17:45:27``, or ``04 May 17:45``, in the scenario's time zone."""
+    """Format a time as ``17:45``, ``17:45:27``, or ``04 May 17:45``, in the scenario's time zone."""
     return moment(civil_ms, zone).strftime(("%d %b " if date else "") + ("%H:%M:%S" if seconds else "%H:%M"))
 
 
 _AUDIT_TIMES = re.compile(r"(\d{4}-\d\d-\d\d) (\d\d:\d\d:\d\d\.\d{3})(?:, (\d\d:\d\d:\d\d\.\d{3})(?=\)))?")
-"""A date and time as ``sim.audit.violation_story`` writes it, in UTC; of a window, with its end on the same day."""
+"""Matches a date and time in UTC as written by ``sim.audit.violation_story``, for a window also the end on the same
+day.
+"""
 
 
 def in_zone(message: str, zone: tzinfo) -> str:

@@ -25,7 +25,7 @@ def element(tag: str, /, *children: str, **attributes: Value) -> Markup:
 
 
 def joined(parts: Iterable[str]) -> Markup:
-    """Concatenate the parts; those that are no ``Markup`` are escaped."""
+    """Concatenate the parts, escaping every part that isn't ``Markup``."""
     return Markup("".join(map(escape, parts)))  # noqa: S704 - each part is escaped
 
 
@@ -90,7 +90,10 @@ def log_bounds(lowest: float, highest: float) -> tuple[float, float]:
 
 
 def log_ticks(low: float, high: float) -> list[float]:
-    """Return the powers of ten between the bounds; if there are fewer than three, also 2 and 5 times them."""
+    """Return the powers of ten between the bounds.
+
+    If there are fewer than three, 2 and 5 times each power are added.
+    """
     powers = [10.0**power for power in range(floor(log10(low)), floor(log10(high) + 1e-9) + 1)]
 
     def within(*factors: int) -> list[float]:
@@ -117,7 +120,7 @@ class Size:
 
     name: str
     width: int
-    """In CSS pixels, at which words have their natural size."""
+    """Width in CSS pixels at which text has its natural size."""
     wide: bool
 
 
@@ -168,9 +171,9 @@ def fault_bands(faults: Sequence[Fault], x: Scale, top: float, bottom: float) ->
 
 
 def fault_flags(faults: Sequence[Fault], x: Scale, y: float) -> Markup:
-    """Return the faults' numbers above their bands, and their names where there is room.
+    """Return the faults' numbers above the bands, with the faults' names where there is room.
 
-    A number that would cover the previous one is left out.
+    A number that would cover the previous label is left out.
     """
     lefts = [fault_edges(fault, x)[0] for fault in faults]
     parts: list[str] = []

@@ -1,4 +1,4 @@
-"""Chart: requests to reserve over time, by outcome, with smaller series on scales of their own."""
+"""Chart: reservation requests over time, by outcome, with smaller series on separate scales."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -35,11 +35,11 @@ class Rate:
 
     factor: float
     per: str
-    """``second``, ``minute``, ``hour``, or a bucket's width where that is shorter than a second."""
+    """Time unit of the rate: ``second``, ``minute``, ``hour``, or the bucket's width if shorter than a second."""
 
 
 def rate_of(series: Timeline) -> Rate:
-    """Return the rate of a timeline, in the shortest unit in which its peak is at least 1."""
+    """Return the rate of a timeline, in the shortest unit in which the peak is at least 1."""
     if series.bucket_s < 1:
         return Rate(1.0, duration(series.bucket_s))
     peak = max(series.offered, default=0) / series.bucket_s
@@ -80,7 +80,7 @@ def demand_figure(report: Report, size: Size, label: str) -> Markup:
 
 
 def strips_figure(report: Report, strips: Sequence[Strip], size: Size, label: str) -> Markup:
-    """Draw a small panel for each series, with a scale of its own."""
+    """Draw a small panel for each series, each with a separate scale."""
     series = report.timeline
     x = _time_scale(series, size)
     panels = []
@@ -98,7 +98,7 @@ def _time_scale(series: Timeline, size: Size) -> Scale:
 
 
 def _over_time(report: Report, size: Size, label: str, panels: Sequence[str], bottom: float) -> Markup:
-    """Return a chart of some panels, with the faults behind them and the time axis below."""
+    """Return a chart of some panels, with the faults in the background and the time axis below."""
     x = _time_scale(report.timeline, size)
     civil_x = Scale(0, x.high * report.run.scale, x.at_low, x.at_high)
     parts = [
@@ -143,7 +143,7 @@ def _outcome_strips(series: Timeline) -> list[Strip]:
 
 
 def _panel(series: Timeline, strips: Sequence[Strip], x: Scale, top: float, height: float) -> Markup:
-    """Draw stacked columns with a scale of their own."""
+    """Draw a panel of stacked columns with a separate scale."""
     stacked = [sum(column) for column in zip(*(strip.counts for strip in strips), strict=True)]
     factor = rate_of(series).factor
     peak = max(stacked) * factor

@@ -32,7 +32,10 @@ _FOOT = 40.0
 
 
 def lorenz_figure(lorenz: Sequence[tuple[float, float]], label: str) -> Markup:
-    """Draw the Lorenz curve of demand, most requested points first. ``lorenz`` begins with the least requested ones."""
+    """Draw the Lorenz curve of demand, most requested points first.
+
+    ``lorenz`` begins with the least requested points.
+    """
     x = Scale(0, 1, _LEFT, SIZE.width - _RIGHT)
     y = Scale(0, 1, _HEIGHT - _FOOT, _TOP)
     places = [(1 - points, 1 - requests) for points, requests in reversed(lorenz)]
@@ -65,7 +68,7 @@ SHADES = 5
 
 
 def heatmap_figure(report: Report, shown: Heatmap, size: Size, label: str) -> Markup:
-    """Draw the heatmap. The report must have one."""
+    """Draw the latency heatmap. The report must have a heatmap."""
     rows = len(shown.floors_ms)
     row_height = max(_ROW, _ROW_MIN_TOTAL / rows)
     bottom = _HEATMAP_TOP + rows * row_height

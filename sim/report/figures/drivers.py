@@ -45,7 +45,10 @@ def _plugged(report: Report) -> list[float]:
 
 
 def vehicles_figure(report: Report, size: Size, label: str) -> Markup:
-    """Draw the vehicles over time: charging, above that idle, then all others under way. There must have been some."""
+    """Draw the vehicles over time as stacked areas: charging, idle, then all others under way.
+
+    The report must have vehicles under way.
+    """
     charging = report.drivers.charging
     idle = report.drivers.idle
     plugged = _plugged(report)

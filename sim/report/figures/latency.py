@@ -33,13 +33,13 @@ class LimitMark:
 
     limit: str
     share: float
-    """0 to 1."""
+    """The limited percentile, as a share from 0 to 1."""
     bound_ms: float
     holds: bool
 
 
 def limit_marks(limits: Iterable[LimitVerdict], kind: str) -> list[LimitMark]:
-    """Return the limits on latency percentiles of that kind of request, or of all kinds."""
+    """Return the limits on latency percentiles that apply to requests of ``kind``, including limits on all kinds."""
     found = []
     for verdict in limits:
         comparison = parse_limit(verdict.limit)
@@ -149,7 +149,7 @@ def _curve(places: Sequence[Place], class_: str) -> Markup:
 
 
 def _dots(word: str, latency: Latency, places: Sequence[Place]) -> Markup:
-    """Return an invisible dot with a tooltip per value, and a visible one for the slowest request."""
+    """Return an invisible dot with a tooltip per value, and a visible dot for the slowest request."""
     parts: list[str] = []
     for (part, value), (left, top) in zip(latency.curve, places, strict=True):
         slowest = part == 1

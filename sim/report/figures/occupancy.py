@@ -98,9 +98,9 @@ class _Group:
         return element("g", *parts, stroke_width=self._pitch - 2.5)
 
     def faults(self, report: Report, node: str) -> Markup:
-        """Draw the faults of the node, or of what all nodes share, over its rows.
+        """Draw the faults of the node, and faults that affect all nodes, over the node's rows.
 
-        A number that would cover the previous one is left out.
+        A number that would cover the previous number is left out.
         """
         start_ms = report.occupancy.civil_start_ms
         in_civil_time = Scale(
@@ -124,7 +124,7 @@ class _Group:
         return element("rect", element("title", words), x=left, y=self._top, class_="fault over", **size)
 
     def _strokes(self, intervals: Sequence[Interval], middle: float, class_: str) -> Markup:
-        """Return one path for all intervals of a row: to the first, then from each to the next."""
+        """Return a single path for all intervals of a row, with relative moves from each interval to the next."""
         if not intervals:
             return Markup("")
         pieces: list[str] = []

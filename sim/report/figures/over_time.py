@@ -30,15 +30,15 @@ _GAP = 36
 """Gap between labels. The last label may be moved left by half its width."""
 _TICKS_MAX = 10
 _IN_SECONDS_S = 1_000
-"""Shorter runs have an axis in seconds."""
+"""Run length below which the time axis is in seconds."""
 
 
 @dataclass(frozen=True, slots=True)
 class Tick:
-    """A round time of day."""
+    """A tick of the time axis, at a round time of day."""
 
     since_start_s: float
-    """In the scenario's time."""
+    """Position of the tick, in seconds of the scenario's time since the start."""
     words: str
 
 
@@ -117,8 +117,9 @@ def strip_figure(
     draw: Callable[[Scale, Scale], Sequence[str]],
     tick_format: str,
 ) -> Markup:
-    """Draw ``values``, one per bucket, of which at least one is above 0. ``draw`` gets two scales, for the history's
-    seconds and for the values, and returns the marks.
+    """Draw a low chart of ``values``, one per bucket. At least one value must be above 0.
+
+    ``draw`` gets two scales, for the history's seconds and for the values, and returns the marks.
     """
     bottom = _TOP + _HEIGHT
     run = report.run

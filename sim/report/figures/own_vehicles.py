@@ -1,4 +1,4 @@
-"""The chart of the state of charge of a site's own vehicles: a row for each."""
+"""The chart of the state of charge of a site's own vehicles, with a row for each vehicle."""
 
 from markupsafe import Markup
 

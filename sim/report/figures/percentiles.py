@@ -64,7 +64,7 @@ def percentiles_figure(report: Report, latency: LatencyOverTime, size: Size, lab
 
 
 def _steps(latency: LatencyOverTime, percentile: str, x: Scale, y: Scale) -> Iterator[str]:
-    """Yield the path of one percentile, with a level stretch for each period. A period without requests is a gap."""
+    """Yield the path of a percentile, with a level stretch for each period. A period without requests is a gap."""
     previous_end = None
     for column in latency.columns:
         start = number(x(column.from_s))

@@ -1,4 +1,4 @@
-"""The charts of a site's power over time against its limit, with the price below it."""
+"""The charts of a site's power over time against the limit, with the price below."""
 
 from collections.abc import Sequence
 from math import ceil, floor
@@ -20,11 +20,11 @@ _FOOT = 26.0
 _PRICE_GAP = 36.0
 _PRICE_HEIGHT = 56.0
 _HEADROOM = 1.04
-"""Keeps the line of the limit below the top of the chart."""
+"""Factor on the highest value, to keep the line of the limit below the top of the chart."""
 
 
 def power_figure(run: Run, profile: LoadProfile, currency: str, size: Size, label: str, *, has_tips: bool) -> Markup:
-    """Draw the mean power of each step, the highest behind it, and the limit."""
+    """Draw the mean power of each step, the peak power in the background, and the limit."""
     x = Scale(0, len(profile.mean_w), _LEFT, size.width - _RIGHT)
     bottom = _TOP + (220 if size.wide else 170)
     ticks = round_ticks(_HEADROOM * max(*profile.peak_w, *profile.limit_w, 0) / 1000, 5)
@@ -42,7 +42,7 @@ def power_figure(run: Run, profile: LoadProfile, currency: str, size: Size, labe
 
 
 def balance_figure(run: Run, profile: LoadProfile, currency: str, size: Size, label: str, *, has_tips: bool) -> Markup:
-    """Draw what takes power above the axis, what gives it below, and their sum, which is the grid's."""
+    """Draw consumers of power above the axis, sources below the axis, and the sum, which is the grid power."""
     x = Scale(0, len(profile.mean_w), _LEFT, size.width - _RIGHT)
     bottom = _TOP + (240 if size.wide else 200)
     charging, giving = ([pick(0, power_w) for power_w in profile.battery_w] for pick in (max, min))
@@ -82,7 +82,7 @@ def _with_time_axis(
     *,
     has_tips: bool,
 ) -> Markup:
-    """Complete a chart by the prices, the times and the tips."""
+    """Complete a chart with the prices, the time axis and the tooltips."""
     if profile.price:
         parts.append(line(x.at_low, bottom, x.at_high, bottom, "axis"))
         parts += _price_strip(profile.price, currency, x, bottom + _PRICE_GAP)

@@ -22,7 +22,7 @@ _WINDOW_ROW = 40
 
 @dataclass(frozen=True, slots=True)
 class _Widths:
-    """In pixels. Lanes shrink if together they would need more than ``lanes_max``."""
+    """Widths of a diagram's parts, in pixels. Lanes shrink if their total would exceed ``lanes_max``."""
 
     time: int
     client: int
@@ -41,7 +41,10 @@ def sequence_figures(diagram: Diagram) -> Markup:
 
 
 def step_time(step: Step, *, has_unit: bool = True) -> str:
-    """``≈ 1.25 ms``; empty if only the step's place in the order is known. Seconds always have their unit."""
+    """Format a step's time as ``≈ 1.25 ms``; empty if only the step's place in the order is known.
+
+    Times in seconds always have a unit.
+    """
     if step.at_ms is None:
         return ""
     time = f"{milliseconds(step.at_ms)}{' ms' * has_unit}" if step.at_ms < 1000 else duration(step.at_ms / 1000)
@@ -49,7 +52,7 @@ def step_time(step: Step, *, has_unit: bool = True) -> str:
 
 
 class _Drawing:
-    """One diagram in one size. Elements are formatted directly, which is faster than ``canvas.element``."""
+    """Renders a diagram in a given size. Elements are formatted directly, which is faster than ``canvas.element``."""
 
     def __init__(self, diagram: Diagram, size: Size) -> None:
         self._diagram = diagram
@@ -88,7 +91,7 @@ class _Drawing:
         return figure_svg(self._size, height, label, [Markup("".join(parts))])  # noqa: S704 - ``_text`` escapes
 
     def _windows(self, windows: Sequence[BookedWindow], top: float) -> list[str]:
-        """Return a bar for each window of a double booking, with the time that they share in red."""
+        """Return a bar for each window of a double booking, with the overlap in red."""
         begin = min(window.start for window in windows)
         x = Scale(begin, max(window.end for window in windows), self._left, min(self._size.width - 8, 640))
         shared_from = x(max(window.start for window in windows))
@@ -154,7 +157,10 @@ class _Drawing:
         return f'<g class="step is-{step.kind} is-{colour}">{"".join(parts)}</g>'
 
     def _arrow(self, step: Step, y: float) -> str:
-        """Return a message, with a ring on each node that forwards it. Its end at the node that decides is in its slot."""
+        """Return a message's arrow, with a ring on each forwarding node.
+
+        At the deciding node the arrow ends in the request's slot.
+        """
         lanes = step.lanes
         inner = len(step.lanes) - 1 if step.kind == "request" else 0
         xs = [self._x(lane, step.slot if at == inner else 0) for at, lane in enumerate(lanes)]
