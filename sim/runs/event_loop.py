@@ -1,4 +1,4 @@
-"""The event loop of runs on real nodes, and what must finish on it in spite of Ctrl-C."""
+"""The event loop of runs on real nodes, and the shielding of work that must finish in spite of Ctrl-C."""
 
 import asyncio
 from collections.abc import Coroutine
@@ -10,7 +10,9 @@ T = TypeVar("T")
 
 
 def run_loop(playing: Coroutine[Any, Any, None]) -> None:
-    """Run a coroutine on a new event loop; in a thread if this one has a loop already, as in a notebook."""
+    """Run a coroutine on a new event loop, in another thread if the current thread has a loop already, as in a
+    notebook.
+    """
     try:
         asyncio.get_running_loop()
     except RuntimeError:
@@ -45,7 +47,7 @@ def _run_in_thread(playing: Coroutine[Any, Any, None]) -> None:
 
 
 async def uninterrupted(work: Coroutine[Any, Any, T]) -> T:
-    """Await the work to its end, also if the caller is cancelled meanwhile, once; then pass the cancellation on."""
+    """Await the work to completion, even if the caller is cancelled once meanwhile; then pass the cancellation on."""
     task = asyncio.create_task(work)
     try:
         return await asyncio.shield(task)

@@ -1,6 +1,6 @@
-"""A worker process that plays a part of a fleet, as the main process tells it.
+"""A worker process that plays a part of a fleet, under the control of the main process.
 
-It ends when the main process does or the calls stop, so that its load never outlasts the main process.
+The worker ends when the main process ends or stops calling, so that the load never outlasts the main process.
 """
 
 import asyncio
@@ -35,16 +35,22 @@ from sim.worlds.http_target import HttpTarget
 from sim.worlds.process import resource_usage
 
 _SILENCE_S = 30.0
-"""Without a call for so long during a run, the main process is taken for lost."""
+"""Time without a call during a run after which the main process is considered lost."""
 _IDLE_S = 3_600.0
-"""The same between runs, when the main process may be auditing a large one."""
+"""Time without a call between runs after which the main process is considered lost.
+
+The main process may be auditing a large run meanwhile.
+"""
 _CONNECT_S = 5.0
 _OTHER_FILES = 64
 
 
 @dataclass(frozen=True, slots=True)
 class Assignment:
-    """What all workers of a run get. The fleet is planned already, so they need none of the scenario's files."""
+    """The input that all workers of a run get.
+
+    The fleet is planned already, so workers need none of the scenario's files.
+    """
 
     scenario: Scenario
     fleet: Fleet
@@ -56,20 +62,20 @@ class Assignment:
 
 @dataclass(frozen=True, slots=True)
 class Update:
-    """What has happened at a worker since its last update."""
+    """A worker's results since the previous update."""
 
     lines: bytes
-    """Of its history."""
+    """New lines of the worker's history."""
     until_ns: int
-    """None of its later lines will have an earlier time."""
+    """Time up to which the worker's history is complete: no later line will have an earlier time."""
     counts: Counter[str]
     departed: int
     connection_waits: int
     is_last: bool
     resources: Json | None
-    """CPU time of the run and memory, in the last update."""
+    """The worker's CPU time in this run, and memory. Set only in the last update."""
     charges: Sequence[Json] = ()
-    """Records of its power log."""
+    """New records of the worker's power log."""
 
 
 class _Run:
@@ -108,7 +114,10 @@ class _Run:
             self._client.closing.succeed()
 
     async def update(self, *, closes: bool, stops: bool) -> Update:
-        """Return what is new. ``closes``: the vehicles must unplug now; ``stops``: end at once. Raises what they raised."""
+        """Return the results since the previous update. Raises any error that the vehicles raised.
+
+        With ``closes`` the vehicles must unplug now. With ``stops`` the run ends at once.
+        """
         client = self._client
         if closes and not self._is_told_to_close:
             self._is_told_to_close = True
@@ -136,7 +145,7 @@ class _Run:
 
 
 class _Worker:
-    """The calls that a worker answers, in their order."""
+    """The calls that a worker answers, in the order of calling."""
 
     def __init__(self) -> None:
         self.run: _Run | None = None
@@ -158,7 +167,7 @@ class _Worker:
         self._assignment = assignment
 
     async def start(self, start_ns: int) -> None:
-        """Begin at that time of this machine's monotonic clock."""
+        """Begin the run at ``start_ns`` of this machine's monotonic clock."""
         assert self._assignment is not None
         self.run = _Run(self._assignment, start_ns)
 
@@ -180,7 +189,7 @@ def _new_loop() -> asyncio.AbstractEventLoop:
 
 
 def run_worker() -> NoReturn:
-    """The program of a worker process. Its event loop has a thread of its own."""
+    """Main function of a worker process. The event loop runs in a separate thread."""
     gc.freeze()
     gc.set_threshold(*GC_THRESHOLDS)
     loop = _new_loop()

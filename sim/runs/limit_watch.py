@@ -1,4 +1,4 @@
-"""Ends a run early when one of the scenario's limits fails, measured as the report measures it."""
+"""Ends a run early when a limit of the scenario fails, measured as in the report."""
 
 from collections.abc import Callable, Generator
 from typing import Any
@@ -13,7 +13,7 @@ from sim.measure.run_metadata import FAIL
 from sim.scenario.schema import Scenario
 
 _CHECKS = 200
-"""Checks per run. Each one sorts all measurements so far."""
+"""Number of checks per run. Each check sorts all measurements so far."""
 
 
 class LimitWatch:
@@ -27,11 +27,11 @@ class LimitWatch:
         self._recorder: Recorder | None = None
         self._ended = environment.event()
         self.aborted_by: str | None = None
-        """The limit that ended the run, if one did."""
+        """The limit that ended the run, or None."""
 
     @property
     def on_record(self) -> Callable[[Json], None] | None:
-        """What takes the history's records; None if there are no limits to check."""
+        """Callback for the history's records; None if there are no limits to check."""
         return self.record if self._limits else None
 
     def record(self, line: Json) -> None:

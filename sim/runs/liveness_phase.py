@@ -18,7 +18,10 @@ from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
 
 TRIES = 8
-"""Attempts per request. Slow links may delay some answers beyond the timeout, but hardly so many in a row."""
+"""Maximum number of attempts per request.
+
+Slow links may delay some answers beyond the timeout, but hardly so many in a row.
+"""
 _READS_MAX = 1_000
 _CONCURRENT_MAX = 4
 _PAUSE_S = (0.5, 5.0)
@@ -39,15 +42,13 @@ class LivenessPhase:
         self._identities = SingleUseIdentities("aftermath")
 
     async def resolve_unknown(self) -> None:
-        """Repeat every request of unknown outcome until it is decided; then reserve and cancel on every node that has
-        points.
-        """
+        """Repeat every request of unknown outcome until decided; then reserve and cancel on every node with points."""
         unknown = list(self._client.unknown.values())
         await self._run_limited([self._resolve(unknown_request) for unknown_request in unknown])
         await self._run_limited([self._reserve_and_cancel(owner) for owner in self._client.city.owners])
 
     async def read_all_points(self) -> None:
-        """Read every point, also those of stations, from every node; in a large network only from its owner."""
+        """Read every point, including stations' points, from every node; in a large network only from the owner."""
         city = self._client.city
         nodes = city.node_ids
         points = [*city.points, *city.station_points]
@@ -65,7 +66,7 @@ class LivenessPhase:
         await self._until_answered(unknown.f, self._shuffled_nodes(), unknown.request, unknown.value, unknown)
 
     async def _reserve_and_cancel(self, owner: str) -> None:
-        """Reserve a window on one of the node's points through a random node, and cancel it through another."""
+        """Reserve and then cancel a window on a point of ``owner``, each through a randomly chosen node."""
         client = self._client
         city = self._client.city
         point_id = self._rng.choice(city.by_owner[owner])
@@ -84,7 +85,7 @@ class LivenessPhase:
     async def _until_answered(
         self, f: str, nodes: list[str], request: Request, value: Json, unknown: UnknownOutcome | None = None
     ) -> RequestOutcome:
-        """Send a request to one node after the other until it is decided, ``TRIES`` times at most."""
+        """Send a request to each node in turn until the request is decided, ``TRIES`` times at most."""
         outcome = RequestOutcome("fail", error="unreachable")
         for number in range(TRIES):
             caller = self._new_identity(unknown)
@@ -96,7 +97,9 @@ class LivenessPhase:
         return outcome
 
     async def _run_limited(self, steps: list[Coroutine[Any, Any, Any]]) -> None:
-        """Run all coroutines, ``_CONCURRENT_MAX`` at a time, so that nodes with tiny limits don't refuse them."""
+        """Run all coroutines, ``_CONCURRENT_MAX`` at a time, so that nodes with tiny limits don't refuse the
+        requests.
+        """
         waiting: Iterator[Coroutine[Any, Any, Any]] = iter(steps)
 
         async def work() -> None:
@@ -111,7 +114,10 @@ class LivenessPhase:
         return nodes
 
     def _new_identity(self, unknown: UnknownOutcome | None) -> Identity:
-        """Return an identity for one request, for the vehicle that sent the request first if there is one."""
+        """Return a single-use identity.
+
+        When repeating a request, the identity has the original sender's vehicle and class.
+        """
         identity = self._identities.new()
         if unknown is not None:
             identity.vehicle = unknown.vehicle

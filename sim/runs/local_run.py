@@ -48,7 +48,7 @@ _UNPLUG_S = 30.0
 """Wall-clock seconds that vehicles have to unplug after ``closing``."""
 _PROGRESS_S = 0.25
 _QUICK_START_NODES = 8
-"""A network of up to this many nodes starts within seconds, and reports no progress of its start."""
+"""Maximum size of a network that starts within seconds, and so reports no progress while starting."""
 _CONCURRENT_READS = 50
 _OTHER_FILES = 256
 """Open files besides the vehicles' connections: history, logs, pipes of the processes."""
@@ -59,13 +59,13 @@ _CONVERGENCE_S = 60.0
 class LocalRun:
     """Plays a scenario and leaves its history and the nodes' databases in the run folder.
 
-    Starts the nodes on this machine, or uses those of ``remote``, on which ``discover`` was called before.
+    Starts the nodes on this machine, or uses the nodes of ``remote``, on which ``discover`` was called before.
 
     Stages of ``play``:
 
     1. Start broker and nodes with their civil time stopped, and wait until all nodes know all points.
     2. Start the civil time and, at the same moment, the vehicles (``_run_vehicles``) and the faults (``_nemesis``).
-    3. At the end of the scenario, or when a limit aborts it, let the vehicles unplug (``closing``).
+    3. At the end of the scenario, or when a limit aborts the run, let the vehicles unplug (``closing``).
     4. After faults, wait until views and trips have converged.
     5. Read every point from its owner, for the audit; then stop the processes.
     """
@@ -85,8 +85,9 @@ class LocalRun:
     ) -> None:
         """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names.
 
-        For the history of a remote run: the ``ignored`` keys, which ``loaded`` no longer shows, and all ``point_ids`` of
-        the nodes. ``workers`` (``load_workers``) play the vehicles in place of this process.
+        The history of a remote run records ``ignored``, the ignored keys that ``loaded`` no longer shows, and uses
+        ``point_ids``, the ids of all points of the nodes. ``workers`` (``load_workers``) play the vehicles in place of
+        this process.
         """
         self._loaded = loaded
         self._scenario = loaded.scenario
@@ -103,7 +104,7 @@ class LocalRun:
         if guest_stations is not None:
             self._fleet.city.stations = guest_stations.places
         self.driver_suffix = "" if remote is None else f"-{self._run_id}"
-        """Ends the ids of this run's drivers, and so tells their data on remote nodes from everybody else's."""
+        """Suffix of the ids of this run's drivers, which tells the run's data on remote nodes from everybody else's."""
         self._mode_members: dict[str, Any] = {"mode": "local", "broker": broker.value}
         if remote is not None:
             self._mode_members = {
@@ -123,7 +124,7 @@ class LocalRun:
 
     @property
     def warnings(self) -> list[str]:
-        """What is probably a mistake in the scenario or its points files."""
+        """Warnings about probable mistakes in the scenario or the points files."""
         city = self._fleet.city
         scale = self._scenario.time.scale
         limited = {point for site in city.power_sites if site.definition is not None for point in site.points}
@@ -137,14 +138,14 @@ class LocalRun:
 
     @property
     def urls(self) -> dict[str, str]:
-        """The nodes' addresses by id, once they have started."""
+        """The nodes' addresses by id, available once the nodes have started."""
         return self._world.urls
 
     async def play(self) -> None:
         """Play the scenario. Raises ``ChildError`` if a process does not start or ends unexpectedly; all others are
         stopped.
 
-        A scenario with partitions runs in network namespaces. Raises ``NamespacesError`` where they are not
+        A scenario with partitions runs in network namespaces. Raises ``NamespacesError`` where namespaces are not
         available.
         """
         if self._namespaces is None:
@@ -254,7 +255,10 @@ class LocalRun:
             await self._watch(pacer, record, finished, client)
 
     def _points(self) -> list[CityPoint]:
-        """Return the points that the run may use. Remote nodes needn't have any for vehicles if there are none."""
+        """Return the points that the run may use.
+
+        In a run with only stations, remote nodes needn't have points for vehicles.
+        """
         city = self._fleet.city
         has_only_stations = city.stations and not self._fleet.numbers and not self._scenario.virtual.crowds_per_hour
         return [*(() if has_only_stations else city.points), *city.station_points]
@@ -262,7 +266,7 @@ class LocalRun:
     def _phases(
         self, fleet: Event, client: FleetClient, faults: Sequence[Event], limits: LimitWatch
     ) -> Generator[Event, Any, None]:
-        """Run vehicles and crowds until the scenario's end, then close the run and give them time to unplug."""
+        """Run vehicles and crowds until the scenario's end, then close the run and give the vehicles time to unplug."""
         time_spec = self._scenario.time
         environment = client.environment
         closing = client.closing
@@ -284,10 +288,13 @@ class LocalRun:
     def _nemesis(
         self, pacer: Pacer, record: RunRecord, fault: Fault, limits: LimitWatch
     ) -> Generator[Event, Any, None]:
-        """Inject one fault at its time, and end it. (Jepsen calls the process that injects faults the nemesis.)"""
+        """Inject a fault at the scheduled time, and end the fault.
+
+        (Jepsen calls the process that injects faults the nemesis.)
+        """
 
         async def hold() -> None:
-            """Called while the fault is active; the fault ends when this returns."""
+            """Record the fault and wait for the fault's duration. The fault is active until this coroutine returns."""
             record.fault(fault, "broken", pacer.now_s())
             await asyncio.sleep(fault.for_s / self._scenario.time.scale)
             record.fault(fault, "mending", pacer.now_s())
@@ -299,7 +306,7 @@ class LocalRun:
         record.fault(fault, "mended", pacer.now_s())
 
     async def _watch(self, pacer: Pacer, record: RunRecord, finished: Event, client: FleetClient) -> None:
-        """Report progress until the run has finished. Raises the error that ends it early."""
+        """Report progress until the run has finished. Raises any error that ends the run early."""
         running = asyncio.ensure_future(pacer.run(finished))
         failing = asyncio.ensure_future(self._world.failed())
         try:

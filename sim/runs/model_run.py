@@ -28,13 +28,13 @@ _BUFFER_BYTES = 1 << 17
 
 
 class ModelBridge:
-    """A ``Bridge`` without an event loop: the history's time is that of the simulation."""
+    """A ``Bridge`` without an event loop: the history's time equals the simulation's time."""
 
     def __init__(self, environment: Environment) -> None:
         self._environment = environment
 
     def event_of(self, coroutine: Coroutine[Any, Any, Any]) -> Event:
-        """Refuse: nothing here takes time but the vehicles themselves."""
+        """Raise ``NotImplementedError``: a run without nodes has no coroutines, as only the vehicles take time."""
         coroutine.close()
         raise NotImplementedError("a run without nodes has no coroutines")
 
@@ -48,7 +48,7 @@ class ModelBridge:
 
 
 class ModelRun:
-    """Plays a scenario's vehicles on its points. Faults and everything else that concerns nodes is left out."""
+    """Plays a scenario's vehicles on the scenario's points. Faults and everything else about nodes are left out."""
 
     def __init__(self, loaded: LoadedScenario, folder: RunFolder, command: str, on_progress: OnProgress) -> None:
         """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names."""
@@ -65,7 +65,7 @@ class ModelRun:
 
     @property
     def warnings(self) -> list[str]:
-        """What is probably a mistake in the scenario's points files."""
+        """Warnings about probable mistakes in the scenario's points files."""
         return self._fleet.city.warnings
 
     def play(self) -> float:
@@ -115,7 +115,7 @@ class ModelRun:
         )
 
     def _phases(self, client: ModelClient, record: RunRecord) -> Generator[Event, Any, None]:
-        """Let the vehicles come, and those leave that have not finished at the end."""
+        """Run the vehicles until the scenario's end, then make the unfinished vehicles leave."""
         environment = self._environment
         time_spec = self._scenario.time
         driving = self._fleet.start(client)

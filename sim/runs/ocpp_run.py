@@ -1,4 +1,4 @@
-"""A run of a scenario's stations against somebody else's central system. It speaks OCPP to it, and nothing else."""
+"""A run of a scenario's stations against somebody else's central system. The run uses only OCPP."""
 
 import asyncio
 import os
@@ -27,13 +27,14 @@ from sim.worlds.stations import StationAccount, driver_numbers
 
 _PROGRESS_S = 0.25
 _CARD_CHARS_MAX = 20
-"""Of OCPP 1.6."""
+"""Maximum length of a card's id in OCPP 1.6."""
 
 
 class OcppRun:
     """Plays the stations of a scenario, and leaves a run folder without nodes.
 
-    ``accounts_file`` has ids, passwords and cards of stations; ``password`` is for those without one there.
+    ``accounts_file`` has ids, passwords and cards of stations. ``password`` is for the stations without a password in
+    the file.
     """
 
     def __init__(
@@ -47,7 +48,10 @@ class OcppRun:
         accounts_file: Path | None = None,
         password: str = "",
     ) -> None:
-        """Raises ``DocumentError`` if the scenario or the file can't be used."""
+        """Load the scenario and the stations' accounts.
+
+        Raises ``DocumentError`` if the scenario or the file can't be used.
+        """
         asked = load_scenario(path, changes)
         check_central_system(asked)
         self.warnings = warnings_in_mode(asked.scenario, OCPP)
@@ -136,7 +140,10 @@ def _account(place: CityStation, station_id: str, password: str, cards: Sequence
 
 
 def _read_accounts(table: Table, made_up: Sequence[StationAccount]) -> list[StationAccount]:
-    """Return the accounts with what the table's first rows say. Errors quote no cell: any may be a secret."""
+    """Return the ``made_up`` accounts with the ids, passwords and cards of the table's first rows.
+
+    Errors quote no cell, as any cell may be a secret.
+    """
     ids = table.find("id", "station", "station id", "charge box id", "charge point id")
     passwords = table.find("password", "authorization key")
     cards = table.find("cards", "card", "id tags", "id tag", "id tokens", "id token")

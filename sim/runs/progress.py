@@ -6,11 +6,11 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Recent:
-    """What real nodes have answered lately."""
+    """Rate, latency and errors of the latest requests to real nodes."""
 
     requests_per_s: float
     p99_ms: float | None
-    """From when a request was due."""
+    """99th percentile of the latency, from when a request was due."""
     errors: int
     """Requests without a decision since the run began: 429, 5xx, no response."""
 
@@ -29,7 +29,7 @@ class Progress:
     refused: int = 0
     unknown: int = 0
     recent: Recent | None = None
-    """None in virtual time."""
+    """Figures of the latest requests; None in virtual time."""
     stations: str = ""
     """The state of charging stations in words, in a run in real time."""
 

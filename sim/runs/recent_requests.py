@@ -13,17 +13,17 @@ _UNDECIDED = (Outcome.UNAVAILABLE, Outcome.UNKNOWN)
 
 
 class RecentRequests:
-    """Takes the lines of a history while they are written."""
+    """Computes the figures of the latest requests from the lines of a history, while the lines are written."""
 
     def __init__(self) -> None:
         self._due_ns: dict[int, int] = {}
-        """Of the open requests, by process: each has one at most."""
+        """Due time of each open request, by process. A process has at most one open request."""
         self._ended_ns: deque[int] = deque()
         self._latencies_ns: deque[int] = deque()
         self._errors = 0
 
     def observer(self, other: Callable[[Json], None] | None) -> Callable[[Json], None]:
-        """Return what passes each line to this, and to another reader if there is one."""
+        """Return a callback that passes each line to ``record``, and to ``other`` if given."""
         if other is None:
             return self.record
 
@@ -34,7 +34,7 @@ class RecentRequests:
         return both
 
     def record(self, line: Json) -> None:
-        """Take a line."""
+        """Process a line of the history."""
         kind = line["type"]
         if kind == "invoke":
             self._due_ns[line["process"]] = line["intended_ns"]

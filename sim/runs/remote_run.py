@@ -1,4 +1,4 @@
-"""A run against nodes that are deployed elsewhere. Their ids, points and civil time are read from their APIs."""
+"""A run against nodes deployed elsewhere. The nodes' ids, points and civil time are read from the nodes' APIs."""
 
 import asyncio
 import time
@@ -34,14 +34,15 @@ _AT_ONCE = 8
 _TIMEOUT_MS = 5_000
 _BUSY = (429, 503)
 _RETRIES_S = 60.0
-"""For how long requests that a busy node turns away are repeated."""
+"""Time during which requests turned away by a busy node are repeated."""
 
 
 class RemoteRun:
     """Plays a scenario on the nodes at ``targets``. Leaves the same files as a local run.
 
-    ``changes`` are overrides of the scenario, as ``load_scenario`` takes them. ``warn`` is called with warnings.
-    ``head_start_s`` replaces the time for planning the fleet, which suffices for the largest. ``workers``: see ``LocalRun``.
+    ``changes`` are overrides of the scenario, as for ``load_scenario``. ``warn`` is called with warnings.
+    ``head_start_s`` replaces the default time for planning the fleet, which suffices for the largest fleet. For
+    ``workers``, see ``LocalRun``.
     """
 
     def __init__(
@@ -57,7 +58,7 @@ class RemoteRun:
         head_start_s: float | None = None,
         workers: Sequence[Worker] | None = None,
     ) -> None:
-        """Load the scenario. Raises ``DocumentError`` if it cannot be played on remote nodes."""
+        """Load the scenario. Raises ``DocumentError`` if the scenario cannot be played on remote nodes."""
         self._path = path
         self._changes = list(changes)
         self._loaded = load_scenario(path, self._changes)
@@ -71,7 +72,7 @@ class RemoteRun:
         self._world = RemoteWorld(targets, folder.nodes, credentials or Credentials())
 
     async def play(self) -> None:
-        """Play the scenario. Raises ``RemoteError`` or ``DocumentError`` if the nodes do not match it."""
+        """Play the scenario. Raises ``RemoteError`` or ``DocumentError`` if the nodes do not match the scenario."""
         world = self._world
         await world.discover()
         check_nodes(self._loaded, world.urls)
@@ -115,7 +116,7 @@ class RemoteRun:
                 self._warn([f"the nodes did not release {what}; they end by the points' terms"])
 
     async def _points(self) -> list[str]:
-        """Return overrides that name the nodes' own points files, for nodes without one in the scenario.
+        """Return overrides that name the nodes' own points files, for nodes without a points file in the scenario.
 
         Raises ``DocumentError`` if the scenario names points that do not exist.
         """
@@ -149,7 +150,8 @@ def read_token(file: Path | None, environment: str | None) -> str | None:
 async def give_back(world: RemoteWorld, folder: Path, driver_suffix: str) -> int:
     """Stop the sessions and cancel the reservations that the exports in ``folder`` have for drivers with this suffix.
 
-    Returns how many of them the nodes still hold, for example because their terms forbid a late cancellation.
+    Returns the number of sessions and reservations that the nodes still hold, for example because the terms forbid a
+    late cancellation.
     """
     target = HttpTarget(world.urls, _AT_ONCE, world.credentials)
     requests = list(_releases(folder, driver_suffix))

@@ -1,4 +1,4 @@
-"""The folder that a run leaves, and the lines about the run itself in its history.
+"""The folder that a run leaves, and the history's lines about the run itself.
 
 ====================  =======================================================
 ``scenario.yaml``     the scenario with all defaults and overrides
@@ -59,8 +59,9 @@ class RunFolder:
 
     @classmethod
     def unused(cls, out: Path | None, name: str) -> "RunFolder":
-        """Return the folder. ``out`` is not created; ``write_scenario`` will. Raises ``FileExistsError`` if it holds a
-        run, or files of somebody else, which a run must not overwrite.
+        """Return the run folder without creating ``out``, which ``write_scenario`` does later.
+
+        Raises ``FileExistsError`` if the folder holds a run, or somebody else's files, which a run must not overwrite.
         """
         path = out or _reserved_path(Path("runs"), f"{name}-{datetime.now(UTC):%Y%m%dT%H%M%SZ}")
         folder = cls(path)
@@ -82,7 +83,7 @@ class RunFolder:
 
     @property
     def stations(self) -> Path:
-        """What the charging stations measured."""
+        """The measurements of the charging stations."""
         return self.path / "stations.json"
 
     @property
@@ -97,7 +98,7 @@ class RunFolder:
 
     @property
     def bills(self) -> Path:
-        """What the operator of bills asked and was shown."""
+        """The requests of the operator of bills, and the responses."""
         return self.path / "bills.jsonl"
 
     @property
@@ -107,12 +108,12 @@ class RunFolder:
 
     @property
     def parties(self) -> Path:
-        """What outside parties have allowed, received and pulled."""
+        """The log of outside parties: authorisations given, and data received and pulled."""
         return self.path / "parties.jsonl"
 
     @property
     def received(self) -> Path:
-        """What drivers, readers and subscribers of the broker received."""
+        """The messages received by drivers, readers and subscribers of the broker."""
         return self.path / "received.tsv.gz"
 
     @property
@@ -155,15 +156,18 @@ class RunFolder:
         return sha256(self.scenario.read_bytes()).hexdigest()
 
     def _has_only_preparations(self) -> bool:
-        """Whether everything here is from a run that ended before its first request, such as one without a broker."""
+        """Whether the folder holds only the files of a run that ended before the first request, such as for lack of
+        a broker.
+        """
         if {entry.name for entry in self.path.iterdir()} != {self.scenario.name, self.nodes.name}:
             return False
         return self._mark.is_file() and self._mark.read_text(encoding="ascii") == self._scenario_hash()
 
 
 class _Representer(RoundTripRepresenter):
-    """Quotes strings with non-printable characters. ruamel.yaml would write some of them plainly and read them back
-    as line breaks.
+    """Quotes strings with non-printable characters.
+
+    ruamel.yaml would write some of these characters plainly, and read them back as line breaks.
     """
 
     def represent_text(self, text: str) -> Any:
@@ -183,9 +187,10 @@ def write_yaml(data: dict[str, Any], file: TextIO) -> None:
 
 
 def _reserved_path(folder: Path, name: str) -> Path:
-    """Create ``folder/name``, or ``folder/name-2`` and so on if that exists, so that no other process takes it.
+    """Create ``folder/name``, or ``folder/name-2`` and so on if the name is taken, so that no other process gets the
+    same folder.
 
-    It is removed at exit if it is still empty.
+    The folder is removed at exit if still empty.
     """
     path = folder / name
     numbers = count(2)
@@ -207,7 +212,10 @@ def _remove_if_empty(path: Path) -> None:
 
 
 VERSIONS = {"recarga": VERSION, "python": platform.python_version(), "machine": platform.platform()}
-"""Read at import, because ``platform`` starts a process, which is forbidden in virtual time."""
+"""Versions of the software and the machine.
+
+Read at import, because ``platform`` starts a process, which is forbidden in virtual time.
+"""
 _PROGRESS_STEPS = 200
 
 
@@ -221,7 +229,7 @@ class RunRecord:
         self._client = client
 
     def begin(self, mode: str, command: str, scale: float, **more: Any) -> None:
-        """Record what is played, and with which versions."""
+        """Record the start of the run, with the scenario's identity and the software's versions."""
         value = {
             "name": self._scenario.name,
             "seed": self._scenario.seed,
@@ -260,7 +268,10 @@ class RunRecord:
         self._write("run", "calm", value=found)
 
     def resources(self, used: dict[str, dict[str, Any] | None]) -> None:
-        """Record CPU time and memory of each process: nodes, broker, and vehicles. Unknown ones are left out."""
+        """Record CPU time and memory of each process: nodes, broker, and vehicles.
+
+        Processes without figures are left out.
+        """
         self._write("run", "resources", value={name: usage for name, usage in used.items() if usage is not None})
 
     def gauges(self, node_id: str, gauges: list[dict[str, Any]]) -> None:
@@ -274,7 +285,7 @@ class RunRecord:
         self._write("run", "members", node=node_id, value={"epoch": epoch, "nodes": nodes})
 
     def superseded_act(self, node_id: str, what: str) -> None:
-        """Record what a process did although a standby had taken its lock."""
+        """Record an action that a process took although a standby had taken over the process's lock."""
         self._write("run", "superseded", node=node_id, value={"what": what})
 
     def copy(self, key: str) -> None:

@@ -1,4 +1,4 @@
-"""Copies what nodes have logged about their schedulers into the power log, from which the report warns."""
+"""Copies the nodes' logged warnings about schedulers into the power log, from which the report takes its warnings."""
 
 import re
 from pathlib import Path
@@ -8,12 +8,15 @@ from sim.fleet.city import City
 from sim.power_log import PowerLog
 
 _WARNING = re.compile(r"^(?:([\d.]+) s )?.*? site (\S+): (The scheduler .*)$", re.MULTILINE)
-"""The log of a virtual run begins each line with the time."""
+"""Matches a node's warning about a scheduler.
+
+The optional time is at the start of each line in the log of a virtual run.
+"""
 _PROBLEMS_MAX = 10
 
 
 def log_scheduler_problems(logs: Path, city: City, power_log: PowerLog) -> None:
-    """Record the different problems that the nodes' logs in a folder name."""
+    """Record the distinct scheduler problems found in the nodes' logs in the folder ``logs``."""
     names = {
         point_id(site.node_id, site.slug): site.name for site in city.power_sites if site.definition and site.node_id
     }

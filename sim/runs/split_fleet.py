@@ -1,4 +1,6 @@
-"""Who plays the vehicles of a live run: the main process, or workers, whose histories it merges into its own."""
+"""Plays the vehicles of a live run, either in the main process or in workers whose histories the main process
+merges.
+"""
 
 import asyncio
 from bisect import bisect_right
@@ -24,32 +26,35 @@ from sim.scenario.faults import OneWay, Partition
 from sim.scenario.load import LoadedScenario
 
 _UPDATE_S = 0.1
-"""Between two updates of a worker. The history, and what reads it during the run, is that far behind."""
+"""Interval between two updates of a worker. The history, and any reader during the run, lags by this time."""
 _time_of = itemgetter("time_ns")
 OnRecord = Callable[[Json], None] | None
 
 
 class WholeFleet:
-    """The main process plays all vehicles. A run calls the methods in their order here."""
+    """Plays all vehicles in the main process. A run calls the methods in the order of definition."""
 
     def __init__(self, fleet: Fleet) -> None:
         self._fleet = fleet
 
     async def prepare(self, assignment: Assignment) -> None:
-        """Do what takes time before the clock starts. Raises ``WorkerError``."""
+        """Do the slow preparations before the clock starts. Raises ``WorkerError``."""
         assignment.fleet.prepare()
 
     def history(self, file: BinaryIO, on_record: OnRecord) -> HistoryWriter:
-        """Return the writer of the run's history. Call its ``flush`` at the end."""
+        """Return the writer of the run's history. The caller must call ``flush`` at the end."""
         return BufferedHistoryWriter(file, on_record=on_record)
 
     def start(self, client: PooledClient, start_ns: int) -> Event:
-        """Start the vehicles at that monotonic time. The event triggers when all have finished."""
+        """Start the vehicles at the monotonic time ``start_ns``.
+
+        The returned event triggers when all vehicles have finished.
+        """
         del start_ns
         return self._fleet.start(client)
 
     async def stop(self) -> None:
-        """Stop the vehicles that are left, and complete their history."""
+        """Stop the remaining vehicles, and complete the history."""
 
     def resource_usage(self) -> dict[str, Json | None]:
         """Return CPU time and memory of the workers, by name."""
@@ -62,30 +67,35 @@ class WholeFleet:
 
 @dataclass(slots=True)
 class _Part:
-    """A worker in one run."""
+    """The state of a worker during a run."""
 
     worker: Worker
     offsets_ns: list[tuple[int, int]] = field(default_factory=list)
-    """Bounds of its clock's offset: before the run, and after it."""
+    """Lower and upper bounds of the worker's clock offset, measured before and after the run."""
     until_ns: float = -inf
-    """Its history has arrived up to this time; infinite: all of it."""
+    """Time up to which the worker's history has arrived; infinite once the history is complete."""
     resources: Json | None = None
     lost: str | None = None
 
     @property
     def offset_ns(self) -> int:
-        """The offset by which it converts its times to the run's."""
+        """The clock offset by which the worker converts its times to the run's times."""
         return sum(self.offsets_ns[0]) // 2
 
     def to_json(self) -> Json:
-        """Return what the history says of it. A clock that drifts stays between its offsets before and after the run."""
+        """Return the worker's entry in the history.
+
+        A drifting clock stays between the offsets measured before and after the run.
+        """
         uncertainty_ns = max(abs(bound - self.offset_ns) for bounds in self.offsets_ns for bound in bounds)
         clock = {"offset_ns": self.offset_ns, "uncertainty_ns": uncertainty_ns, "measured_ns": list(self.offsets_ns)}
         return {"worker": self.worker.number, "name": self.worker.name, **clock, "lost": self.lost}
 
 
 class _MergedHistory(HistoryWriter):
-    """Holds records back until no worker can have an earlier one, and writes them by time."""
+    """A history writer that holds records back until no worker can have an earlier record, and writes in order of
+    time.
+    """
 
     def __init__(self, file: BinaryIO, on_record: OnRecord, parts: Sequence[_Part]) -> None:
         super().__init__(file, on_record=on_record)
@@ -101,7 +111,7 @@ class _MergedHistory(HistoryWriter):
             self._held.append(line)
 
     def merge(self, lines: list[Json], now_ns: int) -> None:
-        """Take records of a worker. ``now_ns``: the main process's time."""
+        """Merge records of a worker into the history. ``now_ns`` is the main process's time."""
         until_ns = min(part.until_ns for part in self._parts)
         self._is_merged = until_ns == inf
         held = sorted(self._held + lines, key=_time_of)  # stable: each process's own order stays
@@ -112,17 +122,18 @@ class _MergedHistory(HistoryWriter):
 
 
 class SplitFleet(WholeFleet):
-    """Worker *k* of *n* plays the vehicles whose number leaves *k* - 1 when divided by *n*.
+    """Splits the vehicles among workers: worker *k* of *n* plays the vehicles whose number modulo *n* is *k* - 1.
 
-    A vehicle's plan, random numbers, driver and keys depend on its number alone, so the fleet is that of one process. The
-    run's client and fleet get the workers' totals. If a worker is lost, the others close the run.
+    A vehicle's plan, random numbers, driver and keys depend on the vehicle's number alone, so the fleet is the same as
+    in a single process. The run's client and fleet get the workers' totals. If a worker is lost, the others close the
+    run.
     """
 
     _client: PooledClient
     _history: _MergedHistory
 
     def __init__(self, fleet: Fleet, loaded: LoadedScenario, workers: Sequence[Worker]) -> None:
-        """Raise ``DocumentError`` for what can't be split."""
+        """Set up the workers' parts. Raises ``DocumentError`` for parts of the scenario that can't be split."""
         super().__init__(fleet)
         _check_scenario(loaded)
         self._parts = [_Part(worker) for worker in workers]
@@ -130,7 +141,10 @@ class SplitFleet(WholeFleet):
         self._is_stopping = False
 
     async def prepare(self, assignment: Assignment) -> None:
-        """Send each worker the fleet and its share of the connections, and measure its clock. Raises ``WorkerError``."""
+        """Send each worker the fleet and a share of the connections, and measure the worker's clock.
+
+        Raises ``WorkerError``.
+        """
         for part in self._parts:
             _check_machine(part.worker, assignment)
         scenario = assignment.scenario
@@ -173,7 +187,7 @@ class SplitFleet(WholeFleet):
             task.result()
 
     async def _follow(self, part: _Part, start_ns: int) -> None:
-        """Start a worker, take its updates until the last one, and measure its clock again."""
+        """Start a worker, collect all updates, and measure the worker's clock again."""
         try:
             await part.worker.call("start", start_ns + part.offset_ns)
             while part.until_ns != inf:
@@ -236,7 +250,9 @@ def _check_scenario(loaded: LoadedScenario) -> None:
 
 
 def _check_machine(worker: Worker, assignment: Assignment) -> None:
-    """Raise ``WorkerError`` if a worker on another machine would send its load to that machine, or get private keys."""
+    """Raise ``WorkerError`` if a worker on another machine would send the load to its own machine, or get private
+    keys.
+    """
     if worker.is_on_this_machine:
         return
     for url in assignment.urls.values():

@@ -22,7 +22,7 @@ _TICK_S = 0.02
 
 
 async def own_stations(scenario: Scenario, city: City, urls: Mapping[str, str]) -> LiveStations:
-    """Register the stations at nodes that the run has started, and return them."""
+    """Register and return the stations, at nodes that the run has started."""
     registry = StationRegistry(urls, {})
     accounts = [account_of(place, scenario.network.stations) for place in city.stations]
     await registry.register(accounts)
@@ -31,7 +31,7 @@ async def own_stations(scenario: Scenario, city: City, urls: Mapping[str, str]) 
 
 @dataclass(frozen=True, slots=True)
 class GuestStations:
-    """Stations that are registered at remote nodes, with the id of their run."""
+    """Stations registered at remote nodes, with the run's id."""
 
     run_id: str
     places: list[CityStation]
@@ -42,8 +42,9 @@ class GuestStations:
 async def guest_stations(
     scenario: Scenario, world: RemoteWorld, warn: Callable[[Iterable[str]], None]
 ) -> AsyncIterator[GuestStations | None]:
-    """Register the scenario's stations, if it has any, and remove them afterwards. Raises ``RemoteError``, and
-    ``ConnectError`` if no WebSocket gets through to the first node.
+    """Register the scenario's stations, if any, for the duration of the context.
+
+    Raises ``RemoteError``, and ``ConnectError`` if no WebSocket gets through to the first node.
     """
     if not scenario.network.stations.per_node:
         yield None
@@ -62,13 +63,18 @@ async def guest_stations(
 
 
 def keep_time(client: FleetClient) -> Generator[Event, Any, None]:
-    """SimPy's time only advances with its events, and the stations' drivers read it from coroutines."""
+    """SimPy process that keeps the simulated time advancing.
+
+    SimPy's time only advances with events, and the stations' drivers read the time from coroutines.
+    """
     while True:
         yield client.environment.timeout(_TICK_S * client.scale)
 
 
 def with_lateness_of(stations: LiveStations, client: FleetClient) -> dict[str, Any]:
-    """Return the members of the history's ``end`` about lateness: that of vehicles or stations, whichever is higher."""
+    """Return the members of the history's ``end`` about lateness, each the higher of the vehicles' and the
+    stations' value.
+    """
     both = (stations.lateness, client.lateness)
     return {
         "late_ms_p99": max(histogram.percentile_ms(0.99) for histogram in both),

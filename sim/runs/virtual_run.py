@@ -79,7 +79,7 @@ _UNPLUG_S = 300.0
 """Virtual time that vehicles have to unplug after ``closing``."""
 _CONCURRENT_READS = 50
 _COMMIT_WAIT_S = 10.0
-"""See ``Crash.during_commit``."""
+"""Longest time that a crash waits for a commit (``Crash.during_commit``)."""
 _RECOVERY_S = 60.0
 """Virtual time that nodes have to recover after the last fault. Afterwards every request must be answered
 (``sim.audit.p8_leaks``)."""
@@ -90,17 +90,20 @@ class VirtualResult:
     """The result of a run, besides its history."""
 
     trace_hash: str
-    """Equal for equal runs, on every supported Python (``sim.engine.trace``)."""
+    """Hash over the run's steps, equal for equal runs on every supported Python (``sim.engine.trace``)."""
     virtual_s: float
     callbacks: int
     figures: dict[str, int]
     """Counts of messages, faults by kind, commits and requests."""
     agreed_ms: tuple[int, ...] = ()
-    """How long each view took to agree with its owner once there were no faults and no requests, ascending."""
+    """Time that each view took to agree with the owner once there were no faults and no requests, ascending."""
 
 
 def _cpu_use(cpu_s: float, duration_s: float) -> dict[str, Any]:
-    """Return the resources of a simulated process. A turn counts whole when it begins, so it may end after the period."""
+    """Return the resources of a simulated process.
+
+    A loop turn counts in full when the turn begins, so CPU time may exceed the period.
+    """
     busy_share = cpu_s / max(cpu_s, duration_s) if cpu_s else 0.0
     return {"cpu_s": round(cpu_s, 6), "rss_peak_bytes": 0, "busy_share": round(busy_share, 6)}
 
@@ -130,7 +133,8 @@ class VirtualRun:
     ) -> None:
         """Plan the fleet and the faults. Raises ``DocumentError`` for invalid files that the scenario names.
 
-        ``is_control``: only P1 will be audited, so the run leaves out stage 6, and doesn't log what clients receive.
+        With ``is_control``, only P1 will be audited, so the run leaves out stage 6, and doesn't log the clients'
+        received messages.
         """
         self._is_control = is_control
         self._loaded = loaded
@@ -150,7 +154,7 @@ class VirtualRun:
 
     @property
     def warnings(self) -> list[str]:
-        """What is probably a mistake in the scenario's points files."""
+        """Warnings about probable mistakes in the scenario's points files."""
         return self._fleet.city.warnings
 
     def play(self, planted: str | None = None) -> VirtualResult:
@@ -237,7 +241,7 @@ class VirtualRun:
         liveness_phase: LivenessPhase,
         received: ReceivedLog,
     ) -> None:
-        """Stage 6: collect what the audit needs of the nodes' final state."""
+        """Collect the nodes' final state for the audit (stage 6)."""
         for node_id, listed in await world.members():
             record.members(node_id, listed)
         await self._final_view_reads(client, world)
@@ -323,10 +327,13 @@ class VirtualRun:
         yield self._loop.event_of(self._measure_convergence(world, record))
 
     def _nemesis(self, world: VirtualWorld, record: RunRecord, fault: Fault) -> Generator[Event, Any, None]:
-        """Inject one fault at its time, and end it. (Jepsen calls the process that injects faults the nemesis.)"""
+        """Inject a fault at the scheduled time, and end the fault.
+
+        (Jepsen calls the process that injects faults the nemesis.)
+        """
 
         async def hold() -> None:
-            """Called while the fault is active; the fault ends when this returns."""
+            """Record the fault and wait for the fault's duration. The fault is active until this coroutine returns."""
             record.fault(fault, "broken", self._environment.now)
             await asyncio.sleep(fault.for_s)
             record.fault(fault, "mending", self._environment.now)
@@ -382,9 +389,9 @@ class VirtualRun:
             self._environment.process(watching)
 
     async def _final_view_reads(self, client: FleetClient, world: VirtualWorld) -> None:
-        """Read every node's view of every other node's points. The audit compares them with the owners.
+        """Read every node's view of every other node's points. The audit compares the views with the owners' state.
 
-        In a large network, read some points at their holders, and search around them.
+        In a large network, read some points at their holders, and search around these points.
         """
         steps = []
         points = client.city.points

@@ -17,18 +17,18 @@ from sim.processes.relay import DaskChild
 
 _MODULE = "sim.runs.fleet_part"
 _START_S = 120.0
-"""For a worker's start, and for planning a large fleet, on a busy machine."""
+"""Time limit for a worker's start, and for planning a large fleet, on a busy machine."""
 _ANSWER_S = 15.0
-"""A worker that is silent for so long during a run is lost."""
+"""Time limit for a worker's answer during a run, after which the worker is considered lost."""
 _CLOCK_READINGS = 16
 _SENDING_S = 1.0
-"""For sending workers the fleet."""
+"""Time allowed for sending the fleet to the workers."""
 _CALLS_MARGIN = 1.5
-"""Factor by which calls may take longer than the one that was timed."""
+"""Factor by which calls may take longer than the timed call."""
 
 
 class Worker:
-    """A worker as the main process sees it. Its calls raise ``WorkerError``, whose text names it."""
+    """The main process's handle of a worker. Calls raise ``WorkerError``, whose text names the worker."""
 
     def __init__(self, number: int, link: Link) -> None:
         self.number = number
@@ -38,7 +38,7 @@ class Worker:
         self._thread = ThreadPoolExecutor(1, f"worker-{number}")
 
     def greet(self) -> None:
-        """Wait until it has started, and check its version."""
+        """Wait until the worker has started, and check the worker's version."""
         version, host = self._call("hello", (), _START_S)
         if version != VERSION:
             raise WorkerError(
@@ -52,14 +52,15 @@ class Worker:
         return await asyncio.get_running_loop().run_in_executor(self._thread, self._call, name, arguments, timeout_s)
 
     async def measure_clock(self) -> tuple[int, int]:
-        """Return bounds of how far its monotonic clock is ahead of this process's, in nanoseconds.
+        """Return bounds of how far the worker's monotonic clock is ahead of this process's, in nanoseconds.
 
-        It reads its clock between our question and its answer (Cristian's algorithm), however long either way takes.
+        The worker reads the clock between the request and the response (Cristian's algorithm), however long either way
+        takes.
         """
         return await asyncio.get_running_loop().run_in_executor(self._thread, self._measure_clock)
 
     def close(self) -> None:
-        """End its process."""
+        """End the worker's process."""
         self._link.close()
         self._thread.shutdown(wait=False, cancel_futures=True)
 
@@ -85,7 +86,7 @@ class Worker:
 async def preparation_s(workers: Sequence[Worker]) -> float:
     """Return the time to allow for preparing workers for a run. Raises ``WorkerError``.
 
-    Their clocks are read one after the other, so it grows with their number and distance.
+    The workers' clocks are read in turn, so the time grows with the number and distance of the workers.
     """
     began_s = time.monotonic()
     for worker in workers:
@@ -95,10 +96,12 @@ async def preparation_s(workers: Sequence[Worker]) -> float:
 
 @contextmanager
 def load_workers(count: int | None, engine: str = LOCAL) -> Iterator[list[Worker] | None]:
-    """Start workers for any number of runs, one after the other, and end them. Raises ``LaboratoryError``.
+    """Context manager that starts workers for any number of consecutive runs, and ends the workers. Raises
+    ``LaboratoryError``.
 
-    ``engine``: ``local``, or ``dask://host:port``. ``count`` None: one here, or one for each of the cluster's workers.
-    Yields None for one local worker: the main process then plays the vehicles itself.
+    ``engine`` is ``local``, or ``dask://host:port``. Without ``count`` there is a single local worker, or a worker for
+    each of the cluster's workers. Yields None for a single local worker: the main process then plays the vehicles
+    itself.
     """
     if engine == LOCAL and count in (None, 1):
         yield None
