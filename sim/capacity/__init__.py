@@ -1,4 +1,4 @@
-"""Capacity: the highest arrival rate at which a scenario's limits hold, and what runs out beyond it (``docs/guides/measure_capacity.md``).
+"""Capacity: the highest arrival rate at which a scenario's limits hold, and the bottleneck (``docs/guides/measure_capacity.md``).
 
 ==============  ==========================================================
 ``plan``       the options, and the scenario of a step
@@ -6,7 +6,7 @@
 ``answer``     the result in figures and words
 ``steps``      plays a step in virtual time; ``live_steps``, on real nodes
 ``measuring``  a step's figures and limits
-``causes``     what ran out
+``causes``     the bottleneck of a failed step
 ``page``       ``capacity.json`` and ``capacity.html``
 ==============  ==========================================================
 """

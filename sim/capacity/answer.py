@@ -26,7 +26,9 @@ AUDITED = "Every step was audited, and no promise was broken."
 _NOT_THE_NODES = (Cause.GENERATOR, Cause.RATE_LIMIT, Cause.NONE)
 _MOST = 0.5
 _STARVED = 0.25
-"""Share of the time waiting for a core from which the figure says more about the machine than about the node."""
+"""Share of the time spent waiting for a core from which the capacity says more about the machine than about the
+node.
+"""
 
 
 class Answer(TypedDict):
@@ -46,12 +48,16 @@ def rounded(rate: float) -> float:
 
 
 def counted(steps: Sequence[Step]) -> list[Step]:
-    """Return the steps by rising rate; of those with the same rate, the last."""
+    """Return the steps by rising rate, keeping only the last step of each rate."""
     return sorted({step.vehicles_per_s: step for step in steps}.values(), key=lambda step: step.vehicles_per_s)
 
 
 def bracket(steps: Sequence[Step]) -> tuple[Step | None, Step | None]:
-    """Return the step with the lowest rate that failed, after the one with the highest rate below it."""
+    """Return the two steps around the capacity: the highest rate that held below any failure, and the lowest rate that
+    failed.
+
+    Either may be None.
+    """
     held = None
     for step in counted(steps):
         if not step.held:
@@ -61,7 +67,7 @@ def bracket(steps: Sequence[Step]) -> tuple[Step | None, Step | None]:
 
 
 def answer_of(steps: Sequence[Step], nodes: Sequence[str], cpu: str | None = None, audited: str = AUDITED) -> Answer:
-    """Return the result of a search in which all promises were kept. ``cpu``: the profile of a prediction."""
+    """Return the result of a search in which all promises were kept. ``cpu`` is the CPU profile of a prediction."""
     held, failed = bracket(steps)
     if held is not None and failed is not None and not held.offered_per_s:  # it held only for want of requests
         held = None
@@ -115,7 +121,7 @@ def broken_answer(step: Step, report: Report, run: RunFolder) -> Answer:
 
 
 def step_warnings(steps: Sequence[Step], plan: CapacityPlan) -> Iterator[str]:
-    """Yield why the load at the capacity may not be the one that the user means."""
+    """Yield warnings that the load at the capacity may differ from the load that the user intends."""
     held, failed = bracket(steps)
     if held is None:
         return
@@ -143,7 +149,7 @@ def step_warnings(steps: Sequence[Step], plan: CapacityPlan) -> Iterator[str]:
 
 
 def _sentence(where: str, step: Step) -> str:
-    """Return a step's evidence as a sentence. It may begin with a node's id, which keeps its case."""
+    """Return a step's evidence as a sentence. A node's id at the beginning is not capitalised."""
     is_id = not where and step.evidence.startswith(f"{step.busy.node_id} ")
     return f"{step.evidence}." if is_id else sentence(f"{where}{step.evidence}")
 

@@ -1,4 +1,4 @@
-"""What ran out in a step whose limits failed, by its measurements."""
+"""Finds the bottleneck of a step whose limits failed, from the step's measurements."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -11,21 +11,23 @@ from sim.scenario.limits import COUNTS, Limit
 from sim.wording import percent
 
 SATURATED = 0.85
-"""Busy share from which a process counts as the limit: requests come in bursts, so queues grow before 100 %."""
+"""Busy share from which a process counts as the bottleneck: requests come in bursts, so queues grow before 100 %."""
 _SLOWEST_SHARE = 0.05
-"""The requests whose time is examined: the tail, which limits are about."""
+"""Share of the slowest requests whose time is examined. Limits are about this tail."""
 _MOST = 0.5
 _OF_REFUSALS = frozenset({"accepted", "refused", "offered"})
 
 Finding = tuple[Cause, str]
-"""A cause, and the measurement that shows it."""
+"""A cause, and a description of the measurement behind the cause."""
 
 
 def cause_of(
     step: Step, recording: Recording, rows: Sequence[int], failed: Sequence[Limit], *, is_only_late: bool
 ) -> Finding:
-    """Return what ran out. ``rows``: the step's measured requests. ``failed``: the limits that failed. ``is_only_late``:
-    whether these would hold without the time before requests were sent.
+    """Return the bottleneck of a failed step, with the evidence.
+
+    ``rows`` are the step's measured requests, and ``failed`` the limits that failed. ``is_only_late`` says whether
+    these limits would hold without the delay before requests were sent.
     """
     operations = recording.operations
     busy = step.busy
@@ -87,13 +89,15 @@ def _generator_cpu(busy: Busy) -> Finding:
 
 
 def _most_errors(step: Step, operations: Operations, rows: Sequence[int], error: str) -> list[int]:
-    """Return the requests with this error if they are most of those without a decision."""
+    """Return the requests with this error if the error accounts for most undecided requests; otherwise an empty
+    list.
+    """
     number = operations.errors.get(error)
     found = [row for row in rows if operations.error[row] == number]
     return found if len(found) > _MOST * step.error_share * len(rows) else []
 
 
 def _hottest(operations: Operations, by_point: Counter[int]) -> tuple[str, int]:
-    """Return the point with the highest count, and that count."""
+    """Return the point with the highest count, and the count."""
     number, highest = next(iter(by_point.most_common(1)), (0, 0))
     return list(operations.points)[number], highest

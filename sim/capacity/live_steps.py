@@ -1,4 +1,4 @@
-"""Plays steps on real nodes, and measures meanwhile how busy they and the load generator are."""
+"""Plays steps on real nodes, and measures meanwhile how busy the nodes and the load generator are."""
 
 import asyncio
 from contextlib import suppress
@@ -34,7 +34,9 @@ _POINTS_PLANNED_PER_S = 2_000
 _VEHICLES_PLANNED_PER_S = 20_000
 """How fast a slow machine reads points and plans a fleet, which has to be done before a remote step begins."""
 _MANY_EVENTS = 50_000
-"""In the targets' journals: from about here on, exports and audits make a search take more than three minutes."""
+"""Number of events in the targets' journals from which exports and audits make a search take more than about three
+minutes.
+"""
 
 
 class LivePlayer:
@@ -80,7 +82,9 @@ class LivePlayer:
         return [*self._plan.changes_at(self._scenario, rate, self._scale), *self._of_targets]
 
     async def _survey(self) -> None:
-        """Take from the targets what the scenario leaves open: their ids, their clocks' rate, and where their points are."""
+        """Read from the targets the settings that the scenario leaves open: node ids, clock rate, and the area of
+        the points.
+        """
         with TemporaryDirectory(prefix="recarga-") as folder:
             world = RemoteWorld(self._plan.targets, Path(folder), self._plan.credentials)
             await world.discover()
@@ -161,7 +165,7 @@ class LivePlayer:
 
 
 async def _scrape(session: aiohttp.ClientSession, url: str) -> CpuTimes | None:
-    """Return a node's CPU times from its metrics; None if it doesn't give them."""
+    """Return a node's CPU times from the node's metrics, or None if unavailable."""
     try:
         async with session.get(f"{url}/metrics", raise_for_status=True) as answer:
             families = text_string_to_metric_families(await answer.text())
@@ -172,7 +176,7 @@ async def _scrape(session: aiohttp.ClientSession, url: str) -> CpuTimes | None:
 
 
 def _shares(first: CpuTimes, last: CpuTimes) -> tuple[float, float]:
-    """Return the share of the time in which a process was busy, and in which it waited for a core."""
+    """Return the shares of the time in which a process was busy, and was waiting for a core."""
     passed_s = max(last.uptime_s - first.uptime_s, 1e-3)
     waiting = (last.waiting_s - first.waiting_s) / passed_s
     return round(min(1.0, (last.cpu_s - first.cpu_s) / passed_s + waiting), 3), round(waiting, 3)

@@ -1,4 +1,4 @@
-"""The figures of one step, over the requests that were due in its measured time, and whether its limits hold."""
+"""Computes a step's figures over the requests due in the measured time, and checks the step's limits."""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -20,16 +20,18 @@ from sim.wording import whole
 
 BACKLOG_LIMIT = "responses keep up with requests"
 _BACKLOG_SHARE = 0.05
-"""Of the offered requests, by how many the backlog may grow. A queue that grows breaks every latency limit in the end, but
-not within a short step."""
+"""Allowed growth of the backlog, as a share of the offered requests.
+
+A growing queue breaks every latency limit in the end, but not within a short step.
+"""
 _BACKLOG_NOISE = 20
-"""Requests by which the number in flight differs between two moments of a light load."""
+"""Normal variation of the number of requests in flight between two moments of a light load."""
 _DECIDED = (Outcome.ACCEPTED, Outcome.REFUSED)
 
 
 @dataclass(slots=True)
 class _OfRows(Measured):
-    """Looks at some of the requests only."""
+    """Looks up figures over only the requests in ``rows``."""
 
     rows: Sequence[int] = ()
 
@@ -87,15 +89,16 @@ def measure_step(
 
 
 def is_falling_behind(backlog: int, offered: int) -> bool:
-    """Whether a backlog that has grown by so many of a step's offered requests shows an overload."""
+    """Whether the backlog's growth by ``backlog`` requests shows an overload, in a step with ``offered`` requests."""
     return backlog > max(_BACKLOG_SHARE * offered, _BACKLOG_NOISE)
 
 
 def _drained(operations: Operations, to_ns: float) -> int:
-    """Return how far the number of requests in flight falls below that at the step's end, while the load goes on.
+    """Return how far the number of requests in flight falls below the number at the step's end, while the load goes on.
 
     Requests come in bursts, so a node with time to spare can have 80 more in flight at one moment than at another. In a
-    short step that is over ``_BACKLOG_SHARE``. A burst's queue drains within the cool-down, and an overload's doesn't.
+    short step, such a difference exceeds ``_BACKLOG_SHARE``. A burst's queue drains within the cool-down, and an
+    overload's doesn't.
     """
     changes = sorted(
         (at_ns, change)

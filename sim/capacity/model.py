@@ -9,7 +9,7 @@ SCHEMA_VERSION = 1
 
 
 class Cause(StrEnum):
-    """What ran out."""
+    """The bottleneck that limits the capacity."""
 
     NODE_CPU = "node_cpu"
     BROKER = "broker"
@@ -31,14 +31,14 @@ class Busy:
     """Shares of a step's measured time, 0 to 1, in which a process was not idle. None: not measured."""
 
     node: float | None = None
-    """Of the busiest node: it computed, or waited for a core."""
+    """Share in which the busiest node computed, or waited for a core."""
     node_id: str | None = None
     node_waiting: float | None = None
-    """The part of ``node`` in which it waited for a core."""
+    """The part of ``node`` in which the node waited for a core."""
     generator: float | None = None
-    """Of the load generator's busiest process."""
+    """Busy share of the load generator's busiest process."""
     broker: float | None = None
-    """Only in virtual time."""
+    """Busy share of the broker, measured only in virtual time."""
 
     @property
     def highest(self) -> float:
@@ -48,39 +48,39 @@ class Busy:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Step:
-    """One run at a constant arrival rate. Figures are of the requests that were due in its measured time."""
+    """A run at a constant arrival rate. The figures cover the requests due in the step's measured time."""
 
     folder: str
-    """Its run folder, within that of the search."""
+    """Name of the step's run folder, within the search's folder."""
     vehicles_per_s: float
     offered_per_s: float
     goodput_per_s: float
-    """Decisions that arrived in the measured time: accepted, or refused by the point's owner."""
+    """Decisions per second that arrived in the measured time: accepted, or refused by the point's owner."""
     refused_share: float
     error_share: float
-    """Requests without a decision: 429, 5xx, timeouts."""
+    """Share of the requests without a decision: 429, 5xx, timeouts."""
     p50_ms: float | None
     p99_ms: float | None
-    """From when a request was due, like ``p50_ms``."""
+    """99th percentile of the latency. Like ``p50_ms``, measured from when a request was due."""
     requests: dict[str, int]
-    """By kind."""
+    """Number of requests by kind."""
     unfinished_share: float
-    """Of the vehicles, those whose visit the step's end has cut short."""
+    """Share of the vehicles of the step's first half that were still under way at the end of the measured time."""
     busy: Busy
     limits: list[LimitVerdict]
     failed: list[str]
-    """The limits that did not hold, with their figures."""
+    """Descriptions of the limits that did not hold, with the measured figures."""
     held: bool
     limited_by: Cause | None = None
     evidence: str = ""
     """The measurement behind ``limited_by``."""
     audit: str
-    """``PASS``, or ``FAIL``: a promise was broken."""
+    """Verdict of the audit: ``PASS``, or ``FAIL`` if a promise was broken."""
 
 
 @dataclass(frozen=True, slots=True)
 class Rates:
-    """The capacity. None: there is none, because a promise was broken or no rate held."""
+    """The capacity as rates. Both are None if a promise was broken or no rate held."""
 
     requests_per_s: float | None = None
     vehicles_per_s: float | None = None
@@ -88,28 +88,31 @@ class Rates:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CapacityReport:
-    """A finished search."""
+    """The result of a finished search for the capacity."""
 
     schema_version: int = SCHEMA_VERSION
     verdict: str
-    """``PASS``: a capacity was found. ``FAIL``: a promise was broken, or no rate held. ``INVALID``: the load generator did
-    not even manage the lowest rate."""
+    """Verdict of the search.
+
+    ``PASS``: a capacity was found. ``FAIL``: a promise was broken, or no rate held. ``INVALID``: the load generator did
+    not even manage the lowest rate.
+    """
     sentence: str
     capacity: Rates
     limited_by: Cause | None
-    """None: a promise was broken."""
+    """The bottleneck, or None if a promise was broken."""
     is_lower_bound: bool
     """Whether the nodes may take more than ``capacity``."""
     explanation: str
     limits: list[str]
     steps: list[Step]
-    """In the order in which they were played."""
+    """All steps, in the order of playing."""
     warnings: list[str] = field(default_factory=list)
     name: str
     mode: str
     nodes: list[str]
     cpu: str | None
-    """In virtual time: name of the profile of CPU costs that the prediction rests on."""
+    """Name of the CPU profile behind a prediction in virtual time."""
     step_s: float
     command: str
     started: str

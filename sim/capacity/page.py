@@ -35,7 +35,7 @@ Curves = dict[str, Callable[[Step], float | None]]
 
 @dataclass(frozen=True, slots=True)
 class _Chart:
-    """Figures over the offered rate."""
+    """Description of a chart of figures over the offered rate."""
 
     title: str
     meaning: str

@@ -1,4 +1,4 @@
-"""The options of a search for the capacity, and what a step makes of the scenario."""
+"""The options of a search for the capacity, and the overrides that turn the scenario into a step."""
 
 import shlex
 from collections.abc import Iterator, Sequence
@@ -20,13 +20,18 @@ if TYPE_CHECKING:
 STEP_S = 5.0
 PRECISION = 0.1
 WARM_UP_S = 1.0
-"""Load before a step's measured time: connections open, and the first vehicles get to their last requests."""
+"""Duration of the load before a step's measured time, in which connections open and the first vehicles get to their
+last requests.
+"""
 COOL_DOWN_S = 0.5
-"""Load after it. Then all vehicles cancel and unplug at once, which must not delay measured requests."""
+"""Duration of the load after a step's measured time.
+
+Then all vehicles cancel and unplug at once, which must not delay measured requests.
+"""
 LOWEST_RATE = 1.0
-"""Vehicles a second. Below, a step has too few requests to judge."""
+"""Lowest arrival rate, in vehicles a second. At lower rates a step has too few requests to judge."""
 _CONNECTIONS = 256
-"""To each node, unless the scenario says otherwise: 5,000 requests a second at 50 ms each."""
+"""Connections to each node, unless the scenario says otherwise: enough for 5,000 requests a second at 50 ms each."""
 _DEFAULT_LATENCY = Limit(limit="p99(latency_ms) < 250")
 _DEFAULT_ERRORS = Limit(limit="goodput >= 99 % * offered")
 _OF_ERRORS = frozenset({"goodput", "unavailable", "unknown", "timed_out"})
@@ -34,26 +39,29 @@ _OF_ERRORS = frozenset({"goodput", "unavailable", "unknown", "timed_out"})
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class CapacityPlan:
-    """Everything that decides about a search. Rates are vehicles a second. Raises ``BadSweep`` for invalid options."""
+    """All options of a search. Rates are vehicles a second. Raises ``BadSweep`` for invalid options."""
 
     scenario: Path
     changes: Sequence[str] = ()
     mode: str = "virtual"
-    """``virtual``, ``local``, or ``remote`` with ``targets``."""
+    """Mode of the steps: ``virtual``, ``local``, or ``remote`` with ``targets``."""
     targets: Sequence[str] = ()
     credentials: Credentials = field(default_factory=Credentials)
     where_words: Sequence[str] = ()
     """The options that name targets, credentials and workers, for ``command``."""
     workers: "Sequence[Worker] | None" = None
-    """Those that play the vehicles of every step (``load_workers``); None: this process."""
+    """Workers that play the vehicles of every step (``load_workers``), or None to use this process."""
     out: Path | None = None
     step_s: float = STEP_S
     """Measured time of each step."""
     start_rate: float | None = None
     max_rate: float | None = None
     precision: float | None = None
-    """The search ends when the lowest rate that failed is at most this share above the highest that held. None:
-    ``PRECISION``, as far as three minutes allow."""
+    """Precision of the search, which ends when the lowest failed rate is at most this share above the highest rate that
+    held.
+
+    None means ``PRECISION``, as far as three minutes allow.
+    """
 
     def __post_init__(self) -> None:
         bounds = [(0.5, 3_600), (LOWEST_RATE, 1e6), (LOWEST_RATE, self.max_rate or 1e6), (0.02, 1)]
@@ -84,11 +92,14 @@ class CapacityPlan:
 
     @property
     def load_s(self) -> float:
-        """For how long vehicles arrive in a step."""
+        """Time during which vehicles arrive in a step."""
         return WARM_UP_S + self.step_s + COOL_DOWN_S
 
     def changes_at(self, scenario: Scenario, rate: float, scale: float = 1.0) -> list[str]:
-        """Return the overrides that make a step of the scenario. ``scale``: how fast the nodes' clocks run."""
+        """Return the overrides that turn the scenario into a step at ``rate``.
+
+        ``scale`` is the speed of the nodes' clocks.
+        """
         has_connections = self.mode == "virtual" or "connections_max" in scenario.client.model_fields_set
         has_cpu = self.mode != "virtual" or "cpu" in scenario.virtual.model_fields_set
         return [
@@ -109,7 +120,7 @@ class CapacityPlan:
 
 
 def check_has_rate(loaded: LoadedScenario) -> None:
-    """Raise ``DocumentError`` if the scenario's vehicles don't come at one rate that could be raised."""
+    """Raise ``DocumentError`` if the scenario's vehicles don't come at a single rate that could be raised."""
     scenario = loaded.scenario
     instead = "capacity raises fleet.rate_per_h, so it can't use"
     if scenario.fleet.replay is not None:
@@ -124,9 +135,9 @@ def check_has_rate(loaded: LoadedScenario) -> None:
 
 
 def limits_of(scenario: Scenario) -> list[Limit]:
-    """Return the limits that a step must keep: the scenario's strict ones about requests, or else the defaults.
+    """Return the limits that a step must keep: the scenario's strict limits about requests, or else the defaults.
 
-    One on errors is added if there is none, because a node that turns requests away answers quickly.
+    A limit on errors is added if there is none, because a node that turns requests away answers quickly.
     """
     own = [limit for limit in scenario.slo if _is_used(limit)]
     has_errors = any(figure.name in _OF_ERRORS for limit in own for figure in limit.comparison.figures)
@@ -142,7 +153,7 @@ def _is_used(limit: Limit) -> bool:
 
 
 def left_out(scenario: Scenario) -> Iterator[str]:
-    """Yield warnings about what the scenario has, and steps don't."""
+    """Yield warnings about the scenario's limits and faults that steps leave out."""
     if unused := [limit.limit for limit in scenario.slo if not _is_used(limit)]:
         used = "only strict limits about vehicles' requests, without a rate or a window, decide the capacity"
         yield f"{used}, so these are left out: {listed(unused)}"

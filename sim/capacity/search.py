@@ -32,16 +32,18 @@ from sim.wording import figure, listed, numeral
 
 _START_PER_NODE = 25.0
 _MAX_PER_NODE = 10_000.0
-"""Vehicles a second: more than a node takes if each sends a single request."""
+"""Default highest rate per node, in vehicles a second: more than a node can take even if each vehicle sends a
+single request.
+"""
 _MAX_PER_NODE_WITHOUT_CPU = 1_000.0
 _GROWTH_MIN = 1.44
 _GROWTH_MAX = 4.0
-"""Factors from one rate to the next. Two bisections narrow the smallest to 10 %."""
+"""Least and greatest factor from one rate to the next. Two bisections narrow the least factor to 10 %."""
 _AIM = 1.1
-"""The next rate would keep the busiest process busy for this share of the time: a running node is overloaded only a little."""
+"""Busy share of the busiest process that the next rate aims at, so that a running node is overloaded only a little."""
 _REPEATS_MAX = 2
 _NARROWING_UNTIL_S = 165.0
-"""With steps of the default length on real nodes, no bisection begins that would end later than this."""
+"""Time limit of a search with steps of the default length on real nodes: no bisection begins that would end later."""
 _NO_CPU = (
     "computing takes no virtual time here (virtual.cpu: none), so this is not the capacity of real nodes: "
     "only disks, locks and queues can run out"
@@ -49,24 +51,24 @@ _NO_CPU = (
 
 
 class Listener:
-    """Hears what a search does. This one ignores it."""
+    """Receives the events of a search. This base class ignores all events."""
 
     def warn(self, message: str) -> None:
-        """Take a warning; each comes once."""
+        """Receive a warning. Each warning is passed only once."""
 
     def begin(self, limits: Sequence[str]) -> None:
-        """Take the limits, before the first step."""
+        """Receive the limits, before the first step."""
 
     def progress(self, rate: float, progress: Progress) -> None:
-        """Take the progress of the step with so many vehicles a second."""
+        """Receive the progress of the step at ``rate`` vehicles a second."""
 
     def step(self, step: Step) -> None:
-        """Take a finished step."""
+        """Receive a finished step."""
 
 
 @dataclass(frozen=True, slots=True)
 class Range:
-    """The rates of a search, in vehicles a second."""
+    """The range of rates of a search, in vehicles a second, and the precision."""
 
     start: float
     highest: float
@@ -76,7 +78,7 @@ class Range:
 
 
 def next_rate(steps: Sequence[Step], rates: Range) -> float | None:
-    """Return the rate to try after these steps; None: the search is over."""
+    """Return the rate to try after these steps, or None if the search is over."""
     if not steps:
         return rates.start
     last = steps[-1]
@@ -97,7 +99,10 @@ def next_rate(steps: Sequence[Step], rates: Range) -> float | None:
 
 
 class Search:
-    """What all searches share, whatever plays their steps. Raises ``FileExistsError`` for the folder."""
+    """Runs a search and writes the report, whatever plays the steps.
+
+    Raises ``FileExistsError`` if the folder is in use.
+    """
 
     def __init__(self, plan: CapacityPlan, scenario: Scenario, listener: Listener) -> None:
         self.folder = RunFolder.unused(plan.out, f"{scenario.name}-capacity").path
@@ -118,7 +123,10 @@ class Search:
                 self._listener.warn(message)
 
     def play(self, rates: Range, play_step: Callable[[float, Path], Step | None]) -> list[Step]:
-        """Play steps until the search is over. ``play_step`` gets a rate and a folder; None from it ends the search."""
+        """Play steps until the search is over.
+
+        ``play_step`` gets a rate and a folder, and ends the search by returning None.
+        """
         steps = self._steps
         self._listener.begin(self._stated)
         while (rate := next_rate(steps, rates)) is not None:
@@ -139,7 +147,7 @@ class Search:
         return steps
 
     def report(self, answer: Answer, nodes: list[str], cpu: str | None = None) -> CapacityReport:
-        """Write the result into the folder, and return it."""
+        """Write the report into the search's folder, and return the report."""
         report = CapacityReport(
             **answer,
             limits=self._stated,
@@ -220,7 +228,7 @@ def _range(plan: CapacityPlan, nodes: int, *, has_cpu: bool) -> Range:
 def _step(
     plan: CapacityPlan, player: Player, rate: float, run: RunFolder, limits: Sequence[Limit], listener: Listener
 ) -> Step:
-    """Play a step, audit it, and measure it."""
+    """Play, audit and measure a step."""
     gc.collect()  # what the last audit has left would be collected during this step, and delay its requests
     player.play(rate, run, lambda progress: listener.progress(rate, progress))
     listener.progress(rate, Progress("audit"))

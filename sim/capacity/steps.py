@@ -16,17 +16,17 @@ Warn = Callable[[Iterable[str]], None]
 
 
 class Player(Protocol):
-    """Plays steps. Creating one raises what is wrong with the scenario or the nodes, and sends no load."""
+    """Plays steps. The constructor raises any error in the scenario or the nodes, and sends no load."""
 
     nodes: list[str]
     cpu: str | None
-    """Name of the profile of CPU costs in virtual time; None: there is none, or the nodes are real."""
+    """Name of the CPU profile in virtual time, or None if there is no profile or the nodes are real."""
 
     def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
-        """Play a step of so many vehicles a second into a run folder."""
+        """Play a step at ``rate`` vehicles a second into a run folder."""
 
     def busy(self, recording: Recording) -> Busy:
-        """Return how busy the processes were in the last step, whose history this is."""
+        """Return how busy the processes were in the last step, given the step's ``recording``."""
 
 
 class VirtualPlayer:
