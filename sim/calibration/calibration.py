@@ -1,6 +1,6 @@
 """A calibration: start three nodes and a broker, play the loads in turns, and fit the costs to the nodes' CPU time.
 
-It measures CPU time, not elapsed time, so other programs on the machine disturb it little.
+The calibration measures CPU time, not elapsed time, so other programs on the machine have little effect.
 """
 
 import asyncio
@@ -40,24 +40,24 @@ _CONNECTIONS = 32
 _JOURNAL = {"recarga_journal_commits_total": "batch", "recarga_journal_records_total": "record"}
 _FSYNCS = 200
 _QUARTILES_IN_SIGMAS = 1.349
-"""Distance between the quartiles of a normal distribution."""
+"""Distance between the quartiles of a normal distribution, in standard deviations."""
 _Totals = list[defaultdict[str, float]]
-"""Work and CPU time of a node under a load, for several of them."""
+"""Totals of work and CPU time, with an entry for each pair of a load and a node."""
 
 
 @dataclass(frozen=True, slots=True)
 class Calibration:
-    """A profile, and how well it explains the measurements."""
+    """A CPU profile, and how well the profile explains the measurements."""
 
     profile: CpuProfile
     misfit: float
-    """Share of the event loops' CPU time by which the fitted costs miss the loads that repeat one step."""
+    """Error of the fitted costs on the loads that repeat a single step, as a share of the event loops' CPU time."""
 
 
 def calibrate(folder: Path, seconds: float, on_progress: Callable[[float], None] = lambda _: None) -> Calibration:
-    """Measure this machine, and the disk of ``folder``, with that many seconds of load.
+    """Measure this machine, and the disk of ``folder``, with ``seconds`` of load.
 
-    ``on_progress`` gets the share that is done. Raises ``LaboratoryError`` or ``OSError``.
+    ``on_progress`` gets the completed share. Raises ``LaboratoryError`` or ``OSError``.
     """
     if sys.platform != "linux":
         raise CalibrationError("calibrating needs Linux, to read the CPU time of the nodes' processes")
@@ -84,7 +84,7 @@ def _times(totals: _Totals, process: str) -> list[Observation]:
 
 
 async def _observe(folder: Path, seconds: float, on_progress: Callable[[float], None]) -> tuple[_Totals, _Totals]:
-    """Return what each node did under each load that repeats one step, and under each mix."""
+    """Return each node's work and CPU time under each load that repeats a single step, and under each mix."""
     city = calibration_city()
     async with AsyncExitStack() as stack:
         broker_port, urls, pids = await _start_processes(city, folder, stack)
@@ -135,7 +135,7 @@ async def _start_processes(
 
 
 async def _count_gossip(client: aiomqtt.Client, loads: Loads, node_ids: list[str]) -> None:
-    """Count the messages of the broker. Every node gets all of them, also its own."""
+    """Count the broker's messages as work of the nodes. Every node receives all messages, including its own."""
     async for message in client.messages:
         topic = message.topic.value
         size_kb = len(message.payload) / 1_000
@@ -190,7 +190,7 @@ class _Meter:
 
 
 async def _play(load: Load, duration_s: float) -> None:
-    """Let each client repeat its step for that long, and at least once."""
+    """Let each client repeat the load's step for ``duration_s``, and at least once."""
     end_s = time.monotonic() + duration_s
 
     async def repeat(client: int) -> None:
@@ -205,7 +205,10 @@ async def _play(load: Load, duration_s: float) -> None:
 
 
 def _measure_fsync(folder: Path) -> Distribution:
-    """Return how long a process waits for an appended page to be on disk. Its CPU time is part of the writer's costs."""
+    """Return how long a process waits for an appended page to be on disk.
+
+    The CPU time of the wait is left out, being part of the writer's costs.
+    """
     waits_ms = []
     with TemporaryFile(dir=folder, buffering=0) as file:
         for _ in range(_FSYNCS):

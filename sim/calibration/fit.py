@@ -3,10 +3,13 @@
 from collections.abc import Mapping, Sequence
 
 Observation = tuple[Mapping[str, float], float]
-"""How much of each kind of work a process has done, and its CPU seconds for it."""
+"""The amount of each kind of work that a process has done, and the CPU seconds used."""
 _SWEEPS = 10_000
 _NOISE_SHARE = 0.1
-"""Of the longest CPU time. It keeps nearly idle processes, whose time is mostly noise, from getting the most weight."""
+"""Noise floor of the fit, as a share of the longest CPU time.
+
+The floor keeps nearly idle processes, whose time is mostly noise, from getting the most weight.
+"""
 
 
 def fit_costs(observations: Sequence[Observation], kinds: Sequence[str]) -> dict[str, float]:
@@ -26,9 +29,9 @@ def fit_costs(observations: Sequence[Observation], kinds: Sequence[str]) -> dict
 
 
 def scaled_to(mixes: Sequence[Observation], costs: Mapping[str, float]) -> dict[str, float]:
-    """Return the costs, all raised by the factor that makes them add up to the CPU time of these observations.
+    """Return the costs, scaled by a common factor to match the total CPU time of ``mixes``.
 
-    Work that is repeated stays in the processor's caches. Among other work the same request takes about a quarter longer.
+    Repeated work stays in the processor's caches. Among other work the same request takes about a quarter longer.
     """
     fitted_s = sum(work.get(kind, 0) * costs[kind] for work, _ in mixes for kind in costs)
     factor = sum(cpu_s for _, cpu_s in mixes) / fitted_s

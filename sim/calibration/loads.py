@@ -1,4 +1,7 @@
-"""The loads of a calibration. Each has another mix of work, and counts it as ``sim.worlds.virtual.cpu`` charges it."""
+"""The loads of a calibration.
+
+Each load has a different mix of work, counted in the units that ``sim.worlds.virtual.cpu`` charges.
+"""
 
 import asyncio
 import time
@@ -27,18 +30,21 @@ from sim.scenario.schema import Network
 MAIN = "main"
 PEER = "peer"
 LOCKING = "locking"
-"""The nodes. The last one has the strategy ``row_lock``, so it reads the database for every reservation."""
+"""Ids of the three nodes.
+
+``LOCKING`` has the strategy ``row_lock``, and so reads the database for every reservation.
+"""
 _POINTS = {MAIN: 400, PEER: 32, LOCKING: 32}
-"""Together fewer than ``SEARCHED_POINTS_MAX``."""
+"""Number of points of each node, together fewer than ``SEARCHED_POINTS_MAX``."""
 _CLIENTS = 32
 _FEW_CLIENTS = 16
 _PAUSE_S = 0.02
-"""Mean pause of a client of a mix. It keeps a node busy most of the time, but not saturated."""
+"""Mean pause of a client of a mix, which keeps a node busy most of the time, but not saturated."""
 _BOOKINGS = ("refusals", "reservations of many points", "cancellations at few points")
 _VISITS = (*_BOOKINGS, "reads", "sessions", "long searches", "trips over two nodes", "stations")
 """The loads of which the two mixes consist."""
 _ROWS = 30
-"""Reservations on half of the locking node's points; the others have one."""
+"""Number of reservations on each of half of the locking node's points. The other points have a single reservation."""
 _WINDOW_MS = 600_000
 _DAY_MS = 86_400_000
 _TIMEOUT_MS = 30_000
@@ -50,15 +56,18 @@ class CalibrationError(LaboratoryError):
 
 @dataclass(frozen=True, slots=True)
 class Load:
-    """Clients that each repeat ``step``, which gets the client's number."""
+    """A load: a number of clients that each repeat ``step``, which gets the client's number."""
 
     name: str
     clients: int
     step: Callable[[int], Awaitable[object]]
     has_reads: bool = False
-    """Whether the reader thread works. The event loop then also sleeps for the interpreter lock, which is no ``wake``."""
+    """Whether the load uses the reader thread.
+
+    The event loop then also sleeps for the interpreter lock, which is no ``wake``.
+    """
     is_mix: bool = False
-    """Whether it takes turns among the steps of other loads, as real traffic does."""
+    """Whether the load mixes the steps of other loads, as real traffic does."""
 
 
 def calibration_city() -> City:
@@ -74,7 +83,7 @@ class Loads:
 
     def __init__(self, city: City, target: Target) -> None:
         self.work: defaultdict[str, defaultdict[str, float]] = defaultdict(lambda: defaultdict(float))
-        """By node and kind."""
+        """Amount of work done so far, by node and kind."""
         self._area = city.area
         self._target = target
         self._points = {
@@ -88,7 +97,7 @@ class Loads:
         self._stations: list[tuple[aiohttp.ClientWebSocketResponse, int]] = []
 
     async def prepare(self, session: aiohttp.ClientSession, peer_url: str) -> None:
-        """Make the reservations that others will be refused for, and let stations begin to charge."""
+        """Make the reservations that later requests will conflict with, and let stations begin to charge."""
         for point_id in self._points[MAIN][:_CLIENTS]:
             await self._reserve(MAIN, point_id)
         for number, point_id in enumerate(self._points[LOCKING]):
@@ -106,7 +115,10 @@ class Loads:
             self._stations.append((socket, (await self._call(socket, "StartTransaction", begin))["transactionId"]))
 
     def all(self) -> list[Load]:
-        """Return the loads. Those with one client tell what a wake and a batch cost, which many clients share."""
+        """Return all loads.
+
+        The loads with a single client reveal the costs of a wake and a batch, which many clients would share.
+        """
         hot = self._points[MAIN][-4:]
         everywhere_m = 4 * self._area.radius_m
         alike = [
@@ -173,7 +185,7 @@ class Loads:
         await self._ask(MAIN, "change", point_id, Stop(session_id, 0), 200)
 
     async def _search(self, radius_m: float, limit: int, points: int) -> None:
-        """Search from a new place, as a node remembers the points around those that it has seen."""
+        """Search from a new place each time, because a node caches the points around places already searched."""
         lat = self._area.lat + self._rng.uniform(-0.01, 0.01)
         free_ms = self._first_ms - _WINDOW_MS
         search = PointSearch(lat, self._area.lon, radius_m, limit, free_ms, self._first_ms)
@@ -181,7 +193,7 @@ class Loads:
         self.work[MAIN]["search_point"] += points
 
     async def _plan_trip(self, stops: int, at_peer: int = 0) -> None:
-        """Plan a trip with so many stops at its coordinator, and so many at another node."""
+        """Plan a trip with ``stops`` stops at the coordinator, and ``at_peer`` stops at another node."""
         points = self._rng.sample(self._points[MAIN], stops)
         points += self._rng.sample(self._points[PEER][:_FEW_CLIENTS], at_peer)
         slot = max(self._windows[point_id] for point_id in points)

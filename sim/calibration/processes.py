@@ -1,4 +1,4 @@
-"""What the kernel counts of processes (Linux)."""
+"""Reads the Linux kernel's counters of processes."""
 
 import ctypes
 import os
@@ -8,7 +8,10 @@ from pathlib import Path
 
 
 def process_cpu_s(pid: int) -> float:
-    """Return the CPU time of all threads of a process. ``/proc`` has it in steps of 10 ms only. Raises ``OSError``."""
+    """Return the CPU time of all threads of a process, more precisely than the 10 ms steps of ``/proc``.
+
+    Raises ``OSError``.
+    """
     clock = ctypes.c_int()
     if code := ctypes.CDLL(None).clock_getcpuclockid(pid, ctypes.byref(clock)):
         raise OSError(code, os.strerror(code))
