@@ -1,1 +1,1 @@
-"""Fault schedules: those of a scenario, and the random ones of an exploration."""
+"""Fault schedules: the faults of a scenario, and the random faults of an exploration."""

@@ -1,7 +1,7 @@
-"""The fault schedule of a run: the scenario's own faults, and random ones drawn from its rates.
+"""The fault schedule of a run: the scenario's listed faults, and random faults drawn from the scenario's rates.
 
 A run has a safety phase, in which faults occur, and a liveness phase without any. The safety phase ends at
-``time.duration_s``: no fault begins later, and active ones end then.
+``time.duration_s``: no fault begins later, and active faults end then.
 """
 
 from collections.abc import Iterator, Sequence
@@ -18,15 +18,17 @@ from sim.scenario.random_faults import MoveRate, NodeRate, Rate, TakeoverRate
 from sim.scenario.schema import Scenario
 
 _SINGLE_HOST_SHARE = 0.5
-"""Share of partitions that isolate a single host. They are the most common kind in practice, and isolate a point's
-owner or the broker."""
+"""Share of partitions that isolate a single host.
+
+Such partitions are the most common in practice, and isolate a point's owner or the broker.
+"""
 
 _DRAWN_DECIMALS = {"share": 4, "old_s": 3, "factor": 2, "by_s": 3, "ppm": 1, "per_s": 3}
 """Parameters that are drawn from a distribution of the same name, with the number of decimals to round to."""
 
 
 def draw_parameters(kind: str, rate: Rate, node_ids: Sequence[str], rng: Random) -> dict[str, Any]:
-    """Draw the parameters of a fault, except its times, under the names that ``sim.scenario.faults`` has for them."""
+    """Draw the parameters of a fault other than the times, named as in ``sim.scenario.faults``."""
     drawn: dict[str, Any] = {}
     if isinstance(rate, NodeRate):
         drawn["node"] = rng.choice(rate.nodes or node_ids)
@@ -49,7 +51,7 @@ def draw_parameters(kind: str, rate: Rate, node_ids: Sequence[str], rng: Random)
 
 
 def _groups(node_ids: Sequence[str], rng: Random) -> list[list[str]]:
-    """Split all hosts at random into two groups, neither of them empty."""
+    """Split all hosts at random into two non-empty groups."""
     hosts = [*node_ids, *NOT_NODES]
     isolated = rng.choice(hosts)
     if rng.random() < _SINGLE_HOST_SHARE:
@@ -60,7 +62,10 @@ def _groups(node_ids: Sequence[str], rng: Random) -> list[list[str]]:
 
 
 FAULTS_MAX = 10_000
-"""Faults per run, the same bound as for a scenario's list. A rate that gives more is a mistake; the rest is dropped."""
+"""Maximum number of faults per run, the same bound as for a scenario's list.
+
+A rate that gives more is a mistake; the rest is dropped.
+"""
 
 _FOR_S_MIN = 0.001
 _DECIMALS = 3
@@ -70,16 +75,18 @@ _EXCLUSIVE = {"crash": "process", "pause": "process", "disk_full": "process", "r
               "move": "process", "takeover": "process",
               "clock_jump": "clock", "clock_drift": "clock",
               "broker_crash": "broker", "broker_pause": "broker"}  # fmt: skip
-"""What a fault of each kind occupies. Faults that occupy the same thing exclude each other: a process that is down
-cannot be paused."""
+"""The resource that a fault of each kind occupies.
+
+Faults with the same resource exclude each other: a process that is down cannot be paused.
+"""
 
 _ANY_FAULT: TypeAdapter[Fault] = TypeAdapter(Fault)
 
 
 def plan_faults(scenario: Scenario) -> list[Fault]:
-    """Return all faults of a run, sorted by time: the scenario's own, and those drawn from its rates.
+    """Return all faults of a run, sorted by time: the listed faults, and the faults drawn from the scenario's rates.
 
-    Faults that would begin after the safety phase are dropped; those that would outlast it are shortened.
+    Faults that would begin after the safety phase are dropped. Faults that would outlast the phase are shortened.
     """
     end_s = scenario.time.duration_s
     own = [_ending_by(fault, end_s) for fault in scenario.faults if fault.at_s < end_s]
@@ -89,8 +96,8 @@ def plan_faults(scenario: Scenario) -> list[Fault]:
 def draw_faults(scenario: Scenario) -> list[Fault]:
     """Draw faults from the scenario's rates, sorted by time.
 
-    Each kind has its own random stream, so that changing one rate moves no fault of another kind. A drawn fault is
-    dropped if its target is still affected by an earlier one that excludes it.
+    Each kind has a separate random stream, so that changing a rate moves no fault of another kind. A drawn fault is
+    dropped if an earlier fault still occupies the same target.
     """
     all_faults = [(fault, False) for fault in scenario.faults]
     for kind, rate in scenario.random_faults.rates():
@@ -122,7 +129,7 @@ def _draw_kind(kind: str, rate: Rate, scenario: Scenario) -> Iterator[Fault]:
 
 
 def _ending_by(fault: Fault, end_s: float) -> Fault:
-    """Return the fault, shortened so that it ends at ``end_s`` at the latest."""
+    """Return the fault, shortened to end at ``end_s`` at the latest."""
     if fault.at_s + fault.for_s <= end_s:
         return fault
     return fault.model_copy(update={"for_s": max(_FOR_S_MIN, round(end_s - fault.at_s, 6))})
@@ -133,5 +140,5 @@ def _sort_key(fault: Fault) -> tuple[float, str, str]:
 
 
 def _target_of(fault: Fault) -> str:
-    """Return what the fault occupies. Drawn faults with the same target never overlap."""
+    """Return the resource and node that the fault occupies. Drawn faults with the same target never overlap."""
     return f"{_EXCLUSIVE.get(fault.kind, fault.kind)} {fault.on_node or ''}"

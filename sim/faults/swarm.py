@@ -1,8 +1,8 @@
-"""Swarm testing: the scenario of one seed of an exploration, with its faults and the settings of the simulated world.
+"""Swarm testing: the scenario of one seed of an exploration, with the faults and the settings of the simulated world.
 
-Swarm testing (Groce, Zhang, Eide, Chen and Regehr, 2012) leaves most features out of each test, other ones each time.
-That finds more bugs than tests with all features, because features mask one another: a network that loses every message
-never shows what a torn write does. What a seed draws:
+Swarm testing (Groce, Zhang, Eide, Chen and Regehr, 2012) leaves most features out of each test, different features each time.
+This finds more bugs than tests with all features, because features mask one another: a network that loses every message
+never shows what a torn write does. A seed draws these settings:
 
 ==================  ==================================================================================================
 faults              each kind occurs in a third of the seeds, 1 to 20 times an hour (log-uniform), for about 1, 10 or
@@ -12,7 +12,7 @@ final crashes       in 15 % of the seeds the broker and then a node crash in the
                     the node's view can only be rebuilt from what the owners publish afterwards
 lost broker         in a fifth of the seeds one node can't reach the broker for 5 to 15 minutes
 old backup          in 4 % of the seeds a node restarts from a backup that is 15 to 30 minutes old, without other faults.
-                    With companies only a node whose company has another, which stops it
+                    With companies, only a node whose company has a second node, which stops the outdated node
 network, disk       one of a few profiles each, from a rack to another continent, from NVMe to a disk with long pauses
 clocks              correct in half of the seeds, else wrong by tens of milliseconds or by seconds
 limits              each limit in ``TINY`` is tiny in a quarter of the seeds, so that full queues, batches of one record
@@ -39,7 +39,7 @@ retention           if the scenario has ``network.keep_history_s``: in two third
                     disk full, at 1 or 4 % of its writes to the archive; steps and files are small in some
 companies           if the scenario has any: in half of the seeds an operator ends an agreement 4 or 20 times an hour, and
                     makes it again; no request passes through the HTTP API. In half one company lies, each way
-                    with a chance of a half; in a quarter the partners of one see it restored after 1, 2 or 4 bills. With false
+                    with a chance of a half; in a quarter a company's partners see the company restored after 1, 2 or 4 bills. With false
                     replies to searches, the network counts as large
 outside parties     if the scenario has any: each has each of its faults in half of the seeds, 2 or 8 times an hour
 client timeout      the scenario's in half of the seeds, else at most 1 s or 0.6 s
@@ -48,7 +48,7 @@ overload            in a tenth of the seeds mailboxes and batches hold one or tw
 API                 in a tenth of the seeds requests pass through the HTTP API, which doubles the run's duration
 ==================  ==================================================================================================
 
-Each setting has its own random stream, so that a new fault point or limit changes no other draw.
+Each setting has a separate random stream, so that a new fault point or limit changes no other draw.
 """
 
 import json
@@ -72,7 +72,11 @@ _NO_FAULTS_SHARE = 0.05
 _KIND_SHARE = 1 / 3
 _PER_HOUR = (1.0, 20.0)
 _PER_HOUR_OF = {"move": (3.0, 30.0)}
-"""Moves are more frequent: only the short time matters in which nodes still reach the old process before it is fenced."""
+"""Ranges of rates for the kinds of fault that differ from ``_PER_HOUR``.
+
+Moves are more frequent, because a move matters only in the short time in which nodes still reach the old process before
+fencing.
+"""
 _FOR_S = (1, 10, 60)
 _FAULT_POINT_SHARE = 0.25
 _LIMIT_SHARE = 0.25
@@ -122,7 +126,10 @@ _SHARING_STATIONS: dict[str, tuple[float | Json, ...]] = {
     "clock_skew_s": (0, {"uniform": [-50, 50]}, {"uniform": [-50, 50]}, {"uniform": [-7_200, 7_200]}),
     "quirk_share": (0.0, 0.05, 0.1, 0.1, 0.25),
 }
-"""One station that can't be managed leaves the others little power, and so hides what goes wrong between them."""
+"""Choices for the settings of stations that share a grid connection.
+
+Quirks are rarer here: a single unmanageable station leaves the others little power, and so hides errors in the sharing.
+"""
 _TOLD_LIMITS_PER_HOUR = {"meter_values_per_hour": 30.0, "grid_limits_per_hour": 2.0}
 _TOLD_LIMITS_SHARE = 0.25
 _DC_SHARE = 0.2
@@ -178,9 +185,9 @@ idempotency keys are kept, and the number of points in a view."""
 def swarm(data: Json, seed: int) -> Json:
     """Return the scenario of one seed of an exploration, with all faults listed explicitly.
 
-    ``data`` is a scenario as plain data. Its ``virtual`` and ``random_faults`` settings are kept; all other settings
-    of the simulated world are drawn, and so is an upper bound of the client's timeout. The result has a list of
-    faults in place of rates, so that the shrinker can remove single ones.
+    ``data`` is a scenario as plain data. The given ``virtual`` and ``random_faults`` settings are kept; all other
+    settings of the simulated world are drawn, and so is an upper bound of the client's timeout. The result has a list
+    of faults in place of rates, so that the shrinker can remove single faults.
     """
     randomness = Randomness(seed)
     virtual = dict(data.get("virtual") or {})
@@ -240,13 +247,13 @@ def _companies(randomness: Randomness, given: list[Json]) -> list[Json]:
 
 
 def _party(randomness: Randomness, given: Json) -> Json:
-    """Return an outside party with the rates of its faults, unless it has some."""
+    """Return an outside party with drawn fault rates, unless the party has rates already."""
     rng = randomness.stream("swarm", f"party.{given.get('name')}")
     return {"faults_per_hour": {kind: rng.choice(_PARTY_FAULTS_PER_HOUR) for kind in get_args(PartyFault)}} | given
 
 
 def _old_backup(randomness: Randomness, scenario: Scenario, virtual: Json, node_ids: list[str]) -> list[Json]:
-    """Return the only fault of a run in which a node restarts from an old backup, and set up ``virtual`` for it.
+    """Return the only fault of a run in which a node restarts from an old backup, and adjust ``virtual`` for the run.
 
     There are no other faults, because a node that cannot reach any peer rightly serves on an old backup.
     """
@@ -293,7 +300,7 @@ def _lost_broker(randomness: Randomness, scenario: Scenario) -> list[Json]:
 
 
 def _world(randomness: Randomness, node_ids: list[str]) -> Json:
-    """Draw the settings of the simulated world, each from its own random stream."""
+    """Draw the settings of the simulated world, each from a separate random stream."""
 
     def rng(name: str) -> Random:
         return randomness.stream("swarm", name)
@@ -341,7 +348,7 @@ def _client(randomness: Randomness, data: Json) -> Json:
 
 
 def _stations(randomness: Randomness, given: Json) -> Json:
-    """Return the settings of the charging stations, with what happens to them."""
+    """Return the settings of the charging stations, with drawn faults and quirks where the scenario gives none."""
     drawn = {name: randomness.stream("swarm", name).choice(rates) for name, rates in _STATION_FAULTS.items()}
     if given.get("quirks"):
         drawn["quirk_share"] = randomness.stream("swarm", "quirk_share").choice(_QUIRK_SHARES)
@@ -349,7 +356,7 @@ def _stations(randomness: Randomness, given: Json) -> Json:
 
 
 def _shared_power(randomness: Randomness, network: Json, virtual: Json) -> Json:
-    """Return the drawn members of a network whose stations share a connection, and set up ``virtual`` for it."""
+    """Return the drawn members of a network whose stations share a connection, and adjust ``virtual`` to match."""
 
     def rng(name: str) -> Random:
         return randomness.stream("swarm", f"power.{name}")
@@ -381,7 +388,7 @@ def _links(rng: Random, node_ids: list[str]) -> list[Json]:
 
 
 def _rates(randomness: Randomness, given: Json) -> Json:
-    """Return the fault rates: the given ones, and drawn ones for the kinds of fault that this seed has."""
+    """Return the fault rates: the given rates, and drawn rates for the kinds of fault that this seed has."""
     rates = dict(given)
     has_none = randomness.stream("swarm", "no_faults").random() < _NO_FAULTS_SHARE
     for kind in RandomFaults.model_fields:
