@@ -1,11 +1,11 @@
-"""A worker process, and the channel on which it answers its parent's requests, one at a time.
+"""A worker process, and the channel on which the worker answers the parent's requests, one at a time.
 
-The parent ends a worker by killing it. A worker never sees Ctrl-C, so the parent can still collect its results. If the
-parent ends first, for example by SIGTERM or SIGKILL, the channel closes and the worker exits when it next uses it.
-``exit_with_parent`` doesn't wait for that.
+The parent ends a worker by killing the process. A worker never sees Ctrl-C, so the parent can still collect the
+results. If the parent ends first, for example by SIGTERM or SIGKILL, the channel closes and the worker exits on next
+using the channel. With ``exit_with_parent`` the worker exits at once.
 
-Each worker has a channel of its own, which ends when the process does. ``ProcessPoolExecutor`` shares one pipe among its
-processes: if one is killed while it writes a result, the executor waits forever for the rest. ``multiprocessing``'s
+Each worker has a separate channel, which ends with the process. ``ProcessPoolExecutor`` shares a single pipe among all
+processes: if a process is killed while writing a result, the executor waits forever for the rest. ``multiprocessing``'s
 connections have no time limit within a message.
 """
 
@@ -25,16 +25,19 @@ from sim.processes.python import child_environment
 from sim.wording import numeral
 
 _PROGRAM = "import sys; sys.path[:0] = sys.argv[2:]; from {} import run_worker; run_worker()"
-"""With ``-m`` the module's classes would be pickled as those of ``__main__``."""
+"""Python code that starts a worker, for ``python -c``.
+
+With ``-m`` the module's classes would be pickled as classes of ``__main__``.
+"""
 _LENGTH_BYTES = 8
 _END_S = 10.0
-"""Time for a process to end after it has closed its channel."""
+"""Time allowed for a process to end after closing the channel."""
 _OUTPUT_LINES = 12
-"""Lines of a dead worker's output that its error shows."""
+"""Number of lines of a dead worker's output shown in the error."""
 
 
 class Channel:
-    """One end of a socket that carries pickled messages, each after its length."""
+    """One end of a socket that carries length-prefixed pickled messages."""
 
     def __init__(self, end: socket.socket) -> None:
         self.socket = end
@@ -66,10 +69,10 @@ class Channel:
 
 
 class Link(Protocol):
-    """A worker on any machine."""
+    """Interface to a worker on any machine."""
 
     where: str
-    """Its process or machine, for messages."""
+    """The worker's process or machine, for messages."""
 
     def call(self, request: tuple[Any, ...], timeout_s: float) -> Any:
         """Send a request and return the result, or raise the worker's error. Raises ``WorkerError`` if there is neither."""
@@ -79,9 +82,10 @@ class Link(Protocol):
 
 
 class Child:
-    """A worker on this machine. It runs the function ``run_worker`` of ``module``, which calls ``serve``.
+    """A worker on this machine, which runs the function ``run_worker`` of ``module``. This function must call
+    ``serve``.
 
-    ``path`` comes first in its ``sys.path``. ``options`` are those of ``Popen``. Raises ``OSError``.
+    ``path`` comes first in the worker's ``sys.path``. ``options`` are passed to ``Popen``. Raises ``OSError``.
     """
 
     def __init__(self, module: str, python: str = sys.executable, path: Sequence[str] = (), **options: Any) -> None:
@@ -120,7 +124,7 @@ class Child:
         return result
 
     def close(self) -> None:
-        """Kill the process, wait until it has ended, and close its files. Thread-safe."""
+        """Kill the process, wait for the exit, and close the pipes and the channel. Thread-safe."""
         with self.process:
             self.process.kill()
         self.channel.close()
@@ -131,7 +135,7 @@ class Child:
         return WorkerError(f"it {self.exit_reason()}")
 
     def exit_reason(self) -> str:
-        """Wait for the end of a process that has closed its channel, and say how it ended."""
+        """Wait for the end of a process that has closed the channel, and return a description of the exit."""
         with suppress(subprocess.TimeoutExpired):
             code = self.process.wait(_END_S)
             return f"was killed by signal {-code}" if code < 0 else f"ended with exit code {code}"
@@ -139,7 +143,10 @@ class Child:
 
 
 def last_output(file: IO[bytes]) -> str:
-    """Return the last lines of a worker's output; of a stack by ``faulthandler`` the first, which are the innermost calls."""
+    """Return the last lines of a worker's output.
+
+    For a stack dump by ``faulthandler``, return the first lines, which are the innermost calls.
+    """
     file.seek(0)
     lines = file.read().decode(errors="replace").splitlines()
     stacks = [at for at, line in enumerate(lines) if line.endswith("(most recent call first):")]
@@ -151,7 +158,7 @@ def last_output(file: IO[bytes]) -> str:
 
 
 def serve(answer: Callable[..., object], patience_s: Callable[[], float | None] = lambda: None) -> NoReturn:
-    """Call ``answer`` with the items of each request, and send back its result or its error.
+    """Call ``answer`` with the items of each request, and send back the result or the error.
 
     Exits when the parent has ended, or is silent for the time that ``patience_s`` returns.
     """
@@ -169,7 +176,7 @@ def serve(answer: Callable[..., object], patience_s: Callable[[], float | None] 
 
 
 def exit_with_parent() -> None:
-    """Let this worker exit as soon as its parent has ended, even within a request."""
+    """Make this worker exit as soon as the parent has ended, even within a request."""
 
     def watch() -> None:
         os.read(0, 1)  # the parent never writes to stdin

@@ -8,7 +8,7 @@ from sim.errors import LaboratoryError
 
 LOCAL = "local"
 WORKERS_MAX = 256
-"""Of the load generator."""
+"""Maximum number of workers of the load generator."""
 _DASK = "dask://"
 _CONNECT_S = 10
 
@@ -18,7 +18,7 @@ class ClusterError(LaboratoryError):
 
 
 def engine_problem(engine: str) -> str | None:
-    """Return why the value of ``--engine`` can't be used, if it can't."""
+    """Return an error message if the value of ``--engine`` can't be used, otherwise None."""
     if engine == LOCAL:
         return None
     if not engine.startswith(_DASK) or ":" not in engine.removeprefix(_DASK):
@@ -29,8 +29,9 @@ def engine_problem(engine: str) -> str | None:
 
 
 def connect(engine: str) -> tuple[Any, dict[str, int]]:
-    """Return a client of the scheduler at ``dask://host:port``, which the caller closes, and the number of threads of each
-    of its workers, by address. Raises ``ClusterError``.
+    """Connect to the Dask scheduler at ``dask://host:port``. Raises ``ClusterError``.
+
+    Returns a client, which the caller closes, and the number of threads of each Dask worker, by address.
     """
     if problem := engine_problem(engine):
         raise ClusterError(problem)

@@ -1,7 +1,7 @@
-"""Command line and environment of the Python processes that the laboratory starts.
+"""Command line and environment of the Python processes that the simulator starts.
 
-They run with ``-P``, which keeps the current folder off ``sys.path``: a file ``json.py`` there would replace the standard
-library's module.
+The processes run with ``-P``, which keeps the current folder off ``sys.path``: a file ``json.py`` there would replace
+the standard library's module.
 """
 
 import os
@@ -27,8 +27,8 @@ def module_command(module: str, *arguments: str, python: str = sys.executable) -
 def child_environment(python: str = sys.executable) -> dict[str, str]:
     """Return this process's environment, extended if the interpreter would not find our packages with ``-P``.
 
-    That is the case for another interpreter, and where they are not installed: then ``python -m sim`` has found them in
-    the current folder, the first entry of ``sys.path``.
+    The extension is needed for another interpreter, and where the packages are not installed. In the second case
+    ``python -m sim`` has found the packages in the current folder, the first entry of ``sys.path``.
     """
     environment = dict(os.environ)
     if python != sys.executable or _ROOT not in sys.path[1:]:

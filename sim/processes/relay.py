@@ -1,4 +1,4 @@
-"""A worker process beside one of Dask's workers, which passes the requests on."""
+"""A worker process on another machine, started by a Dask worker that relays the requests."""
 
 import asyncio
 import pickle
@@ -16,9 +16,10 @@ _RELAY_S = 5.0
 
 
 class DaskChild:
-    """A ``Child`` of Dask's worker at ``address``, in a session of its own. The first call starts it.
+    """A ``Child`` of Dask's worker at ``address``, in a separate session. The first call starts the child.
 
-    Calls are no tasks: Dask would repeat those of a lost worker elsewhere, and queue them behind others.
+    Calls are not submitted as Dask tasks: Dask would repeat a lost worker's tasks elsewhere, and queue tasks behind
+    others.
     """
 
     def __init__(self, module: str, client: Any, address: str) -> None:
@@ -63,7 +64,7 @@ class DaskChild:
 # In Dask's worker
 
 _children: dict[str, Child] = {}
-"""By the id of their ``DaskChild``."""
+"""The children of this Dask worker, by the id of the corresponding ``DaskChild``."""
 
 
 async def _relay(child_id: str, module_to_start: str | None, message: bytes, timeout_s: float) -> bytes:
