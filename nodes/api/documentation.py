@@ -141,7 +141,10 @@ def query_docs() -> dict[str, Any]:
 
 
 def success(model: Any, status: int = 200, description: str = "Success", *, point: bool = True) -> Responses:
-    """Return the documentation of a successful response. ``point``: it has the ETag of a point."""
+    """Return the documentation of a successful response.
+
+    ``point`` says whether the response has the ETag of a point.
+    """
     headers = (_ETAG if point else {}) | (_LOCATION if status in (201, 202) else {})
     return {status: {"model": model, "description": description, "headers": headers}}
 
@@ -159,8 +162,8 @@ def nothing(description: str) -> Responses:
 def problems(*slugs: str, command: bool = False, forwarded: bool = True) -> Responses:
     """Return the documentation of an operation's problems.
 
-    Those named, those that every operation can return, and those of every ``command`` and of every ``forwarded``
-    request.
+    Includes the problems in ``slugs`` and the problems common to all operations. ``command`` adds the problems of
+    commands, and ``forwarded`` the problems of forwarded requests.
     """
     every = (*slugs, *_ALWAYS, *(_COMMAND if command else ()), *(_FORWARDED if forwarded else ()))
     return dict(_problem_responses(every))

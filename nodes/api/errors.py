@@ -32,7 +32,7 @@ _ERRORS_MAX = 20
 
 
 EXPECTED_ERRORS = (RequestValidationError, HTTPException, RecargaError)
-"""What endpoints and FastAPI raise to refuse a request."""
+"""Exceptions that endpoints and FastAPI raise to refuse a request."""
 
 
 def install(app: FastAPI) -> None:
@@ -46,7 +46,7 @@ def install(app: FastAPI) -> None:
 
 
 class UnexpectedErrors:
-    """ASGI middleware: answers 500 if the application raises an error, and raises it again for the server's log.
+    """ASGI middleware: answers 500 if the application raises an error, and re-raises the error for the server's log.
 
     Starlette's ``ServerErrorMiddleware`` does the same, but wraps ``send`` for every request.
     """
@@ -68,7 +68,7 @@ class UnexpectedErrors:
 
 
 def error_response(http: HttpRequest, error: Exception) -> Response:
-    """Return the response to a request that one of ``EXPECTED_ERRORS`` refuses."""
+    """Return the response to a request refused with an exception in ``EXPECTED_ERRORS``."""
     if isinstance(error, RecargaError):
         return respond(error_answer(error))
     if isinstance(error, RequestValidationError):

@@ -1,5 +1,7 @@
-"""Examples of requests in the OpenAPI document. ``/docs`` fills them in, so each must work as it is: a generated one would have
-fields that exclude each other, and times that have passed.
+"""Examples of requests in the OpenAPI document.
+
+``/docs`` prefills its forms with the examples, so each example must work unchanged. A generated example would have
+mutually exclusive fields, and times in the past.
 """
 
 from datetime import UTC, datetime
@@ -89,15 +91,15 @@ BODIES: dict[str, dict[str, Any]] = {
     },
     "reservar": {"server_id": "server1", "nome_posto": "Boa Vista", "nome_cliente": "ana"},
 }
-"""Bodies without times, by operation."""
+"""Example bodies without times, by ``operationId``."""
 _LISTS = ("listReservations", "listSessions", "listTrips", "listWaiting", "exportDriver", "exportDriverPage")
 """Operations that need a driver or a point, unless the caller is a driver."""
 _KEY = "example-"
-"""Begins the idempotency keys. ``/docs`` replaces them by new ones (``docs_page``)."""
+"""Prefix of the examples' idempotency keys. ``/docs`` replaces such keys by new keys (``docs_page``)."""
 
 
 def add_examples(document: dict[str, Any], now_ms: int) -> None:
-    """Add an example to every body, with times on the day after ``now_ms``, and to every parameter that is needed."""
+    """Add an example to every body, with times on the day after ``now_ms``, and to every necessary parameter."""
     for path in document["paths"].values():
         for operation in path.values():
             name = operation["operationId"]

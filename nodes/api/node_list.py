@@ -8,7 +8,7 @@ from nodes.responses.record_json import Json
 
 
 def known_nodes(node: Core) -> list[Json]:
-    """Return this node and then all others it knows, sorted by id, as JSON. Removed nodes aren't listed."""
+    """Return this node and then all other known nodes, sorted by id, as JSON. Removed nodes aren't listed."""
     others = [view for _, view in sorted(node.view.nodes.items()) if view.state is not NodeState.REMOVED]
     return [_self_json(node), *(_node_json(node, view) for view in others)]
 
@@ -73,7 +73,7 @@ def _own_reason(node: Core) -> Reason:
 
 
 def _lag(view: NodeView) -> Json:
-    """Return by how many events the view of a node's points is behind its journal, and since when."""
+    """Return by how many events the view of a node's points is behind the node's journal, and since when."""
     if not view.behind_ms:
         return {"events": 0, "since_ms": None}
     return {"events": max(1, view.ver - (view.synced or (0, 0))[1]), "since_ms": view.behind_ms}

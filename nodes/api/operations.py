@@ -1,4 +1,4 @@
-"""Declares the API's operations: each with its route, its name, the roles that may use it, and its documentation.
+"""Declares the API's operations: each with a route, a name, the allowed roles, and documentation.
 
 ::
 
@@ -7,7 +7,8 @@
     @api.get("/bills/{id}", "getBill", "Get a bill", DRIVERS, ReceiptAnswer, "unknown-bill")
     async def get_bill(http: HttpRequest, bill_id: BillPath) -> Response: ...
 
-That drivers see only their own bookings and bills is checked where those are read (``nodes.api.middleware.caller``).
+A driver's access is limited to the driver's own bookings and bills where these are read
+(``nodes.api.middleware.caller``).
 """
 
 from collections.abc import Callable
@@ -27,27 +28,30 @@ Endpoint = TypeVar("Endpoint", bound=Callable[..., Any])
 NODES = frozenset({Role.NODE})
 OPERATORS = frozenset({Role.OPERATOR})
 DRIVERS = OPERATORS | {Role.DRIVER}
-"""Drivers for themselves, and operators for any driver."""
+"""Roles of operations that drivers use for themselves, and operators for any driver."""
 AT_CHARGER = DRIVERS | {Role.CHARGER}
-"""Those who take part in a charge."""
+"""Roles involved in a charging session: drivers, operators and chargers."""
 ANY_TOKEN = frozenset(SIGNED_IN)
 EVERYBODY = ANY_TOKEN | {Role.GUEST}
 
 _WITH_BODY = ("POST", "PUT", "PATCH")
 _compile_path = cache(compile_path)
-"""Several methods share a path, and all nodes of a simulation share all paths."""
+"""Cached path compiler: several methods share a path, and all nodes of a simulation share all paths."""
 
 
 class Operation(APIRoute):
-    """A route with its roles. FastAPI analyses its endpoint when that is first needed.
+    """A route and the roles allowed to use the route. FastAPI analyses the endpoint on first use.
 
-    Analysing all endpoints takes half a second, which every start and takeover would wait for.
+    Analysing all endpoints takes half a second, which would delay every start and takeover.
     """
 
     def __init__(
         self, method: str, path: str, endpoint: Callable[..., Any], roles: Roles, legacy_roles: Roles, **options: Any
     ) -> None:
-        """``legacy_roles`` may use it, too, while the legacy API is open. ``options``: as for ``APIRoute``."""
+        """Declare the route.
+
+        ``legacy_roles`` are also allowed while the legacy API is open. ``options`` are passed to ``APIRoute``.
+        """
         self.roles = roles
         self.legacy_roles = legacy_roles
         self.methods = {method}
@@ -66,7 +70,10 @@ class Operation(APIRoute):
 
 
 class Operations:
-    """Collects operations in ``router``. ``get``, ``post``, ``put``, ``patch`` and ``delete`` declare one each."""
+    """Collects operations in ``router``.
+
+    ``get``, ``post``, ``put``, ``patch`` and ``delete`` each declare an operation.
+    """
 
     def __init__(self, tag: str, prefix: str = "") -> None:
         self.router = APIRouter()
@@ -93,10 +100,11 @@ class Operations:
         legacy_roles: Roles = frozenset(),
         **options: Any,
     ) -> Callable[[Endpoint], Endpoint]:
-        """Return the decorator of an endpoint.
+        """Return the decorator that registers an endpoint as an operation.
 
-        ``name`` is its ``operationId``, and its label in metrics. ``returns``: the model of its response, or ``Responses``.
-        ``slugs``: its problems, besides those of all operations. ``docs``: its headers, such as ``command_docs()``.
+        ``name`` is the ``operationId`` and the label in metrics. ``returns`` is the model of the response, or
+        ``Responses``. ``slugs`` name the operation's problems, besides the problems common to all operations. ``docs``
+        documents the headers, such as ``command_docs()``.
         """
         docs = docs or {}
         responses: Responses = returns if isinstance(returns, dict) else success(returns, point=False)

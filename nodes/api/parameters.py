@@ -1,4 +1,4 @@
-"""Parameters in paths and queries that the operations of several features share, and their errors."""
+"""Path and query parameters shared by the operations of several features, and errors for invalid parameters."""
 
 from collections.abc import Iterable
 from typing import Annotated, Literal
@@ -20,7 +20,7 @@ OnlyThisNode = Annotated[
 IfVersion = Annotated[
     int | None, Query(ge=0, description="refuse unless the record's `version` is still this; 0: unless it is new")
 ]
-"""A request that replaces a record names the version that its sender has seen, so that no change is lost."""
+"""Query parameter against lost updates: the version of the record that the sender has seen and wants to replace."""
 WhoseQuery = Annotated[
     DriverId | None,
     Query(
@@ -40,18 +40,21 @@ SessionPath = Annotated[str, Path(alias="id", pattern=SESSION_ID_PATTERN, exampl
 
 
 def invalid(place: str, field: str, message: str, value: object) -> RequestValidationError:
-    """Return the validation error of one field. ``place``: ``body``, ``query``, ``path`` or ``header``."""
+    """Return the validation error of a field. ``place`` is ``body``, ``query``, ``path`` or ``header``."""
     return RequestValidationError([{"type": "value_error", "loc": (place, field), "msg": message, "input": value}])
 
 
 def check_version(seen: int | None, present: int | None) -> None:
-    """Raise ``RecordChanged`` unless the caller has seen the present version. ``present`` None: there is no record."""
+    """Raise ``RecordChanged`` unless the caller has seen the present version.
+
+    ``present`` is None if no record exists.
+    """
     if seen not in (None, present or 0):
         raise RecordChanged("somebody has changed this since you read it; read it again, and repeat your change")
 
 
 def invalid_body(findings: Iterable[Finding]) -> RequestValidationError:
-    """Return the error for what is wrong in a request's body."""
+    """Return the validation error for the findings in a request's body."""
     return RequestValidationError(
         [{"type": "value_error", "loc": ("body", *finding.path), "msg": finding.message} for finding in findings]
     )

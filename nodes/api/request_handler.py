@@ -43,14 +43,14 @@ from nodes.util.http_headers import is_unmodified
 
 
 class Deadline:
-    """Counts down from its creation. ``timeout_ms`` is the caller's; ``default_ms`` applies if there is none."""
+    """A request's deadline, counted from creation: after the caller's ``timeout_ms``, or else after ``default_ms``."""
 
     def __init__(self, clock: Clock, timeout_ms: int | None, default_ms: int) -> None:
         self._clock = clock
         self._until_s = clock.monotonic_s() + (default_ms if timeout_ms is None else timeout_ms) / 1000
 
     def left_ms(self) -> int:
-        """Return the time that is left. Raises ``DeadlineExceeded`` if there is none, so the next step isn't begun."""
+        """Return the remaining time. Raises ``DeadlineExceeded`` if no time is left, so the next step isn't begun."""
         left_ms = int((self._until_s - self._clock.monotonic_s()) * 1000)
         if left_ms < 1:
             raise DeadlineExceeded("the deadline passed before the last step of the request was started", started=False)
@@ -59,11 +59,17 @@ class Deadline:
 
 _READS = frozenset(get_args(Query | TripQuery))
 _FORWARDED_MS = int(2_000 * CALL_TIMEOUT_S)
-"""How long another node may take: it may wait for its station's response to an earlier call, and then to this one."""
+"""Timeout for a request forwarded to another node.
+
+The other node may wait for a station's response to an earlier call, and then for the response to this call.
+"""
 _KEY_CHARS_MAX = 128
 TIMEOUT_MS_MIN = 1_000
-"""Shortest timeout of clients; shorter ones are raised to it, because a busy machine needs some time. Forwarded requests
-keep the remaining time of the client's, which may be less."""
+"""Shortest timeout of clients.
+
+Shorter timeouts are raised to this value, because a busy machine needs some time. Forwarded requests keep the client's
+remaining time, which may be less.
+"""
 
 
 @dataclass(slots=True)
@@ -77,7 +83,7 @@ class Headers:
     epoch: int | None = None
     """The epoch of the node that forwarded the request."""
     met_epoch: int | None = None
-    """The highest epoch at which that node has met this one."""
+    """The highest epoch of this node that the forwarding node has met."""
     is_timed: bool = False
     """Whether the response shall contain ``Server-Timing``."""
     flaw: tuple[ProblemType, str] | None = None
@@ -88,10 +94,10 @@ class Headers:
 
 
 class RequestHandler:
-    """Passes HTTP requests to the node, returns its answers, and counts them."""
+    """Passes HTTP requests to the node, returns the node's answers as responses, and records metrics."""
 
     def __init__(self, node: Core, authenticator: Authenticator | None = None) -> None:
-        """Without an ``authenticator`` callers aren't authenticated."""
+        """Create the handler. Without an ``authenticator`` callers aren't authenticated."""
         self.node = node
         self.authenticator = authenticator
 
@@ -129,14 +135,14 @@ class RequestHandler:
         return response
 
     def _name_owner(self, response: Response, owner: str, caller: Caller | None) -> None:
-        """Say where a forwarded request was answered, if the caller may go there themselves."""
+        """Add headers naming the owner that answered a forwarded request, if the caller may use the owner directly."""
         known = self.node.view.nodes.get(owner)
         if known is not None and known.url is not None and (caller is None or caller.principal.is_for(owner)):
             url = quote(known.url, safe=":/[]%").encode()
             response.raw_headers += [(b"recarga-owner", owner.encode()), (b"recarga-owner-url", url)]
 
     async def answer(self, http: HttpRequest, handle: Callable[[], Awaitable[Answer]]) -> Response:
-        """Await an answer, and return it, or the error raised instead, as a response."""
+        """Await ``handle``, and return the answer or the raised error as a response."""
         started_s = time.perf_counter()
         answer = await self.node.catch_errors(handle())
         self.node.metrics.answered(http.scope["route"].operation_id, answer.status, time.perf_counter() - started_s)
@@ -153,12 +159,16 @@ class RequestHandler:
         is_personal: bool = True,
         timeout_ms: int | None = _FORWARDED_MS,
     ) -> Response:
-        """Answer a request that concerns a node as a whole: here, or at the node that is asked for.
+        """Answer a request that concerns a node as a whole: locally, or by forwarding to the node ``asked``.
 
-        ``body`` is the request's. It must be given if that may have no query: ``DirectCalls`` has consumed it then.
-        ``is_public``: a token for other nodes gets an answer, too. Another node is then asked with this node's token, unless
-        the answer ``is_personal`` and the caller's token is for that node, or this one vouches for them there.
-        ``timeout_ms``: for another node; None: as for any request.
+        ``body`` is the request's body. The argument is required if the request may have no query, because
+        ``DirectCalls`` has then consumed the body.
+
+        With ``is_public``, a token for other nodes gets an answer, too. The request is then forwarded with this node's
+        token, unless the answer ``is_personal`` and either the caller's token is valid for the asked node or this node
+        vouches for the caller there.
+
+        ``timeout_ms`` applies to a forwarded request; None means the default of all requests.
         """
         node = self.node
         if asked is None or asked == node.id:
@@ -183,7 +193,7 @@ class RequestHandler:
     async def answer_of_nodes(
         self, http: HttpRequest, node_ids: list[str], answer: Callable[[], Awaitable[Answer]]
     ) -> Response:
-        """Answer with what is gathered from these nodes. Another node may ask only for this one's part."""
+        """Answer with data gathered from the nodes ``node_ids``. Another node may ask only for this node's part."""
 
         async def checked() -> Answer:
             self.node.check_history()
@@ -194,7 +204,7 @@ class RequestHandler:
         return await self.answer(http, checked)
 
     def check_is_this_node(self, asked: str | None) -> None:
-        """Raise a validation error if a request that is never forwarded names another node."""
+        """Raise a validation error if the request names another node. For operations that are never forwarded."""
         node = self.node
         if asked is not None and asked != node.id:
             message = (
@@ -203,7 +213,7 @@ class RequestHandler:
             raise invalid("query", "node", message, asked)
 
     def callers_node(self, http: HttpRequest) -> str | None:
-        """Return a node that the caller's token is for, if it isn't for this one."""
+        """Return a node for which the caller's token is valid; None if the token is valid for this node."""
         caller = caller_of(http)
         nodes = None if caller is None or read_headers(http).forwarded_by is not None else caller.principal.nodes
         return None if nodes is None or self.node.id in nodes else min(nodes)
@@ -254,13 +264,17 @@ def respond(answer: Answer) -> Response:
 
 _WITH_TIME = frozenset((ReadPoint, ReadCalendar, CreatePoint, ChangePoint, ReportFault, ClearFault))
 _REVALIDATED = (ReadPoint, ReadReservation, ReadSession)
-"""Not calendars: by default they begin now, so they differ each time."""
+"""Reads that can be answered with 304.
+
+Calendars are excluded: by default a calendar begins now, and so differs each time.
+"""
 
 
 def respond_with_etag(answer: Answer, action: Action, if_none_match: str, *, is_stale: bool = False) -> Response:
-    """Return an answer as an HTTP response, or 304 if the client has it (``If-None-Match``).
+    """Return an answer as an HTTP response, or 304 if the client's copy is current (``If-None-Match``).
 
-    ``is_stale``: it is about another node's point, and may be outdated. Then it must not stand for the owner's own response.
+    ``is_stale`` says that the answer is about another node's point and may be outdated. The ETag then differs from the
+    ETag of the owner's own response.
     """
     response = _Answered(answer)
     is_weak = type(action) in _WITH_TIME
@@ -276,9 +290,10 @@ def respond_with_etag(answer: Answer, action: Action, if_none_match: str, *, is_
 
 
 def _has_not_changed_by_time(body: bytes) -> bool:
-    """Whether the response has been the same, but for its time, since the point has its version.
+    """Whether the response, apart from the timestamp, has stayed the same since the point reached its version.
 
-    A window begins without a new version and ends with one. So a point that is free has been free since its last event.
+    A window begins without a new version, but ends with a new version. So a free point has been free since the last
+    event.
     """
     data = orjson.loads(body)
     if "next_free" not in data:
@@ -287,7 +302,7 @@ def _has_not_changed_by_time(body: bytes) -> bool:
 
 
 def read_headers(http: HttpRequest) -> Headers:
-    """Return the headers that the node uses; ``flaw`` is set if one is invalid."""
+    """Return the headers that the node uses; ``flaw`` is set if a header is invalid."""
     found = Headers()
     for name, value in http.scope["headers"]:
         read = _READERS.get(name)

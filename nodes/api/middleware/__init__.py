@@ -1,3 +1,5 @@
-"""ASGI middleware. One that only passes a request on returns the next application's awaitable, instead of awaiting it in a
-coroutine of its own.
+"""ASGI middleware.
+
+A middleware that only passes a request on returns the next application's awaitable, instead of wrapping the awaitable
+in another coroutine.
 """

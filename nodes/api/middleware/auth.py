@@ -25,7 +25,7 @@ _PAGES = dict.fromkeys(
 )
 """Pages and static files, which contain no user data."""
 _UNCOUNTED = ("/healthz", "/readyz")
-"""Monitoring routes: no authentication and no rate limit, so that they work under overload."""
+"""Monitoring routes, exempt from authentication and rate limits in order to work under overload."""
 
 
 class AuthMiddleware:
@@ -90,8 +90,8 @@ class AuthMiddleware:
     def _principal(self, token: str, scope: Scope) -> Principal:
         """Return the principal of a token.
 
-        Verification costs CPU time, so failed ones count against a rate limit of the address. Over the limit, only
-        cached tokens are accepted from it.
+        Verification costs CPU time, so failed verifications count against a rate limit of the client's address. From an
+        address over the limit, only cached tokens are accepted.
         """
         if self._authenticator.remembers(token):
             return self._authenticator.principal(token)
@@ -101,8 +101,10 @@ class AuthMiddleware:
         return principal
 
     def _on_behalf(self, shown: Credentials, identity: CallerIdentity) -> CallerIdentity:
-        """Return the identity for a request that has headers of nodes: the caller whose token the node forwards,
-        the driver under one of its contracts, or else the node itself. Both tokens are verified.
+        """Return the identity for a request with node-only headers.
+
+        The identity is the caller whose token the sending node forwards, or the driver under a contract of the sending
+        node, or else the sending node itself. Both the node's token and a forwarded token are verified.
         """
         node = identity.principal
         if node.role is not Role.NODE or shown.by_cookie:
@@ -137,14 +139,17 @@ def guard(app: FastAPI, node: Core, seed_contract: LegacyApi) -> None:
 
 
 def permitted_roles(route: BaseRoute, seed_contract: LegacyApi) -> frozenset[Role]:
-    """Return the roles that may use a route. Raises ``KeyError`` unless it is an ``Operation`` or one of the open pages."""
+    """Return the roles allowed to use a route.
+
+    Raises ``KeyError`` unless the route is an ``Operation`` or an open page.
+    """
     if isinstance(route, Operation):
         return route.roles | route.legacy_roles if seed_contract is LegacyApi.OPEN else route.roles
     return _PAGES[operation_of(route)]
 
 
 def operation_of(route: BaseRoute) -> str:
-    """Return a route's name: its ``operationId``, or its path if it has none."""
+    """Return a route's name: the ``operationId``, or the path for a route without ``operationId``."""
     if isinstance(route, APIRoute):
         return route.operation_id or route.path
     return route.path if isinstance(route, Route) else repr(route)

@@ -12,7 +12,7 @@ from nodes.requests.principal import Role
 class BodyLimit:
     """ASGI middleware: reading more than ``bytes_max`` of a body raises an ``HTTPException`` with status 413.
 
-    Where there are keys, callers without a valid token have ``guest_bytes_max``.
+    On a node with keys, the limit for callers without a valid token is ``guest_bytes_max``.
     """
 
     def __init__(self, app: ASGIApp, bytes_max: int, guest_bytes_max: int | None = None) -> None:

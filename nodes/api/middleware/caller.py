@@ -1,4 +1,4 @@
-"""The caller of a request: credentials from its headers, and on whose behalf it acts.
+"""Identifies the caller of a request: the credentials in the headers, and on whose behalf the request acts.
 
 Without authentication there is no ``CallerIdentity``, and callers may name any driver.
 """
@@ -15,14 +15,12 @@ from nodes.http_server.root_path import PREFIX_HEADER, is_path
 from nodes.requests.principal import GUEST, Caller, Principal, Role
 
 FORWARDED_HOST = b"x-forwarded-host"
-"""Header with the host that a proxy was asked for. Another site's page cannot set it, because CORS forbids that."""
+"""Header with the host that a proxy was asked for. CORS forbids another site's page to set this header."""
 _FORWARDED_PROTO = b"x-forwarded-proto"
 
 
 def asked_hosts(headers: Iterable[tuple[bytes, bytes]]) -> list[bytes]:
-    """Return all hosts that a request names: those that proxies were asked for, the first proxy's first, then its
-    ``Host``.
-    """
+    """Return all hosts named in a request: the hosts forwarded by proxies, from the first proxy on, then ``Host``."""
     forwarded = []
     own = []
     for name, value in headers:
@@ -34,9 +32,9 @@ def asked_hosts(headers: Iterable[tuple[bytes, bytes]]) -> list[bytes]:
 
 
 def asked_prefix(headers: Iterable[tuple[bytes, bytes]]) -> str:
-    """Return the path below which proxies publish this node, such as ``/charging``; empty without one.
+    """Return the path prefix below which proxies publish this node, such as ``/charging``; empty if there is none.
 
-    It begins the paths that browsers and other clients must use, in ``Location``, ``Link`` and cookies.
+    The prefix begins the paths that browsers and other clients must use, in ``Location``, ``Link`` and cookies.
     """
     found = b",".join(value for name, value in headers if name == PREFIX_HEADER).decode("latin-1")
     prefix = "".join(prefix.strip().rstrip("/") for prefix in found.split(","))  # the first proxy's first
@@ -44,7 +42,7 @@ def asked_prefix(headers: Iterable[tuple[bytes, bytes]]) -> str:
 
 
 def asked_port(headers: Iterable[tuple[bytes, bytes]], scheme: str) -> int:
-    """Return the port in the browser's address bar. ``scheme``: that of the request to this node."""
+    """Return the port in the browser's address bar. ``scheme`` is the scheme of the request to this node."""
     headers = list(headers)
     hosts = asked_hosts(headers)
     text = hosts[0].rpartition(b"]")[2].rpartition(b":")[2] if hosts and b":" in hosts[0] else b""
@@ -54,7 +52,7 @@ def asked_port(headers: Iterable[tuple[bytes, bytes]], scheme: str) -> int:
 
 
 def is_tls(headers: Iterable[tuple[bytes, bytes]], scheme: str) -> bool:
-    """Whether the browser uses TLS, to the node or to a proxy before it. A wrong True does no harm."""
+    """Whether the browser uses TLS, to the node or to a proxy in front of the node. A wrong True does no harm."""
     return scheme == "https" or any(
         name == _FORWARDED_PROTO and value.strip().lower() == b"https" for name, value in headers
     )
@@ -65,7 +63,7 @@ COOKIE = "recarga_session_"
 the port, signing in to a second node on one machine would sign out the first."""
 CLIENT_HEADER = "Recarga-Client"
 WEB_CLIENT = b"web"
-"""Value of that header in requests of the web client. Another site's page cannot set it, because CORS forbids that."""
+"""Value of ``CLIENT_HEADER`` in the web client's requests. CORS forbids another site's page to set this header."""
 
 
 @dataclass(slots=True)
@@ -75,18 +73,18 @@ class Credentials:
     token: str | None = None
     by_cookie: bool = False
     is_doubtful: bool = False
-    """Whether they are ambiguous or malformed: two tokens, or not a bearer token."""
+    """Whether the credentials are ambiguous or malformed: two tokens, or not a bearer token."""
     behalf: str | None = None
     """The token of the caller on whose behalf a node sends the request."""
     forwarded_by: str | None = None
     """The node that claims to have sent the request."""
     claims_node: bool = False
-    """Whether it has headers that only nodes may send."""
+    """Whether the request has headers that only nodes may send."""
     by_web_client: bool = False
 
 
 def cookie_name(headers: Sequence[tuple[bytes, bytes]], scheme: str) -> str:
-    """Return the name of the caller's cookie. ``scheme``: that of the request to this node."""
+    """Return the name of the caller's cookie. ``scheme`` is the scheme of the request to this node."""
     return f"{COOKIE}{asked_port(headers, scheme)}"
 
 
@@ -165,7 +163,7 @@ class CallerIdentity:
 
     principal: Principal = GUEST
     caller: Caller | None = None
-    """On whose behalf to forward the request; None for nodes and guests."""
+    """The caller on whose behalf the request is forwarded; None for nodes and guests."""
     flaw: Unauthenticated | DriverBlocked | None = None
     """Why the token of a guest was rejected."""
     token: str | None = field(default=None, repr=False)
@@ -179,15 +177,15 @@ def identity_of(http: HttpRequest) -> CallerIdentity | None:
 
 
 def caller_of(http: HttpRequest) -> Caller | None:
-    """Return on whose behalf the request is to be forwarded, if it is."""
+    """Return the caller on whose behalf the request would be forwarded; None for nodes, guests or no authentication."""
     identity: CallerIdentity | None = http.scope.get(SCOPE_KEY)
     return None if identity is None else identity.caller
 
 
 def driver_of(http: HttpRequest, named: str | None) -> str | None:
-    """Return whose data the request may read or change: that of one driver; None: anybody's.
+    """Return the driver whose data the request may read or change; None if the request is not limited to a driver.
 
-    Raises ``Forbidden`` if a driver names another one.
+    Raises ``Forbidden`` if a driver names another driver.
     """
     identity: CallerIdentity | None = http.scope.get(SCOPE_KEY)
     if identity is None or identity.principal.role is not Role.DRIVER:
@@ -198,9 +196,10 @@ def driver_of(http: HttpRequest, named: str | None) -> str | None:
 
 
 def is_by_operator(http: HttpRequest, driver_id: str | None, by: str | None) -> bool:
-    """Whether an operator cancels in their own name: the request says so, or has an operator's token and names no driver.
+    """Whether a cancellation is made in the operator's name.
 
-    Raises ``Forbidden`` if another caller claims to be an operator.
+    This is the case if the request says so in ``by``, or has an operator's token and names no driver. Raises
+    ``Forbidden`` if another caller claims to be an operator.
     """
     identity = identity_of(http)
     if identity is None:
@@ -212,17 +211,18 @@ def is_by_operator(http: HttpRequest, driver_id: str | None, by: str | None) -> 
 
 
 def coordinator_of(http: HttpRequest) -> str | None:
-    """Return the node that sends the request for itself, which may only release stops of its own trips; None if the
-    caller is no node.
+    """Return the id of the node that sends the request on its own behalf; None if the caller is not a node.
+
+    Such a node may only release stops of the trips that it coordinates.
     """
     identity: CallerIdentity | None = http.scope.get(SCOPE_KEY)
     return None if identity is None or identity.principal.role is not Role.NODE else identity.principal.sub
 
 
 def driver_who(http: HttpRequest, named: str | None) -> str:
-    """Return who will drive: the driver who sends the request, or the one that an operator names.
+    """Return the driver for a booking: the driver sending the request, or the driver named by an operator.
 
-    Raises ``Forbidden`` if a driver names another one, a validation error if none is named.
+    Raises ``Forbidden`` if a driver names another driver, and a validation error if no driver is named.
     """
     driver_id = driver_of(http, named)
     if driver_id is None:
@@ -231,9 +231,10 @@ def driver_who(http: HttpRequest, named: str | None) -> str:
 
 
 def check_token_for(http: HttpRequest, node_id: str) -> None:
-    """Raise ``TokenForOtherNodes`` if the caller's token is limited to others than this node.
+    """Raise ``TokenForOtherNodes`` if the caller's token is valid only for other nodes than ``node_id``.
 
-    For requests that concern a node as a whole. For all others, ``Dispatcher.handle`` checks it at the owner.
+    Used for requests that concern a node as a whole. For all other requests, ``Dispatcher.handle`` checks the token at
+    the owner.
     """
     identity: CallerIdentity | None = http.scope.get(SCOPE_KEY)
     if identity is not None:

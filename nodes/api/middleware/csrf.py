@@ -1,8 +1,9 @@
 """Middleware against CSRF and DNS rebinding.
 
-Browsers let any page send simple requests (forms, ``no-cors`` scripts) to any address, and say which site it belongs
-to. Where no token is required, this is the only protection. With DNS rebinding a page's own name leads to this
-machine, so the browser takes this node for the page's site; then only the ``Host`` header shows it.
+Browsers let any page send simple requests (forms, ``no-cors`` scripts) to any address, and state the page's site in the
+request. On a node that requires no token, this middleware is the only protection. With DNS rebinding, a page's own host
+name resolves to this machine, so the browser takes this node for the page's site; then only the ``Host`` header reveals
+the attack.
 """
 
 import ipaddress
@@ -18,10 +19,10 @@ from nodes.responses.problems import error_answer
 
 _SAFE = ("GET", "HEAD", "OPTIONS")
 _OF_ANOTHER_SITE = (b"cross-site", b"same-site")
-"""Values of ``Sec-Fetch-Site`` for pages of other sites, or of other ports or names of this one."""
+"""Values of ``Sec-Fetch-Site`` for pages of other sites, or of other ports or host names of this site."""
 _CLIENT = CLIENT_HEADER.lower().encode()
 _CHECKED_HEADERS = frozenset((b"host", FORWARDED_HOST, b"sec-fetch-site", b"origin", b"authorization", _CLIENT))
-"""The headers that are checked; most requests have one of them."""
+"""The headers to check. Most requests have only ``Host``."""
 _HOSTS_MAX = 64
 """Cache size for host names: a node has two or three."""
 
@@ -30,7 +31,9 @@ class CsrfProtection:
     """ASGI middleware: answers 403 to requests that another site's page makes a browser send."""
 
     def __init__(self, app: ASGIApp, own_url: str | None, refused: Callable[[str], None]) -> None:
-        """``own_url``: the node's URL if it has no authentication, so that its host name must be checked; else None.
+        """Wrap ``app``.
+
+        ``own_url`` is the URL of a node without authentication, whose host name must be checked; None for other nodes.
         ``refused`` is called with the reason of each rejection.
         """
         self._app = app
@@ -69,8 +72,10 @@ class CsrfProtection:
         return known
 
     def _may_be_ours(self, host: bytes) -> bool:
-        """Whether no attacker can let that name point here. Names without a dot (``localhost``, a container's) don't
-        exist in public DNS, and addresses are no names.
+        """Whether a host name is safe from DNS rebinding.
+
+        Names without a dot (``localhost``, a container's name) don't exist in public DNS, and IP addresses aren't
+        resolved. The node's own name and names below ``.localhost`` count as safe too.
         """
         text = host.decode("latin-1").lower()
         name = text[1:].partition("]")[0] if text.startswith("[") else text.partition(":")[0]
@@ -85,8 +90,9 @@ class CsrfProtection:
 
 
 def _is_of_another_site(headers: list[tuple[bytes, bytes]]) -> bool:
-    """Whether the browser says that another site's page sent the request. A token or the web client's header proves
-    the contrary, because CORS forbids others to set them.
+    """Whether the browser says that another site's page sent the request.
+
+    A token or the web client's header proves the contrary, because CORS forbids other sites to set these headers.
     """
     site = origin = None
     for name, value in headers:

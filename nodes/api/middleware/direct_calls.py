@@ -18,15 +18,16 @@ from nodes.requests.principal import Role
 _API = "/v1/"
 _ID = "{id}"
 _ID_PART = 3
-"""Where paths have their id: ``/v1/reservations/{id}/start``."""
+"""Index of the id among the segments of a path such as ``/v1/reservations/{id}/start``."""
 _JSON = (b"content-type", b"application/json")
 
 
 class DirectCalls:
-    """ASGI middleware: answers requests to endpoints that take no more than an id in the path, a JSON body and the request.
+    """ASGI middleware: directly calls endpoints that take no more than an id in the path, a JSON body and the request.
 
-    Whatever is unusual goes on to FastAPI, so that there is one source of errors: an invalid id or body, another content type,
-    a query, a role that isn't permitted. It must be the innermost middleware, so that all others apply to both ways.
+    Unusual requests go on to FastAPI, so that all errors have a single source: an invalid id or body, another content
+    type, a query, a role without permission. This middleware must be the innermost, so that all others apply both to
+    direct calls and to FastAPI's routes.
     """
 
     def __init__(
@@ -35,7 +36,7 @@ class DirectCalls:
         routes: Sequence[BaseRoute],
         permitted: Callable[[BaseRoute], frozenset[Role]] | None = None,
     ) -> None:
-        """``permitted`` returns the roles that may use a route; None: there is no authentication."""
+        """Index the API's routes. ``permitted`` returns a route's allowed roles, and is None without authentication."""
         self._app = app
         self._routes = {
             (method, route.path): route
@@ -45,7 +46,7 @@ class DirectCalls:
         }
         self._permitted = permitted
         self._endpoints: dict[tuple[str, str], _Endpoint | None] = {}
-        """Of the routes that have been used."""
+        """Endpoints of the routes used so far, by method and path; None if only FastAPI can call the route."""
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
         """Serve a request."""
@@ -89,7 +90,7 @@ class _Field(Protocol):
     name: str
 
     def validate(self, value: Any) -> tuple[Any, list[Any]]:
-        """Return the value, and the errors."""
+        """Validate a value, and return the validated value and the errors."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -106,14 +107,17 @@ class _Endpoint:
     needs_body: bool
 
     def permits(self, http: HttpRequest) -> bool:
-        """Whether the caller may use it."""
+        """Whether the caller may use the endpoint."""
         if self.roles is None:
             return True
         identity = identity_of(http)
         return identity is not None and identity.principal.role in self.roles
 
     def arguments(self, http: HttpRequest, identifier: str, message: Message | None) -> dict[str, Any] | None:
-        """Return the arguments of the call; None if FastAPI has to check them. ``message`` has the body, if it takes one."""
+        """Return the arguments of the call; None if FastAPI has to check the request.
+
+        ``message`` holds the body, if the endpoint takes a body.
+        """
         arguments: dict[str, Any] = {} if self.http is None else {self.http: http}
         if self.identifier is not None:
             arguments[self.identifier.name], errors = self.identifier.validate(identifier)
@@ -136,7 +140,7 @@ class _Endpoint:
 
 
 def _endpoint_of(route: APIRoute, roles: frozenset[Role] | None) -> _Endpoint | None:
-    """Return the endpoint of a route; None if only FastAPI can call it."""
+    """Return the endpoint of a route; None if only FastAPI can call the route."""
     takes = route.dependant
     has_more = takes.dependencies or takes.header_params or takes.cookie_params or len(takes.body_params) > 1
     needs_query = any(field.field_info.is_required() for field in takes.query_params)
@@ -158,7 +162,7 @@ def _endpoint_of(route: APIRoute, roles: frozenset[Role] | None) -> _Endpoint | 
 
 
 def _again(message: Message, receive: Receive) -> Receive:
-    """Return an ASGI ``receive`` that returns the message once more, and then what the original returns."""
+    """Return an ASGI ``receive`` that replays ``message``, and then delegates to the original ``receive``."""
     left = [message]
 
     async def receive_again() -> Message:

@@ -7,7 +7,7 @@ from starlette.types import ASGIApp, Receive, Scope, Send
 
 
 class Mount:
-    """ASGI middleware. The other application is created for its first request."""
+    """ASGI middleware: passes requests below ``prefix`` to another application, which is created on first use."""
 
     def __init__(self, app: ASGIApp, prefix: str, create: Callable[[], ASGIApp]) -> None:
         self._app = app

@@ -10,17 +10,24 @@ from nodes.util.http_headers import accepts_gzip
 from nodes.util.tasks import end
 
 _COMPRESSED_MIN_BYTES = 4_096
-"""Compressing takes at least 50 us, which is not worth it for one or two packets."""
+"""Smallest body to compress. Compressing takes at least 50 us, which doesn't pay for one or two packets."""
 _THREAD_MIN_BYTES = 65_536
-"""Larger bodies are compressed in a thread; smaller ones take less than the change of threads."""
+"""Smallest body to compress in a thread. Smaller bodies take less time than the switch of threads."""
 _LEVEL = 3
-"""A list of 1,000 points shrinks from 580 to 24 kB within 1.5 ms; level 9 takes ten times as long for 20 kB."""
+"""Compression level of gzip.
+
+A list of 1,000 points shrinks from 580 to 24 kB within 1.5 ms; level 9 takes ten times as long for 20 kB.
+"""
 _NOT_COMPRESSED = (*DEFAULT_EXCLUDED_CONTENT_TYPES, "application/x-ndjson")
-"""Starlette's include event streams. An export is a stream, too, whose small parts would be compressed on the event loop."""
+"""Content types to leave uncompressed.
+
+Starlette's defaults include event streams. An export is a stream, too, whose small parts would be compressed on the
+event loop.
+"""
 
 
 class ReadRequests:
-    """ASGI middleware. Requests that change something pass it untouched."""
+    """ASGI middleware: compresses responses to GET, and answers HEAD. Other requests pass untouched."""
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app

@@ -17,7 +17,7 @@ TRIP_HEADER = "Recarga-Trip-Id"
 _REQUEST = REQUEST_HEADER.lower().encode()
 _TRIP = TRIP_HEADER.lower().encode()
 _IS_ID = re.compile(rb"[A-Za-z0-9._:/+=@-]{1,128}")
-"""Valid ids from callers: they are copied into the log and the response."""
+"""Pattern of valid ids from callers. Such ids are copied into the log and the response."""
 _TRIP_PATH = re.compile(r"/v1/trips/([a-z0-9.-]{1,128})")
 _WATCHED = ("/healthz", "/readyz", "/availablez", "/metrics")
 """Routes that monitoring calls every few seconds, logged at level debug."""
@@ -26,9 +26,7 @@ _log = logging.getLogger("nodes.requests")
 
 
 class RequestLog:
-    """ASGI middleware: takes the id of a request or creates one, returns it, and logs one line when the response is
-    complete.
-    """
+    """ASGI middleware: takes or creates a request's id, returns the id in a header, and logs the completed request."""
 
     def __init__(self, app: ASGIApp) -> None:
         self._app = app
@@ -73,7 +71,7 @@ def _context_of(scope: Scope) -> RequestContext:
 
 
 def _log_request(scope: Scope, status: int, took_ms: float) -> None:
-    """Log the request, without its query, which may name a driver."""
+    """Log the request without the query, which may name a driver."""
     level = logging.DEBUG if scope["path"] in _WATCHED else logging.INFO
     if not _log.isEnabledFor(level):
         return

@@ -51,12 +51,12 @@ _HEADERS = {
     ),
     "Cross-Origin-Opener-Policy": "same-origin",
 }
-"""Allows scripts of this node only. Swagger UI needs inline styles and ``data:`` images."""
+"""Security headers, allowing scripts of this node only. Swagger UI needs inline styles and ``data:`` images."""
 _CACHED_S = 86_400
 
 
 def docs_routes() -> list[Route]:
-    """Return the routes. They aren't part of the OpenAPI document."""
+    """Return the routes of the page. The routes aren't part of the OpenAPI document."""
     return [
         Route("/docs", _page, include_in_schema=False),
         Route("/docs/{file}", _file, include_in_schema=False),

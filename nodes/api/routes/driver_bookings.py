@@ -35,9 +35,9 @@ class RequestedPage:
 
 
 def page_of_driver(limits: Limits, id_pattern: str) -> Callable[..., Awaitable[RequestedPage]]:
-    """Return the dependency that reads the requested page of a driver's items with such ids.
+    """Return the dependency that reads the requested page of a driver's items, whose ids match ``id_pattern``.
 
-    It is a coroutine function, because FastAPI would call a plain one in a thread.
+    The dependency is a coroutine function, because FastAPI would call a plain function in a thread.
     """
     cursor_pattern = r"^[0-9]{1,15}_" + id_pattern.removeprefix("^")
 
@@ -60,7 +60,7 @@ def page_of_driver(limits: Limits, id_pattern: str) -> Callable[..., Awaitable[R
 
 
 def page_of_driver_or_point(limits: Limits, id_pattern: str) -> Callable[..., Awaitable[RequestedPage]]:
-    """Return the same for items of a driver or a point, in force or ended."""
+    """Return the dependency that reads the requested page of a driver's or a point's items, in force or ended."""
 
     async def page(
         asked: Annotated[RequestedPage, Depends(page_of_driver(limits, id_pattern))],
@@ -75,7 +75,7 @@ def page_of_driver_or_point(limits: Limits, id_pattern: str) -> Callable[..., Aw
 
 
 async def bookings_page(handler: RequestHandler, http: HttpRequest, kind: BookingKind, page: RequestedPage) -> Response:
-    """Respond with a page: of the driver who asks, or of the driver or point that an operator names."""
+    """Respond with a page of the calling driver's bookings, or of the bookings of a named driver or point."""
     whose = driver_of(http, page.driver_id)
     if whose is None and page.point_id is None:
         raise invalid("query", "driver_id", "Field required", None)

@@ -49,15 +49,17 @@ def export_router(handler: RequestHandler) -> APIRouter:
             str | None, Query(max_length=4096, pattern=r"^[!-~]+$", description="`next_cursor` of the part before")
         ] = None,
     ) -> Response:
-        """JSON lines: the moment of the snapshot (`ver`: the last event in it; `at_ms`: the time by this node's clock), then
-        one line per row, and at the end the number of rows. Without that last line, the export is incomplete.
+        """Returns JSON lines: the moment of the snapshot (`ver`: the last event included; `at_ms`: the time by this
+        node's clock), then one line per row, and at the end the number of rows. Without the last line, the export is
+        incomplete.
 
-        A snapshot is held for 10 minutes at most. If rows remain, the last line has `next_cursor` instead, with which the
-        next request resumes, from a new snapshot. No row comes twice, and none is left out that existed all the time. The
-        journal comes last, and ends at the `ver` of the first part. The last part counts the rows of all, and has
-        `consistent`: false if later events may show in some tables, or old ones were removed before their turn.
+        A snapshot is held for 10 minutes at most. If rows remain, the last line has `next_cursor` instead, with which
+        the next request resumes, from a new snapshot. No row comes twice, and no row that existed all the time is left
+        out. The journal comes last, and ends at the `ver` of the first part. The last part counts the rows of all
+        parts, and has `consistent`: false if later events may show in some tables, or old events were removed before
+        being exported.
 
-        Only one export runs at a time. It contains drivers' ids and stored responses.
+        Only one export runs at a time. An export contains drivers' ids and stored responses.
         """
         check_token_for(http, node.id)
         handler.check_is_this_node(asked)

@@ -33,7 +33,9 @@ def health_router(handler: RequestHandler) -> APIRouter:
 
     @api.get("/healthz", "isAlive", "Check that the node runs", EVERYBODY, HealthAnswer, has_problems=False)
     async def is_alive() -> Response:
-        """200 while the process responds, also without a connection to the broker: reservations don't need it."""
+        """Returns 200 while the process responds, even without a connection to the broker, which reservations don't
+        need.
+        """
         return health("alive", 200)
 
     @api.get(
@@ -48,7 +50,7 @@ def health_router(handler: RequestHandler) -> APIRouter:
         has_problems=False,
     )
     async def is_ready() -> Response:
-        """503 while the node is stopping, if its database has failed, or if it must not serve (the log has the reason)."""
+        """Returns 503 if the node is stopping, has a failed database, or must not serve (the log has the reason)."""
         if node.forked is not None:
             return health("forked", 503)
         if node.fencing.refusal is not None:

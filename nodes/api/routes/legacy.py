@@ -1,7 +1,7 @@
 """The legacy API at the root: paths, Portuguese names and shapes of older charging systems.
 
-Its reservations have no window: they begin now and last a day (``NodeConfig.seed_window_s``), or less if the point's
-terms or the next reservation require it.
+Legacy reservations name no window. A reservation begins now and lasts a day (``NodeConfig.seed_window_s``), or less if
+the point's terms or the next reservation require an earlier end.
 """
 
 import re
@@ -48,7 +48,7 @@ _CONNECTORS: dict[str, Connector] = {
 
 
 def connector_of(label: str) -> Connector | None:
-    """Return the connector standard with that name; None if it is unknown."""
+    """Return the connector standard named by ``label``; None if the label is unknown."""
     return _CONNECTORS.get(_NOT_ALNUM.sub("", label.upper()))
 
 
@@ -64,14 +64,14 @@ def place(text: str) -> Location:
 
 
 def located(location: Location) -> str:
-    """Return the location as one text, the inverse of ``place``."""
+    """Return the location as a single text, the inverse of ``place``."""
     if location.address is not None:
         return location.address
     return "" if location.lat is None else f"{location.lat},{location.lon}"
 
 
 def slug_candidates(name: str) -> Iterator[str]:
-    """Yield slugs for a point of that name, to be tried until one is free."""
+    """Yield slugs for a point called ``name``, to be tried until a free slug is found."""
     slug = slug_from(name)
     yield slug
     for number in range(2, _SAME_NAME_MAX + 1):
@@ -82,7 +82,7 @@ _SAME_NAME_MAX = 1_000
 
 
 def connector_label(point: Point) -> str:
-    """Return the connector as the client wrote it, or the name of its standard."""
+    """Return the connector label as written by the client, or else the name of the connector's standard."""
     return point.spec.connector_label or point.spec.connector or ""
 
 
@@ -202,7 +202,7 @@ def legacy_router(handler: RequestHandler) -> APIRouter:
     async def listar_pontos(
         http: HttpRequest, disponivel: bool | None = None, em_manutencao: bool | None = None
     ) -> Response:
-        """Todos, ou só os que estão (ou não) disponíveis ou em manutenção."""
+        """Retorna todos os pontos, ou só os que estão (ou não) disponíveis ou em manutenção."""
 
         async def answer() -> Answer:
             node.check_history()
@@ -343,7 +343,7 @@ _DETAILS: dict[type[Refusal], str] = {
 
 
 def _node_id(node: Core, server_id: int | str) -> str | None:
-    """Return the node with that id, or whose id ends with that number."""
+    """Return the id of the known node that is called ``server_id``, or whose id ends with the number ``server_id``."""
     known = [node.id, *sorted(node.view.nodes)]
     if (name := str(server_id).replace("_", "-")) in known:  # an id has no underscores, older clients' names have
         return name

@@ -33,10 +33,10 @@ from nodes.responses.problems import NODE_ALIVE, UNKNOWN_NODE, problem
 
 
 async def remove_node(node: Core, node_id: str) -> Answer:
-    """Remove a node from the membership, and its retained messages from the broker. Raises ``NotServing``.
+    """Remove a node from the membership, and the node's retained messages from the broker. Raises ``NotServing``.
 
-    Other nodes learn of it by gossip of claims. A node that comes back is added again. If the broker is unreachable,
-    its retained messages stay, and new subscribers receive them.
+    Other nodes learn of the removal by gossip of claims. A node that comes back is added again. If the broker is
+    unreachable, the retained messages stay and are delivered to new subscribers.
     """
     node.fencing.check()
     if node_id == node.id:
@@ -56,7 +56,7 @@ async def remove_node(node: Core, node_id: str) -> Answer:
 _CHECK_INTERVAL_S = 1.0
 """How often a stream's token is checked again: as often as the key file."""
 _POINTS_MAX = 250
-"""Points of one stream: with ids of 30 characters they fill a query."""
+"""Maximum number of points that a stream can name. With ids of 30 characters, so many points fill a query."""
 _POINT_ID = POINT_ID_PATTERN.strip("^$")
 _POINT_IDS = f"^({_POINT_ID}(,{_POINT_ID})*)?$"
 
@@ -68,7 +68,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
 
     @api.get("/nodes", "listNodes", "List the known nodes", ANY_TOKEN, NodeList, is_forwarded=False)
     async def list_nodes(http: HttpRequest) -> Response:
-        """The responding node first, then the others by id, each with its state, since when, and why."""
+        """Lists the responding node first, then the other nodes by id, each with its state, since when, and why."""
 
         async def answer() -> Answer:
             return ok({"items": known_nodes(node)})
@@ -86,10 +86,11 @@ def network_router(handler: RequestHandler) -> APIRouter:
         is_forwarded=False,
     )
     async def remove(http: HttpRequest, node_id: Annotated[NodeId, Path(alias="id")]) -> Response:
-        """Removes its points from all lists, and its retained messages from the broker (`cleared` says whether that
-        succeeded). The other nodes are informed. A node that comes back is added again.
+        """Removes the node's points from all lists, and the node's retained messages from the broker (`cleared` says
+        whether the messages were removed). The other nodes are informed. A node that comes back is added again.
 
-        Unless they were cleared, a new node may list the removed one as `UNKNOWN`, until it is removed there too.
+        If the retained messages weren't cleared, a new node may list the removed node as `UNKNOWN`, until the removal
+        is repeated at the new node.
         """
         check_token_for(http, node_id)
         return await handler.answer(http, lambda: remove_node(node, node_id))
@@ -106,8 +107,9 @@ def network_router(handler: RequestHandler) -> APIRouter:
         is_forwarded=False,
     )
     async def ping(body: PingBody, http: HttpRequest) -> Response:
-        """Exchanges what both nodes know about the states of all nodes. With `reach`, the node first pings another one,
-        which the sender cannot reach.
+        """Exchanges both nodes' knowledge about the states of all nodes.
+
+        With `reach`, the receiver first pings a third node, which the sender cannot reach.
         """
         check_node(http, body.tidings.sender.node)
         return await handler.send(http, node.id, Ping(body.tidings, body.reach))
@@ -141,8 +143,9 @@ def network_router(handler: RequestHandler) -> APIRouter:
     ) -> AsyncIterator[NextItem]:
         """Register a reader of the event stream for the duration of the request.
 
-        A dependency, and not part of the endpoint's generator, for two reasons: it is always cleaned up, even if the
-        generator is never finished; and its errors occur before the response has begun, so that they become a status.
+        This is a dependency, and not part of the endpoint's generator, for two reasons. A dependency is always cleaned
+        up, even if the generator is never finished. And a dependency's errors occur before the response has begun, and
+        so become a status.
         """
         node.check_history()
         watched = [point_id] if point_id is not None else interest.point_ids
@@ -177,13 +180,15 @@ def network_router(handler: RequestHandler) -> APIRouter:
             str | None, Header(description="id of the last event received; browsers send it when they reconnect")
         ] = None,
     ) -> AsyncIterator[ServerSentEvent]:
-        """This node's events once they are durable, with an id such as `server1:17` (17 is their `ver`), and other nodes'
-        events from gossip. They contain no names and no cards. Only a trip's driver and the node's operators are told which
-        trip an event is about. In a large network, name the `points`: else this node has to read all changes of all nodes.
+        """Streams this node's durable events, with an id such as `server1:17` (17 is the event's `ver`), and other
+        nodes' events from gossip. Events contain no names and no cards. Only a trip's driver and the node's operators
+        are told which trip an event is about. In a large network, name the `points`: else this node has to read all
+        changes of all nodes.
 
-        A reader that is too slow is disconnected and can resume from the last id. If this node can't resume there, because the
-        id is another node's or too old, the stream begins with the event `events.missed`: read the state again. A stream
-        ends within a second after its token has expired or been revoked. The number of streams per caller is limited: 429.
+        A reader that is too slow is disconnected and can resume from the last id. If this node can't resume there,
+        because the id is another node's or too old, the stream begins with the event `events.missed`: read the state
+        again. A stream ends within a second after the token has expired or been revoked. The number of streams per
+        caller is limited: 429.
         """
         after = after_ver if last_event_id is None else resume_ver(node.id, last_event_id)
         identity = identity_of(http)
@@ -200,7 +205,7 @@ def network_router(handler: RequestHandler) -> APIRouter:
 
 
 def _share(http: HttpRequest, limits: Limits, is_rival: Callable[[str], bool]) -> tuple[str | None, int]:
-    """Return the owner of a stream, and how many streams they may have."""
+    """Return the name under which the caller's streams are counted, and the caller's maximum number of streams."""
     identity = identity_of(http)
     if identity is None:
         return None, 0

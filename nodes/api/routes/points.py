@@ -71,7 +71,9 @@ def points_router(handler: RequestHandler) -> APIRouter:
         cursor: Annotated[PointId | None, Query(description="`next_cursor` of the previous page")] = None,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
     ) -> Response:
-        """This node's points in their present state, other nodes' as last published by them (`as_of_ms`, `stale`)."""
+        """Lists this node's points in the present state, and other nodes' points as last published (`as_of_ms`,
+        `stale`).
+        """
         filters = Filters(
             available=available,
             maintenance=maintenance,
@@ -100,7 +102,7 @@ def points_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def create_point(body: PointBody, http: HttpRequest) -> Response:
-        """An `id` without a dot creates a point of this node; `server2.centro-01` creates one of `server2`."""
+        """An `id` without a dot creates a point of this node; `server2.centro-01` creates a point of `server2`."""
         identifier = body.id if "." in body.id else point_id(node.id, body.id)
         return await handler.send(http, identifier, CreatePoint(body.spec()))
 
@@ -123,16 +125,15 @@ def points_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def change_point(identifier: PointPath, body: PointPatchBody, http: HttpRequest) -> Response:
-        """A fault ends a running session, which is not billed. Maintenance lets it go on, but no new one can begin.
-
-        A reservation whose point was out of service at any time from its start is never a no-show: if it isn't used, it
-        ends as `CANCELED` (`point-unavailable`).
+        """A fault ends a running session, which is not billed. Under maintenance a running session goes on, but no new
+        session can begin. A reservation whose point was out of service at any time from the reservation's start is
+        never a no-show: if unused, the reservation ends as `CANCELED` (`point-unavailable`).
 
         Reservations and a running session keep their price, currency and power.
 
-        `retired` takes the point out of all lists and puts it under maintenance. Its reservations are cancelled free of
-        charge, and a running session is stopped and billed (`point-retired`). Its sessions and bills stay. Older nodes show
-        it as under maintenance.
+        `retired` takes the point out of all lists and puts the point under maintenance. The point's reservations are
+        cancelled free of charge, and a running session is stopped and billed (`point-retired`). Sessions and bills are
+        kept. Older nodes show a retired point as under maintenance.
         """
         return await handler.send(http, identifier, body.action())
 
@@ -184,11 +185,12 @@ def points_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def plug_in(identifier: PointPath, body: PlugInBody, http: HttpRequest) -> Response:
-        """Uses the driver's own reservation if one can start now; otherwise the point is reserved from now on, if it is free.
+        """Uses the driver's own reservation if a reservation can start now; otherwise a free point is reserved from now
+        on.
 
-        Without `end_ms` or `duration_s` it is reserved for two hours at first. After that, the reservation is extended by
-        `late_stop_s` (at least five minutes) again and again while the car charges, until somebody else has reserved or
-        `max_window_s` is reached.
+        Without `end_ms` or `duration_s` the point is reserved for two hours at first. Afterwards, the reservation is
+        extended by `late_stop_s` (at least five minutes) again and again while the car charges, until somebody else has
+        reserved or `max_window_s` is reached.
         """
         return await handler.send(http, identifier, body.action(driver_who(http, body.driver_id)))
 

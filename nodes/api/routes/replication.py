@@ -47,7 +47,10 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         limit: counted = limits.page_size,
         cells: _Cells = None,
     ) -> Response:
-        """Sorted by `ver`, which has no gaps, and without drivers. `points` has the present state of the points concerned."""
+        """Returns events without drivers, sorted by `ver`, which has no gaps.
+
+        `points` has the present state of the points concerned.
+        """
         return await handler.send(http, node_id or node.id, ReadJournal(after, limit, _area(cells)))
 
     @api.get(
@@ -60,8 +63,9 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         limit: counted = limits.page_size,
         cells: _Cells = None,
     ) -> Response:
-        """Sorted by id, in their present state at the node itself. All pages together are complete up to the `head_ver`
-        of the first one.
+        """Returns the points sorted by id, in the present state at the owner.
+
+        All pages together are complete up to the `head_ver` of the first page.
         """
         return await handler.send(http, node_id or node.id, ReadSnapshot(after or "", limit, _area(cells)))
 
@@ -74,8 +78,10 @@ def replication_router(handler: RequestHandler) -> APIRouter:
         docs=query_docs(),
     )
     async def get_attested(http: HttpRequest, of: NodeId, node_id: AskedNode = None) -> Response:
-        """The highest position that the node `of` itself has confirmed; gossip doesn't count. Before a node serves, it asks
-        the others for its own position: a higher one than in its database means that the database is an outdated copy.
+        """Returns the highest journal position that the node `of` itself has confirmed; gossip doesn't count.
+
+        Before serving, a node asks the other nodes for its own position. A position higher than in the node's database
+        means that the database is an outdated copy.
         """
         return await handler.send(http, node_id or node.id, ReadConfirmedPosition(of))
 

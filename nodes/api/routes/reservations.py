@@ -44,10 +44,12 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         legacy_roles=NODES,
     )
     async def reserve(body: ReservationBody, http: HttpRequest) -> Response:
-        """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free one.
+        """A start up to a minute in the past counts as now. If the window is taken, the problem names the next free
+        window.
 
-        At a site, the node prefers points that work, then points that are kept for the driver, then the site's order. With `wait`, a driver for whom
-        nothing is free gets a waiting entry, which is booked as soon as it is the oldest that fits a point.
+        At a site, the node prefers working points, then points kept for the driver, then the site's order. With `wait`,
+        a driver for whom nothing is free gets a waiting entry. The entry is booked as soon as it is the oldest entry
+        that fits a point.
         """
         return await handler.send(http, body.place, body.action(driver_who(http, body.driver_id)), needs_key=True)
 
@@ -63,8 +65,10 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         page: Annotated[RequestedPage, Depends(page_of_driver_or_point(limits, RESERVATION_ID_PATTERN))],
     ) -> Response:
-        """From all nodes, newest first, including the stops of trips. Drivers get their own reservations; other callers
-        name a driver or a point. Nodes that did not respond are listed in `missing`.
+        """Lists reservations from all nodes, newest first, including the stops of trips.
+
+        Drivers get their own reservations; other callers name a driver or a point. Nodes that did not respond are
+        listed in `missing`.
         """
         return await bookings_page(handler, http, BookingKind.RESERVATIONS, page)
 
@@ -83,7 +87,7 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
     ) -> Response:
-        """Also after it has ended. Drivers can only get their own; others are not found."""
+        """Returns a reservation, in force or ended. For a driver, other drivers' reservations are not found."""
         query = ReadReservation(reservation_id, driver_of(http, driver_id))
         return await handler.send(http, point_of(reservation_id), query)
 
@@ -104,12 +108,13 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def move_reservation(reservation_id: ReservationPath, body: MoveBody, http: HttpRequest) -> Response:
-        """In one step: after a refusal the reservation is as it was. Time can be given up until `cancel_until_ms`, and added
-        until the reservation is over. A new start gets the present tariff. While the car charges, only the end can change.
+        """Changes the window atomically: after a refusal the reservation is unchanged. Time can be given up until
+        `cancel_until_ms`, and added until the reservation is over. A new start gets the present tariff. While the car
+        charges, only the end can change. If the tariff prices reservations or no-shows, a start in the past can't be
+        changed. A stated departure moves with the start.
 
-        If the tariff prices reservations or no-shows, a start that has passed stays. A stated departure moves with the start.
-        A trip's confirmed stop moves alone, even over another stop's time, and the trip keeps showing the planned window.
-        Older nodes answer 405.
+        A trip's confirmed stop moves alone, even over another stop's time, and the trip keeps showing the planned
+        window. Older nodes answer 405.
         """
         point_id = point_of(reservation_id)
         action = body.action(reservation_id, driver_of(http, body.driver_id))
@@ -137,10 +142,12 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         driver_id: WhoseQuery = None,
         by: ByQuery = None,
     ) -> Response:
-        """Possible until `cancel_until_ms`, and with `by=operator` until the charge begins. Repeating it changes nothing.
-        An operator who names no driver cancels free of charge, with the reason `operator`.
+        """A reservation can be cancelled until `cancel_until_ms`, and with `by=operator` until the charge begins.
+        Repeating the request changes nothing. An operator who names no driver cancels free of charge, with the reason
+        `operator`.
 
-        A node without a caller's token can only cancel stops of trips that it coordinates; other reservations are not found.
+        A node without a caller's token can only cancel stops of trips that it coordinates; other reservations are not
+        found.
         """
         action = Cancel(
             reservation_id,
@@ -166,8 +173,10 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def relocate_reservation(reservation_id: ReservationPath, body: RelocateBody, http: HttpRequest) -> Response:
-        """The reservation is cancelled with the reason `relocated`. The chosen point then books the same time for the driver,
-        in a new reservation whose `replaces` names the old one. After a refusal the reservation is as it was.
+        """Cancels the reservation with the reason `relocated`.
+
+        The chosen point then books the same time for the driver, in a new reservation whose `replaces` names the old
+        reservation. After a refusal the reservation is unchanged.
         """
         return await handler.send(http, point_of(reservation_id), Relocate(reservation_id, body.point_id))
 
@@ -191,7 +200,9 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
     async def start_reservation(
         reservation_id: ReservationPath, http: HttpRequest, body: StartBody | None = None
     ) -> Response:
-        """Possible from `early_start_s` before the window, if the point is free until then, to `no_show_s` after its start."""
+        """A session can start from `early_start_s` before the window, if the point is free until the window begins,
+        to `no_show_s` after the window's start.
+        """
         wish = body or StartBody()
         action = StartReservation(reservation_id, driver_of(http, wish.driver_id), wish.max_energy_wh, *wish.needs())
         return await handler.send(http, point_of(reservation_id), action)

@@ -22,9 +22,9 @@ from nodes.requests.request import BookingKind, FollowPower, ReadSession
 _FOR_CHARGERS = """id point_id reservation_id status started_ms ended_ms energy_wh implausible_wh cost_minor price_per_kwh_minor
 currency max_power_w max_energy_wh metered_ms reason stop_reason stop_pending meter_start_wh meter_stop_wh power
 idle_since_ms idle_fee_from_ms witness""".split()  # noqa: SIM905 - shorter than one line for each
-"""The members of a session that a charger reads. It can ask for any session, and their ids are public."""
+"""The members of a session that a charger may read. A charger can ask for any session, and session ids are public."""
 _ANONYMOUS = {"driver_id": "", "id_tag": None, "station_id": None, "transaction_id": None}
-"""Members that the schema of a session requires."""
+"""Blank values for the personal members that the schema of a session requires."""
 
 
 def sessions_router(handler: RequestHandler) -> APIRouter:
@@ -44,8 +44,10 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
     async def list_sessions(
         http: HttpRequest, page: Annotated[RequestedPage, Depends(page_of_driver_or_point(limits, SESSION_ID_PATTERN))]
     ) -> Response:
-        """From all nodes, newest first. Drivers get their own sessions; other callers name a driver or a point. Nodes that
-        did not respond are listed in `missing`.
+        """Lists sessions from all nodes, newest first.
+
+        Drivers get their own sessions; other callers name a driver or a point. Nodes that did not respond are listed in
+        `missing`.
         """
         return await bookings_page(handler, http, BookingKind.SESSIONS, page)
 
@@ -64,7 +66,10 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
     ) -> Response:
-        """Also after it has ended. Drivers can only get their own; others are not found. Chargers get no driver and no card."""
+        """Returns a session, active or ended.
+
+        For a driver, other drivers' sessions are not found. Chargers get no driver and no card.
+        """
         return await ask(http, ReadSession(session_id, driver_of(http, driver_id)))
 
     @api.put(
@@ -80,11 +85,12 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def state_needs(session_id: SessionPath, body: NeedsBody, http: HttpRequest) -> Response:
-        """Of an active session, also one that a card began. In a site, the scheduler plans with them; they promise nothing,
-        and don't end the session. Only the driver and operators can read them.
+        """Sets the planned departure and the wanted energy of an active session, including a session begun by a card.
+        In a site, the scheduler plans with both values. The values promise nothing and don't end the session, and only
+        the driver and operators can read them.
 
-        It replaces both values. A session begins with those of its start, else of its reservation; a repeated start changes
-        neither.
+        The request replaces both values. A session begins with the values of the start request, or else of the
+        reservation; a repeated start changes neither value.
         """
         return await ask(http, StateNeeds(session_id, *body.needs(), driver_of(http, body.driver_id)))
 
@@ -99,9 +105,11 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         docs=query_docs(),
     )
     async def follow_power(session_id: SessionPath, http: HttpRequest, body: FollowBody | None = None) -> Response:
-        """For the client that controls the current at a point without a station. Ask right after the start, and then at least
-        once a minute. When `version` has grown, apply the limit and ask again with it as `applied`: only then can others have
-        the power. In a site, a session that doesn't ask counts with its point's maximum.
+        """Returns the power limit to the client that controls the current at a point without a station.
+
+        Ask right after the start, and then at least once a minute. When `version` has grown, apply the limit and ask
+        again with the new version as `applied`: only then can other sessions have the freed power. In a site, a session
+        that doesn't ask counts with the point's maximum power.
         """
         wish = body or FollowBody()
         action = FollowPower(session_id, wish.applied, driver_of(http, wish.driver_id))
@@ -121,12 +129,12 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def meter(session_id: SessionPath, body: MeterBody, http: HttpRequest) -> Response:
-        """The energy since the session's start, which cannot decrease. What exceeds the point's power times the duration, or
-        `max_energy_wh`, by more than 20 % is not billed: it becomes `implausible_wh`, until another reading corrects it.
+        """Reports the energy since the session's start, which cannot decrease. Energy that exceeds the point's power
+        times the duration, or `max_energy_wh`, by more than 20 % is not billed, and counts as `implausible_wh` until
+        another reading brings a correction.
 
-        Under a tariff, `state` decides what the time costs: an idle fee needs `idle`, and a meter that stands still.
-
-        If a session ended without a reading, the first one that comes within a day completes its bill.
+        Under a tariff, `state` decides the price of the time: an idle fee needs `idle`, and a meter that stands still.
+        If a session ended without a reading, the first reading within a day completes the bill.
         """
         reading = Meter(session_id, body.energy_wh, driver_of(http, body.driver_id), body.state)
         return await ask(http, reading)
@@ -144,8 +152,10 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def stop(session_id: SessionPath, http: HttpRequest, body: StopBody | None = None) -> Response:
-        """Ends the session and its reservation, and returns the cost. Repeating it changes nothing, except that a reading
-        completes the bill of a session that ended without one (see `meter`).
+        """Ends the session and its reservation, and returns the cost.
+
+        Repeating the request changes nothing, except that a reading completes the bill of a session that ended without
+        a reading (see `meter`).
         """
         wish = body or StopBody()
         action = Stop(session_id, wish.energy_wh, driver_of(http, wish.driver_id))
@@ -155,7 +165,7 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
 
 
 def _for_charger(response: Response) -> Response:
-    """Return a response with a session as a charger may read it."""
+    """Reduce the session in a response to the members that a charger may read."""
     session = orjson.loads(response.body)
     response.body = orjson.dumps({name: session[name] for name in _FOR_CHARGERS if name in session} | _ANONYMOUS)
     response.headers["Content-Length"] = str(len(response.body))

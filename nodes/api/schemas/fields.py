@@ -1,4 +1,4 @@
-"""Field types of request and response bodies. Clients import them too, so nothing here needs FastAPI."""
+"""Field types of request and response bodies. Clients import this module too, so nothing here needs FastAPI."""
 
 import re
 from dataclasses import MISSING
@@ -25,7 +25,7 @@ from nodes.util.time_zones import checked_time_zone
 WHO_DRIVES = "the driver; required unless the request has a driver's token"
 
 _UNKNOWN_MAX = 20
-"""Unknown members of one object that are reported."""
+"""Maximum number of unknown members reported per object."""
 _EPOCH = datetime(1970, 1, 1, tzinfo=UTC)
 _DATE = re.compile(r"\d{4}-\d\d-\d\d[Tt ]", re.ASCII)
 _RFC_3339: TypeAdapter[datetime] = TypeAdapter(AwareDatetime)
@@ -46,9 +46,7 @@ def _printable(text: str) -> str:
 
 
 def _rfc_3339(value: object) -> object:
-    """Let pydantic parse only text that begins like RFC 3339: it would read digits as a number of seconds or
-    milliseconds.
-    """
+    """Reject text that doesn't begin like RFC 3339, because pydantic would read digits as seconds or milliseconds."""
     if not isinstance(value, str) or not _DATE.match(value):
         raise ValueError("expected RFC 3339 text, such as 2026-11-02T09:00:00Z")
     return value
@@ -125,8 +123,9 @@ class Body(BaseModel):
 
 
 def response_field(member: Member) -> tuple[Any, Any]:
-    """Field rule of responses (``nodes.responses.record_models``): every member is present, unless an older node responds, and its
-    range is documented.
+    """Field rule of responses (``nodes.responses.record_models``).
+
+    Every member has a documented range and is present, unless an older node responds.
     """
     return or_none(member, described(member)), _default_if_later(member)
 
@@ -137,7 +136,7 @@ def response_field_without_range(member: Member) -> tuple[Any, Any]:
 
 
 def _default_if_later(member: Member) -> Any:
-    """Return the default of a member that older nodes lack; ``...`` for others."""
+    """Return the default of a member that older nodes lack; ``...`` (required) for other members."""
     return ... if member.layout.since == 1 else member.default
 
 

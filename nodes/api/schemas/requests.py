@@ -55,7 +55,7 @@ _DurationS = Annotated[
 
 
 def time_ms(ms: int | None, moment: datetime | None) -> int:
-    """Return a time that was given in one of its two forms."""
+    """Return a time in milliseconds that was given either as milliseconds or as a datetime."""
     if ms is not None:
         return ms
     assert moment is not None
@@ -67,10 +67,10 @@ def _term_field(member: Member) -> tuple[Any, Any]:
 
 
 class TermsBody(ModelOf[Body, Terms, _term_field]):
-    """Terms of reserving and using a point. Missing ones get their defaults, or stay as they are."""
+    """Terms of reserving and using a point. Missing terms get the default, or stay unchanged."""
 
     def given(self) -> dict[str, int]:
-        """Return the terms that are present."""
+        """Return the terms present in the request."""
         return self.model_dump(exclude_none=True)
 
 
@@ -99,12 +99,12 @@ class _NewPoint(Body):
 
 
 def _point_field(member: Member) -> tuple[Any, Any] | None:
-    """Field rule of a new point: without what the node sets."""
+    """Field rule of a new point: omits the members set by the node."""
     return None if member.name in SET_BY_NODE else request_field(member)
 
 
 class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
-    """A new charging point. With a `tariff`, it needs no `price_per_kwh_minor`."""
+    """A new charging point. A point with a `tariff` needs no `price_per_kwh_minor`."""
 
     name: Name
     location: LocationBody = LocationBody()
@@ -137,7 +137,7 @@ class PointBody(ModelOf[_NewPoint, PointSpec, _point_field]):
 
 
 class PointPatchBody(Body):
-    """Changes to a point. Missing members stay as they are."""
+    """Changes to a point. Missing members stay unchanged."""
 
     name: Name | None = None
     price_per_kwh_minor: PriceMinor | None = Field(default=None, description="without `tariff`, it replaces any tariff")
@@ -179,7 +179,7 @@ class PointPatchBody(Body):
 
 
 class _WithNeeds(Body):
-    """What a driver may state, so that a site shares its power better."""
+    """The departure and energy that a driver may state, so that a site shares power better."""
 
     departure_ms: Millis | None = Field(default=None, description="when the driver means to leave")
     departure: DateTime | None = Field(default=None, description="the same in RFC 3339")
@@ -198,13 +198,13 @@ class _WithNeeds(Body):
 
 
 class NeedsBody(_WithNeeds):
-    """The driver's departure and energy. What is left out is no longer stated."""
+    """The driver's planned departure and wanted energy. An omitted value is cleared."""
 
     driver_id: DriverId | None = None
 
 
 class PlaceBody(Body):
-    """Where a driver wants to charge, and whether they would wait."""
+    """The point or site at which a driver wants to charge, and whether the driver would wait in line."""
 
     site_id: Annotated[str, Field(pattern=POINT_ID_PATTERN)] | None = Field(
         default=None, description="in place of `point_id`: any point of this site"
@@ -229,7 +229,7 @@ class PlaceBody(Body):
 
     @property
     def place(self) -> str:
-        """The point or the site."""
+        """The id of the point or of the site."""
         return self.point_id or self.site_id or ""
 
 
@@ -257,7 +257,7 @@ class ReservationBody(_WithNeeds, PlaceBody):
         return self
 
     def action(self, driver_id: str) -> Reserve | ReserveNow | ReserveAny:
-        """Return the command for that driver. Raises ``ValueError``, which validation rules out."""
+        """Return the command for the driver. Raises ``ValueError``, which validation rules out."""
         if self.site_id is not None or self.wait:
             return self._any_point(driver_id)
         if self.duration_s is not None:
@@ -288,7 +288,7 @@ class RelocateBody(Body):
 
 
 class MoveBody(Body):
-    """A new start (`start_ms` or `start`), a new end (`end_ms` or `end`), or both. What is missing stays as it is."""
+    """A new start (`start_ms` or `start`), a new end (`end_ms` or `end`), or both. An omitted time stays unchanged."""
 
     driver_id: DriverId | None = Field(default=None, description="if given, only this driver's reservation is moved")
     start_ms: Millis | None = None
@@ -336,7 +336,7 @@ class PlugInBody(_WithNeeds):
         return self
 
     def action(self, driver_id: str) -> PlugIn:
-        """Return the command for that driver."""
+        """Return the command for the driver."""
         return PlugIn(driver_id, self.end_ms, self.max_energy_wh, self.duration_s, *self.needs())
 
 
@@ -372,7 +372,7 @@ class PingBody(Body):
 
 
 class FollowBody(Body):
-    """Which limit the client follows."""
+    """A request for a session's power limit, which can acknowledge the last limit applied by the client."""
 
     applied: Annotated[int, Field(ge=0, le=2**53 - 1, strict=True)] | None = Field(
         default=None, description="the `version` of the last limit that it has applied"

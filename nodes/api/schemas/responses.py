@@ -32,7 +32,7 @@ class AnswerModel(BaseModel):
 
 
 class TermsAnswer(ModelOf[AnswerModel, Terms, response_field_without_range]):
-    """Terms, in seconds."""
+    """Terms of reserving and using a point, in seconds."""
 
 
 class LocationAnswer(ModelOf[AnswerModel, Location, response_field_without_range]):
@@ -40,14 +40,14 @@ class LocationAnswer(ModelOf[AnswerModel, Location, response_field_without_range
 
 
 class NextFree(AnswerModel):
-    """The next free window; ``end_ms`` null: no reservation follows."""
+    """The next free window; ``end_ms`` is null if no reservation follows."""
 
     start_ms: Millis
     end_ms: Millis | None
 
 
 class Taken(AnswerModel):
-    """Until when a point is taken."""
+    """The time until which a point is in use or reserved."""
 
     until_ms: Millis
     open_ended: bool = Field(
@@ -84,7 +84,7 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
 
 
 class MissingPointsAnswer(AnswerModel):
-    """Points that a page may lack, and the problem."""
+    """Points that may be missing from a page, and the problem behind the gap."""
 
     node: NodeId = Field(description="the holder of the area, or else the owner of the points")
     area: dict[str, float] | None = Field(description="`south`, `west`, `north` and `east`; null: that node's points")
@@ -112,7 +112,7 @@ class CalendarAnswer(AnswerModel):
 
 
 class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
-    """A reservation. It blocks the window `[start_ms, released_ms or end_ms)`."""
+    """A reservation, which blocks the window `[start_ms, released_ms or end_ms)`."""
 
     no_show_ms: Millis | None = Field(
         default=None,
@@ -161,7 +161,7 @@ class HeldPageAnswer(AnswerModel):
 
 
 class ReservationPage(HeldPageAnswer):
-    """Reservations."""
+    """A page of reservations."""
 
     items: list[ReservationAnswer]
 
@@ -190,13 +190,13 @@ class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
 
 
 class SessionPage(HeldPageAnswer):
-    """Sessions."""
+    """A page of sessions."""
 
     items: list[SessionAnswer]
 
 
 class HistoryAnswer(AnswerModel):
-    """The position of a node's history."""
+    """The position that a node's journal has reached, with a summary of the node's points."""
 
     node: NodeId
     epoch: int
@@ -246,7 +246,7 @@ class SnapshotAnswer(HistoryAnswer):
 
 
 class AttestedAnswer(AnswerModel):
-    """The position that a node has confirmed to the responding one; `0`: none."""
+    """The journal position that the node `of` has confirmed to the responding node; `0` if there is none."""
 
     of: NodeId
     epoch: int
@@ -287,14 +287,14 @@ class HealthAnswer(AnswerModel):
 
 
 class LagAnswer(AnswerModel):
-    """How far the view of a node's points is behind."""
+    """How far the view of a node's points is behind the node's journal."""
 
     events: int = Field(description="number of events that the view lacks")
     since_ms: Millis | None = Field(description="since when the view is known to be outdated")
 
 
 class ReasonValues(AnswerModel):
-    """Values of a reason; null if it has none."""
+    """Values that detail the reason for a node's state; null where the reason has no such value."""
 
     by: NodeId | None = Field(description="the node that reported it")
     probes: int | None = Field(description="number of failed pings")
@@ -310,7 +310,7 @@ class BrokerAnswer(AnswerModel):
 
 
 class NodeAnswer(AnswerModel):
-    """Another node as the responding one sees it."""
+    """A node as seen by the responding node."""
 
     id: NodeId
     self: bool = Field(description="whether it is the responding node")
@@ -353,12 +353,12 @@ class RemovedAnswer(AnswerModel):
 
 
 class NodeList(AnswerModel):
-    """All known nodes, the responding one first."""
+    """All known nodes, the responding node first."""
 
     items: list[NodeAnswer]
 
 
 class FollowAnswer(AnswerModel):
-    """A session's limit."""
+    """A session's power limit."""
 
     power: SessionPower | None = Field(description="null: its point is in no site")
