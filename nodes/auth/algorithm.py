@@ -4,7 +4,7 @@ from enum import StrEnum
 
 
 class Algorithm(StrEnum):
-    """The signature algorithm. The key determines it; the token's header must agree."""
+    """The signature algorithm. The key determines the algorithm; the token's header must agree."""
 
     HS256 = "HS256"
     """A shared secret (``oct``): every verifier can sign."""

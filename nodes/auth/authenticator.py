@@ -1,4 +1,4 @@
-"""Verifies tokens and caches their principals until they expire or the keys change."""
+"""Verifies tokens, and caches each token's principal until the token expires or the keys change."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -18,7 +18,7 @@ OWN_TOKEN_S = 600
 
 @dataclass(frozen=True, slots=True)
 class _OwnToken:
-    """A token that the node signed for itself, with its key and the time when to renew it."""
+    """A token that the node signed for itself, with the id of the signing key and the time of renewal."""
 
     text: str
     kid: str
@@ -27,13 +27,16 @@ class _OwnToken:
 
 
 class Authenticator:
-    """Returns the principals of tokens, and signs the node's own ones."""
+    """Returns the principals of tokens, and signs the node's own tokens."""
 
     def __init__(self, source: KeySource, clock: Clock, *, node_id: str, cluster: str, remembered_max: int) -> None:
-        """``remembered_max``: size of the cache, some 500 bytes per token."""
+        """Load the keys. ``remembered_max`` is the size of the cache, at some 500 bytes per token."""
         self.cluster = cluster
         self.check_principal: Callable[[Principal], None] = lambda _principal: None
-        """Raises if a valid token no longer counts, because its driver or device is blocked. The node that it is given to sets it."""
+        """Hook that raises if a valid token's driver or device is blocked.
+
+        Set by the node that uses this authenticator.
+        """
         self._source = source
         self._clock = clock
         self._node_id = node_id
@@ -41,10 +44,10 @@ class Authenticator:
         self._keys = source.keys()
         self._remembered: dict[str, Principal] = {}
         self._own: dict[str, _OwnToken] = {}
-        """By the node that they are sent to."""
+        """This node's own tokens, by receiving node."""
 
     def remembers(self, token: str) -> bool:
-        """Whether the token's principal is cached, so that verifying it costs almost nothing."""
+        """Whether the token's principal is cached, so that verification costs almost nothing."""
         return token in self._remembered
 
     def counts(self, token: str) -> bool:
@@ -58,8 +61,8 @@ class Authenticator:
     def principal(self, token: str, looking: Callable[[], None] | None = None) -> Principal:
         """Return the principal of a token. Raises ``Unauthenticated`` or ``DriverBlocked``.
 
-        ``looking`` is called if the token isn't cached, because verifying a signature takes a tenth of a
-        millisecond. An exception from it prevents that.
+        ``looking`` is called if the token isn't cached, because verifying a signature takes a tenth of a millisecond.
+        The callback can prevent the verification by raising an exception.
         """
         keys = self.keys()
         now_ms = self._clock.now_ms()
@@ -84,9 +87,10 @@ class Authenticator:
         return found
 
     def authority(self, operator: Caller) -> Authority:
-        """Return what signs an operator's invitations and blocks, or a device's sign-out. Raises ``Forbidden`` if nothing can.
+        """Return the authority that signs an operator's invitations and blocks, or a device's sign-out.
 
-        That is the grant in the token. For a token without one, a node whose key may sign for operators makes it.
+        The authority is the grant in the token. For a token without a grant, a node whose key may sign for operators
+        creates a grant. Raises ``Forbidden`` if neither is possible.
         """
         claims = unverified_claims(operator.token)
         who = operator.principal
@@ -112,15 +116,15 @@ class Authenticator:
         return Authority(sign_grant(key, grant), secret)
 
     def device_of(self, caller: Caller) -> str | None:
-        """Return the id of the link with which a caller has signed in; None: their token isn't from a link."""
+        """Return the id of the link with which a caller has signed in; None if the caller's token isn't from a link."""
         chain = caller.principal.device and unverified_claims(caller.token).get("grants")
         return caller.principal.device if chain and read_chain(chain, self.keys(), self.cluster).node else None
 
     def own_token(self, to: str) -> str:
-        """Return the token that this node sends to another one, and that is valid only there.
+        """Return the token that this node sends to the node ``to``. The token is valid only there.
 
-        It is reused for half its lifetime if its key still exists, so a new key need not reach all nodes at the same
-        time.
+        A token is reused for half its lifetime while the signing key exists, so a new key need not reach all nodes at
+        the same time.
         """
         keys = self.keys()
         now_ms = self._clock.now_ms()
@@ -138,7 +142,7 @@ class Authenticator:
         return key
 
     def _counts(self, own: "_OwnToken", keys: KeySet) -> bool:
-        """Whether other nodes still accept it: its key exists, and it isn't revoked."""
+        """Whether other nodes still accept an own token: the signing key exists, and the token isn't revoked."""
         is_revoked = keys.revoked.covers(None, Role.NODE, self._node_id, own.issued_s)
         return keys.find(own.kid) is not None and not is_revoked
 
@@ -147,18 +151,18 @@ class Authenticator:
         return self._take(self._source.keys())
 
     def is_company_node(self, node_id: str) -> bool:
-        """Whether a node is among those that a key is limited to."""
+        """Whether any key is limited to a set of nodes that includes ``node_id``."""
         return any(node_id in (key.nodes or ()) for key in self.keys().keys)
 
     def key_limits(self) -> list[frozenset[str] | None]:
-        """Return for each key of drivers or operators the nodes that it is limited to; None: it is for all."""
+        """Return the nodes to which each key for drivers or operators is limited; None for an unlimited key."""
         return [key.nodes for key in self.keys().keys if key.roles & {Role.DRIVER, Role.OPERATOR}]
 
     def _reload(self) -> KeySet:
         return self._take(self._source.reload())
 
     def _take(self, keys: KeySet) -> KeySet:
-        """Clear the cache if the keys have changed."""
+        """Adopt a key set and return it. Clears the cache if the keys have changed."""
         if keys is not self._keys:
             self._keys = keys
             self._remembered.clear()

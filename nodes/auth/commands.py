@@ -1,4 +1,4 @@
-"""``recarga keys``, ``recarga token`` and ``recarga invite``: the keys of a network, and what is signed with them."""
+"""``recarga keys``, ``recarga token`` and ``recarga invite``: manage a network's keys, and sign tokens and links."""
 
 import re
 import sys
@@ -70,9 +70,9 @@ def add(
     sub: Bearer = None,
     node: Nodes = None,
 ) -> None:
-    """Add a new key at the front of FILE: it signs new tokens, while tokens of older keys stay valid.
+    """Add a new key at the front of FILE, to sign new tokens. Tokens of older keys stay valid.
 
-    Nodes read the file while they run. Remove older keys once their last token has expired.
+    Running nodes reread the file. Remove an older key once its last token has expired.
     """
     from nodes.auth.key_file import read_key_file, write_key_file
 
@@ -97,7 +97,7 @@ def trust(
         typer.Option(help="Refuse OTHER if a key signs for more than this node; may be repeated. Use it for partners."),
     ] = None,
 ) -> None:
-    """Add the public halves of OTHER's keys to FILE: nodes then accept its tokens, within the keys' limits."""
+    """Add the public halves of OTHER's keys to FILE: nodes then accept OTHER's tokens, within the keys' limits."""
     from nodes.auth.key_file import read_key_file, write_key_file
     from nodes.auth.keys import read_keys
 
@@ -183,7 +183,7 @@ def invite(
         ),
     ] = None,
 ) -> None:
-    """Print a link that signs an operator's browser in for 180 days. It works once, within a day."""
+    """Print a link that signs an operator's browser in for 180 days. The link works once, within a day."""
     from nodes.auth.grants import CHAIN_CHARS_MAX, Secret, new_grant, sign_grant
     from nodes.auth.key_file import signing_key
     from nodes.auth.tokens import Grant
@@ -232,7 +232,7 @@ def _public_halves(file: Path, *, only_own: bool = False) -> list[dict[str, Any]
 def _revocation(
     token_file: Path | None, jti: str | None, sub: str | None, role: Role | None, now_s: int
 ) -> "Revocation":
-    """Return the revocation. If the expiry is unknown, it is kept for the longest lifetime of a token."""
+    """Return the revocation. If the expiry is unknown, the revocation lasts for the longest lifetime of a token."""
     from nodes.auth.revocations import Revocation
     from nodes.auth.tokens import LIFETIME_S_MAX, unverified_claims
 

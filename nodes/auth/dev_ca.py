@@ -16,9 +16,9 @@ from nodes.util.files import write_whole
 _AUTHORITY = "ca"
 _AUTHORITY_DAYS = 3_650
 _CERTIFICATE_DAYS = 397
-"""Browsers reject server certificates that are valid for longer than thirteen months."""
+"""Lifetime of certificates. Browsers reject server certificates valid for longer than thirteen months."""
 _BEFORE = timedelta(minutes=5)
-"""Allowance for different clocks of containers and hosts."""
+"""Time by which certificates are backdated, to allow for different clocks of containers and hosts."""
 
 
 def dev_ca(

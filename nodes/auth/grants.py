@@ -1,15 +1,17 @@
 """Signed grants: how an operator's authority reaches every node, although no node may sign for drivers or operators.
 
-A grant says: "who knows the secret of this public key is that driver or operator". A chain has one or two::
+A grant states that the holder of the secret behind a public key is a certain driver or operator. A chain has one or two
+grants::
 
     a key of the network --signs--> an operator's grant --its secret signs--> a driver's grant, or a notice
 
-The token of an invited device carries the chain and the secret, and is signed by the node that the grant names. That node
-signs it once, so the link alone is worthless afterwards. It stores no secret, so its key and database are worthless, too.
+The token of an invited device carries the chain and the secret, and is signed by the node named in the grant. The node
+signs the token only once, so the link alone is worthless afterwards. The node stores no secret, so the node's key and
+database are worthless to a thief, too.
 
-An operator's link holds the secret of their grant, and stays in mailboxes. So the node that takes the link gives the device
-a second secret, and certifies its key with a *seal*. What the link's secret signs counts only with the device's signature.
-Further signatures stand in the header of a JWS, which older versions ignore.
+An operator's link holds the secret of the operator's grant, and stays in mailboxes. So the node that accepts the link
+gives the device a second secret, and certifies the device's key with a *seal*. A payload signed with the link's secret
+counts only with the device's signature. Further signatures stand in the header of a JWS, which older versions ignore.
 """
 
 import secrets
@@ -32,13 +34,13 @@ from nodes.errors import Unauthenticated
 from nodes.requests.principal import Principal, Role
 
 SEPARATOR = "~"
-"""Between the parts of a chain. No JWS has it."""
+"""Separator between the parts of a chain. No JWS contains this character."""
 CHAIN_CHARS_MAX = 2_000
-"""So that a token with the chain fits into a cookie. Usual chains have 900."""
+"""Maximum length of a chain, so that a token with the chain fits into a cookie. Usual chains have 900 characters."""
 
 
 class Signed(BaseModel):
-    """The payload of a JWS. Unknown members are an error, so that one kind can't pass for another."""
+    """The payload of a JWS. Unknown members are an error, so that no kind of payload can pass for another."""
 
     model_config = ConfigDict(extra="forbid", frozen=True, strict=True, defer_build=True)
 
@@ -47,10 +49,10 @@ S = TypeVar("S", bound=Signed)
 
 
 class SignedGrant(Signed):
-    """Who the holder of a secret is."""
+    """A signed statement that the holder of a secret is a certain driver or operator."""
 
     iss: Literal["recarga-grant"] = "recarga-grant"
-    """Not that of tokens, so that no version takes a grant for one."""
+    """The issuer, different from the issuer of tokens so that no version takes a grant for a token."""
     aud: str
     role: Literal[Role.DRIVER, Role.OPERATOR]
     sub: str
@@ -60,39 +62,42 @@ class SignedGrant(Signed):
     iat: int = Field(ge=0, le=MS_MAX // 1000)
     exp: int = Field(ge=0, le=MS_MAX // 1000)
     node: str | None = None
-    """This and the next, of an invitation: the node that takes it, and until when."""
+    """The node that accepts an invitation, until ``use_by``. Both members are None in other grants."""
     use_by: int | None = None
 
     @property
     def is_operators_link(self) -> bool:
-        """Whether it is from ``recarga invite``."""
+        """Whether the grant is an operator's sign-in link from ``recarga invite``."""
         return self.role is Role.OPERATOR and self.node is not None
 
     def is_for(self, node_id: str | None) -> bool:
-        """Whether it is valid at that node."""
+        """Whether the grant is valid at the given node."""
         return self.nodes is None or node_id in self.nodes
 
     def was_valid(self, at_ms: int) -> bool:
-        """Whether its holder could sign at that time."""
+        """Whether the grant's holder could sign at the given time."""
         return self.iat * 1000 - LEEWAY_MS <= at_ms < self.exp * 1000 + LEEWAY_MS
 
 
 class _Seal(Signed):
-    """A node's word that the device with this key has used an operator's link."""
+    """A node's signed statement that the device with ``device_key`` has used an operator's link."""
 
     link: str
     device_key: str = Field(pattern=r"^[\w-]{43}$")
 
 
 class _Digest(Signed):
-    """What a further signature signs: the payload of the JWS in whose header it stands."""
+    """The payload of a further signature: a hash of the payload of the JWS whose header carries the signature."""
 
     of: str
 
 
 @dataclass(frozen=True, slots=True)
 class Secret:
-    """128 random bits, from which an Ed25519 key derives. Hexadecimal, because messengers cut ``-`` and ``_`` off a link."""
+    """A secret of 128 random bits, from which an Ed25519 key derives.
+
+    The text is hexadecimal, because messengers cut ``-`` and ``_`` off a link.
+    """
 
     text: str = field(default_factory=lambda: secrets.token_hex(16), repr=False)
 
@@ -103,11 +108,11 @@ class Secret:
 
     @property
     def id(self) -> str:
-        """A hash, under which an invitation is stored and listed."""
+        """A hash of the public key, under which an invitation is stored and listed."""
         return sha256(self.public_key.encode()).hexdigest()[:32]
 
     def sign(self, payload: Signed, headers: dict[str, str] | None = None) -> str:
-        """Return a JWS."""
+        """Sign a payload with the derived key, and return the JWS."""
         return _jws(payload, self._private_key(), "EdDSA", headers or {})
 
     def _private_key(self) -> Ed25519PrivateKey:
@@ -116,15 +121,18 @@ class Secret:
 
 @dataclass(frozen=True, slots=True)
 class Authority:
-    """A grant with its secret, for the time of one request."""
+    """A grant with the grant's secret, able to sign for the duration of a request."""
 
     chain: str
     secret: Secret
     seal: str | None = None
-    """Of an operator's link: the device's secret and the seal, as in the token."""
+    """The device's secret and the seal, as in the token; None unless the grant is an operator's link."""
 
     def sign(self, payload: Signed, witness: Key | None = None) -> str:
-        """Return the chain with one more part. ``witness``: the key of the node that has just checked the token."""
+        """Return the chain extended by the signed payload.
+
+        ``witness`` is the key of the node that has just checked the token.
+        """
         headers = {}
         digest = _digest(payload)
         if self.seal is not None:
@@ -136,19 +144,19 @@ class Authority:
 
 
 def new_grant(secret: Secret, to: Grant, now_ms: int, lifetime_s: int, **more: Any) -> SignedGrant:
-    """Return the grant for the holder of a secret. ``more``: other members."""
+    """Return the grant for the holder of a secret. ``more`` sets further members."""
     now_s = now_ms // 1000
     members = {"key": secret.public_key, "jti": secret.id, "iat": now_s, "exp": now_s + lifetime_s} | more
     return SignedGrant.model_validate({"aud": to.cluster, "role": to.role, "sub": to.sub, "nodes": to.nodes} | members)
 
 
 def sign_grant(key: Key, grant: Signed) -> str:
-    """Return what a key of the network signs, such as the beginning of a chain."""
+    """Sign a payload, such as the first grant of a chain, with a key of the network. Returns the JWS."""
     return _jws(grant, key.material, key.algorithm, {"kid": key.kid})
 
 
 def token_with(key: Key, grant: SignedGrant, chain: str, secret: Secret) -> str:
-    """Return the token of a grant's holder. ``key``: that of the grant's node, or one that may sign for the holder."""
+    """Return the token of a grant's holder. ``key`` is the key of the grant's node, or may sign for the holder."""
     to = Grant(grant.aud, grant.role, grant.sub, grant.nodes)
     more = {"jti": grant.jti, "grants": chain, "secret": secret.text}
     if grant.is_operators_link:
@@ -157,7 +165,10 @@ def token_with(key: Key, grant: SignedGrant, chain: str, secret: Secret) -> str:
 
 
 def new_seal(key: Key, link: Secret) -> str:
-    """Return a device's secret and its seal. The secret takes both the link and the node's key, and is the same each time."""
+    """Return a device's secret and seal.
+
+    The secret derives from both the link and the node's key, and is the same each time.
+    """
     device = Secret(sha256(sign_grant(key, _Digest(of=link.text)).encode()).hexdigest()[:32])
     return device.text + SEPARATOR + sign_grant(key, _Seal(link=link.id, device_key=device.public_key))
 
@@ -170,7 +181,7 @@ def operator_token(key: Key, to: Grant, now_ms: int, lifetime_s: int) -> str:
 
 
 def read_chain(chain: str, keys: KeySet, cluster: str) -> SignedGrant:
-    """Verify a chain, and return its last grant, which may have expired. Raises ``Unauthenticated``."""
+    """Verify a chain, and return the last grant, which may have expired. Raises ``Unauthenticated``."""
     first, _, second = chain.partition(SEPARATOR)
     key = key_of(first, keys)
     if key is None:
@@ -192,15 +203,16 @@ def read_chain(chain: str, keys: KeySet, cluster: str) -> SignedGrant:
 
 
 def read_signed(kind: type[S], text: str, holder: SignedGrant) -> S:
-    """Return what the holder of a grant has signed. Raises ``Unauthenticated``."""
+    """Verify and return a payload signed by the holder of a grant. Raises ``Unauthenticated``."""
     return _read(kind, text, _public(holder.key), "EdDSA")
 
 
 def check_source(text: str, said: Signed, grant: SignedGrant, keys: KeySet, node_id: str | None) -> None:
-    """Raise ``Unauthenticated`` unless that node may present what a grant's secret has signed (``text``, read as ``said``).
+    """Raise ``Unauthenticated`` unless the node ``node_id`` may present a payload signed with a grant's secret.
 
-    It must be a node that the grant is for: any other has the secret from somebody's old token. And only the node that
-    takes an operator's link is believed without the device's signature, which version 0.3.0 doesn't make.
+    ``text`` is the JWS, and ``said`` the parsed payload. The grant must be valid at the node: any other node has the
+    secret from somebody's old token. Only the node that accepts an operator's link is believed without the device's
+    signature, which version 0.3.0 doesn't make.
     """
     if not grant.is_for(node_id):
         raise Unauthenticated("the operator's token is not for the node that presents this")
@@ -212,7 +224,7 @@ def check_source(text: str, said: Signed, grant: SignedGrant, keys: KeySet, node
 
 
 def is_witnessed(text: str, said: Signed, grant: SignedGrant, keys: KeySet) -> bool:
-    """Whether a node that the grant is for has signed the same, and so says that the token was valid then."""
+    """Whether a node within the grant's scope has countersigned the payload, attesting that the token was valid."""
     try:
         return _read_of_node(_Digest, _header(text, "witness"), keys, grant.nodes) == _digest(said)
     except Unauthenticated:
@@ -220,7 +232,9 @@ def is_witnessed(text: str, said: Signed, grant: SignedGrant, keys: KeySet) -> b
 
 
 def check_token(keys: KeySet, cluster: str, claims: dict[str, Any], signer: Key, found: Principal) -> None:
-    """Raise ``Unauthenticated`` unless a token says what its grant says, has the grant's secret, and the right signer."""
+    """Raise ``Unauthenticated`` unless a token agrees with its grant, and has the grant's secret and the right
+    signer.
+    """
     chain = claims["grants"]
     secret = claims.get("secret")
     if not (isinstance(chain, str) and chain.isascii() and isinstance(secret, str) and secret.isascii()):
@@ -255,7 +269,7 @@ def _public(key: str) -> Ed25519PublicKey:
 
 
 def _read_of_node(kind: type[S], text: str, keys: KeySet, node_ids: Iterable[str] | None) -> S:
-    """Return what one of these nodes has signed; None: any node."""
+    """Verify and return a payload signed by a node in ``node_ids``, or by any node if ``node_ids`` is None."""
     key = key_of(text, keys)
     if key is None or not any(key.is_for(Role.NODE, node_id) for node_id in node_ids or [key.sub or ""]):
         raise Unauthenticated("a signature is not that of the right node")

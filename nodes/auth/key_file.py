@@ -18,9 +18,9 @@ from nodes.util.files import durable_draft, sync_folder
 _CHECK_INTERVAL_S = 1.0
 """How often the file is checked for changes, and so how long a removed key stays valid."""
 _BYTES_MAX = 4_194_304
-"""Size limit of the file: enough for the most keys and revocations."""
+"""Size limit of the file: enough for the maximum numbers of keys and revocations."""
 Signer = tuple[Role, str]
-"""Role and name of the principal that signs its own tokens."""
+"""Role and name of the principal for which a key must be able to sign."""
 
 _log = logging.getLogger(__name__)
 
@@ -32,7 +32,7 @@ class KeySource(Protocol):
         """Return the present keys: the same object as before if nothing has changed."""
 
     def reload(self) -> KeySet:
-        """Return the present keys without caching, because a token names an unknown one."""
+        """Return the present keys without caching, because a token names an unknown key."""
 
 
 class FixedKeys:
@@ -50,7 +50,7 @@ class FixedKeys:
 
 
 class KeyFile:
-    """Keys in a file, which is read again when it changes, so that keys can be added and removed without a restart.
+    """Keys in a file, which is reread after each change, so that keys can be added and removed without a restart.
 
     A change that cannot be parsed (partly written, or wrong) is ignored and logged once.
     """
@@ -87,9 +87,10 @@ class KeyFile:
 def write_key_file(
     path: Path, jwks: list[dict[str, Any]], revocations: Sequence[Revocation] = (), *, is_new: bool
 ) -> None:
-    """Write keys and revocations atomically, readable by the owner only. Raises ``ConfigError``.
+    """Write keys and revocations atomically. Raises ``ConfigError``.
 
-    ``is_new``: the file must not exist.
+    With ``is_new``, the file must not exist, and is created readable by the owner only. Otherwise the file keeps its
+    owner and permissions.
     """
     if len(jwks) > KEYS_MAX:
         raise ConfigError(f"{path}: more than {KEYS_MAX} keys; remove those whose tokens have expired")
@@ -127,14 +128,14 @@ def read_key_file(path: Path) -> tuple[list[dict[str, Any]], list[Revocation]]:
 
 
 def signing_key(path: Path, signer: Signer, nodes: frozenset[str] | None = None) -> Key:
-    """Return the key in a file that signs for that principal, for these nodes (None: all). Raises ``ConfigError``."""
+    """Return the key in a file that signs for ``signer``, for ``nodes`` (None: all). Raises ``ConfigError``."""
     found = _own_keys(_read(path), str(path), signer, nodes).signing(*signer, nodes)
     assert found is not None, "_own_keys has checked this"
     return found
 
 
 def _own_keys(text: bytes | str, where: str, signer: Signer, nodes: frozenset[str] | None = None) -> KeySet:
-    """Read keys that include one which signs for this node. Raises ``ConfigError``."""
+    """Read a key set, which must include a key able to sign for ``signer``. Raises ``ConfigError``."""
     keys = read_keys(text, where)
     if not any(key.signs for key in keys.keys):
         raise ConfigError(f"{where}: none of the keys has a private half, which nodes need to sign their own tokens")

@@ -1,7 +1,8 @@
 """Keys as a JWK Set (RFC 7517): the first suitable private key signs, all keys verify.
 
-Own members limit a key to roles (``recarga_roles``), to one principal (``recarga_sub``) and to nodes
-(``recarga_nodes``): other tokens that it signs are invalid. So a stolen node key can only impersonate that node.
+Additional members limit a key to roles (``recarga_roles``), to a principal (``recarga_sub``) and to nodes
+(``recarga_nodes``): other tokens signed with the key are invalid. So a stolen node key can impersonate only the key's
+own node.
 """
 
 import secrets
@@ -21,12 +22,12 @@ from nodes.errors import ConfigError
 from nodes.requests.principal import SIGNED_IN, Role
 
 KEYS_MAX = 256
-"""Most keys of a set: a rotation needs two, and every node may have its own."""
+"""Maximum number of keys in a set: a rotation needs two keys, and every node may have its own."""
 ROLES_MEMBER = "recarga_roles"
 SUB_MEMBER = "recarga_sub"
 NODES_MEMBER = "recarga_nodes"
 _SECRET_BYTES_MIN = 32
-"""Shortest key for HS256: the length of its hash (RFC 7518, section 3.2)."""
+"""Shortest key for HS256: the length of the hash (RFC 7518, section 3.2)."""
 _KID_CHARS_MAX = 100
 
 
@@ -37,23 +38,23 @@ class Key:
     kid: str
     algorithm: Algorithm
     signs: bool
-    """Whether it has its private half."""
+    """Whether the key has a private half, and so can sign."""
     material: Any = field(repr=False)
     """The key object for PyJWT."""
     roles: frozenset[Role] = frozenset(SIGNED_IN)
-    """The roles that it may sign for."""
+    """The roles for which the key may sign."""
     sub: str | None = None
-    """The only principal that it may sign for; None: any."""
+    """The only principal for which the key may sign; None: any principal."""
     nodes: frozenset[str] | None = None
-    """Its tokens must be limited to some of these nodes; None: they need not be."""
+    """Nodes for which the key may sign: each token must be limited to some of these nodes. None: no limit."""
 
     def is_for(self, role: Role, sub: str, nodes: frozenset[str] | None = None) -> bool:
-        """Whether it may sign for a principal in that role, at these nodes (None: at all)."""
+        """Whether the key may sign for a principal in the given role, at ``nodes`` (None: at all nodes)."""
         is_within = self.nodes is None or (nodes is not None and nodes <= self.nodes)
         return role in self.roles and self.sub in (None, sub) and is_within
 
     def is_limited_to(self, node_ids: Collection[str]) -> bool:
-        """Whether it signs only as one of these nodes, or only tokens that are for them."""
+        """Whether the key signs only as a node in ``node_ids``, or only tokens limited to such nodes."""
         is_a_nodes = self.roles == {Role.NODE} and self.sub in node_ids
         return is_a_nodes or (self.nodes is not None and self.nodes.issubset(node_ids))
 
@@ -71,12 +72,12 @@ class KeySet:
         return next((key for key in self.keys if key.signs and key.is_for(role, sub, nodes)), None)
 
     def find(self, kid: str) -> Key | None:
-        """Return the key with that ``kid``."""
+        """Return the key with the given ``kid``."""
         return next((key for key in self.keys if key.kid == kid), None)
 
 
 def read_keys(text: bytes | str, where: str) -> KeySet:
-    """Parse a JWK Set. Raises ``ConfigError`` that names ``where`` and never the content."""
+    """Parse a JWK Set. Raises a ``ConfigError`` naming ``where`` and never the content."""
     try:
         found = orjson.loads(text)
     except orjson.JSONDecodeError as error:
@@ -94,7 +95,7 @@ def read_keys(text: bytes | str, where: str) -> KeySet:
 def new_key(
     algorithm: Algorithm, roles: Collection[Role] = (), sub: str | None = None, nodes: Collection[str] = ()
 ) -> dict[str, Any]:
-    """Return a new private key as a JWK; limited to ``roles``, ``sub`` and ``nodes`` if they are given."""
+    """Return a new private key as a JWK, limited to ``roles``, ``sub`` and ``nodes`` if given."""
     kid = secrets.token_hex(8)
     limits: dict[str, Any] = {ROLES_MEMBER: sorted(map(str, roles))} if roles else {}
     limits |= {} if sub is None else {SUB_MEMBER: sub}
@@ -109,7 +110,7 @@ def new_key(
 
 
 def public_half(jwk: dict[str, Any]) -> dict[str, Any] | None:
-    """Return the public half of a key; None if it has none."""
+    """Return the public half of a key; None for a shared secret."""
     return None if jwk.get("kty") != "OKP" else {name: value for name, value in jwk.items() if name != "d"}
 
 
@@ -134,7 +135,10 @@ def _read_key(jwk: Any, where: str) -> Key:
 
 
 def _limits(jwk: dict[str, Any], where: str) -> tuple[frozenset[Role], str | None, frozenset[str] | None]:
-    """Return the limits of a key. An unknown limit is an error, because ignoring it would extend the key's rights."""
+    """Return the limits of a key.
+
+    An unknown limit is an error, because ignoring a limit would extend the key's rights.
+    """
     roles = jwk.get(ROLES_MEMBER, list(SIGNED_IN))
     sub = jwk.get(SUB_MEMBER)
     if not isinstance(roles, list) or not roles or not all(role in SIGNED_IN for role in roles):

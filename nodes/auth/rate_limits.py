@@ -22,13 +22,13 @@ class RateLimit:
 
 
 class RateLimiter:
-    """Buckets by name, up to ``names_max``; the least recently used one is dropped."""
+    """Token buckets by name. Beyond ``names_max`` buckets, the least recently used bucket is dropped."""
 
     def __init__(self, clock: Clock, names_max: int) -> None:
         self._clock = clock
         self._names_max = names_max
         self._buckets: OrderedDict[str, tuple[float, float]] = OrderedDict()
-        """Remaining requests of each bucket, and the time of that value."""
+        """Remaining requests of each bucket, and the time of the last update."""
 
     def __len__(self) -> int:
         """Return the number of buckets."""
@@ -48,13 +48,13 @@ class RateLimiter:
             buckets.popitem(last=False)
 
     def give_back(self, name: str) -> None:
-        """Undo the last ``take`` under that name."""
+        """Undo the last ``take`` from the named bucket."""
         if (known := self._buckets.get(name)) is not None:
             self._buckets[name] = known[0] + 1, known[1]
 
 
 def address_name(host: str) -> str:
-    """Return the bucket name of a source address. An IPv6 customer has a whole /64, which counts as one."""
+    """Return the bucket name of a source address. An IPv6 customer has a whole /64, which shares a bucket."""
     try:
         address = ipaddress.ip_address(host.partition("%")[0])
     except ValueError:

@@ -1,7 +1,7 @@
-"""Revoked tokens: single ones, or all of a principal.
+"""Revocations of single tokens, or of all tokens of a principal.
 
-They are stored in the key file, as additional members of the JWK Set (RFC 7517, section 5), so that both are read
-together. A revocation is dropped when its tokens have expired.
+Revocations are stored in the key file, as additional members of the JWK Set (RFC 7517, section 5), so that keys and
+revocations are read together. A revocation is dropped when the revoked tokens have expired.
 """
 
 from collections.abc import Iterable
@@ -13,22 +13,22 @@ from nodes.requests.principal import SIGNED_IN, Role
 
 REVOKED_MEMBER = "recarga_revoked"
 REVOKED_MAX = 10_000
-"""Most revocations, about 100 bytes each. To revoke more tokens, remove their key."""
+"""Maximum number of revocations, at about 100 bytes each. To revoke more tokens, remove the signing key."""
 _TEXT_CHARS_MAX = 200
 _S_MAX = 253_402_300_799
 
 
 @dataclass(frozen=True, slots=True)
 class Revocation:
-    """A revoked token by its ``jti``; or all tokens of ``sub`` issued before a time, in one role or in any."""
+    """Revokes a token by ``jti``; or all tokens of ``sub`` issued before a time, in a given role or in any role."""
 
     until_s: int
-    """When the last of these tokens expires and the entry can be dropped."""
+    """The time when the last revoked token expires and the entry can be dropped."""
     jti: str | None = None
     sub: str | None = None
     role: Role | None = None
     before_s: int = 0
-    """With a ``sub``: applies to tokens issued (``iat``) before that."""
+    """A revocation by ``sub`` applies to tokens issued (``iat``) before this time."""
 
     def json(self) -> dict[str, Any]:
         """Return the entry of the file."""

@@ -19,15 +19,16 @@ from nodes.requests.principal import SIGNED_IN, Principal, Role
 
 ISSUER = "recarga"
 TOKEN_BYTES_MAX = 4_096
-"""Longest accepted token; usual ones have some 300 bytes."""
+"""Longest accepted token; usual tokens have some 300 bytes."""
 _ADDRESSEE = "node:"
-"""Prefix of further audiences: the nodes that a token is limited to. (Cluster names contain no colon.)
+"""Prefix of further audiences, which name the nodes that a token is limited to. (Cluster names contain no colon.)
 
-A node's own token is accepted only there: a node's address may come from forged gossip, and then the token is sent to a
-stranger, who must not be able to use it elsewhere. Other tokens are accepted everywhere, because any node forwards
-requests, and the owner of the data checks the limit (``Principal.check_node``)."""
+A node's own token is accepted only at the named nodes: a node's address may come from forged gossip, and then the token
+is sent to a stranger, who must not be able to use the token elsewhere. Other tokens are accepted everywhere, because
+any node forwards requests, and the owner of the data checks the limit (``Principal.check_node``).
+"""
 _SUB_CHARS_MAX = 100
-"""The limit of driver ids."""
+"""Maximum length of a subject, the same as for driver ids."""
 _CLAIMS = ("iss", "aud", "sub", "role", "iat", "exp", "jti")
 LIFETIME_S_MAX = 366 * 86_400
 
@@ -40,7 +41,7 @@ class Grant:
     role: Role
     sub: str
     to: str | frozenset[str] | None = None
-    """The node or nodes that it is for; None: all nodes."""
+    """The node or nodes for which the token is valid; None: all nodes."""
 
     def __post_init__(self) -> None:
         """Raise ``ConfigError`` if the name is invalid for the role."""
@@ -54,7 +55,7 @@ class Grant:
 
     @property
     def nodes(self) -> frozenset[str] | None:
-        """The nodes that it is for; None: all nodes."""
+        """The nodes for which the token is valid; None: all nodes."""
         return frozenset((self.to,)) if isinstance(self.to, str) else self.to
 
 
@@ -80,8 +81,9 @@ def sign(key: Key, grant: Grant, now_ms: int, lifetime_s: int, more: Mapping[str
 
 
 def key_of(token: str, keys: KeySet) -> Key | None:
-    """Return the key that a token names by its ``kid``; None if there is no such key. Raises ``Unauthenticated`` if the
-    token is malformed.
+    """Return the key named by a token's ``kid``; None if there is no such key.
+
+    Raises ``Unauthenticated`` if the token is malformed.
     """
     if len(token) > TOKEN_BYTES_MAX:
         raise Unauthenticated(f"the token is longer than {TOKEN_BYTES_MAX} bytes")
@@ -139,7 +141,10 @@ def verify(
 
 
 def unverified_claims(token: str) -> dict[str, Any]:
-    """Return the claims of a token without verifying it, for display only. Raises ``ConfigError``."""
+    """Return the claims of a token without verification. Raises ``ConfigError``.
+
+    The claims can be trusted only if the token has been verified elsewhere.
+    """
     try:
         claims: dict[str, Any] = jwt.decode(token, options={"verify_signature": False})
     except (jwt.InvalidTokenError, RecursionError) as error:
@@ -152,7 +157,7 @@ def _addressee(node_id: str) -> str:
 
 
 def is_sub(role: Role, sub: object) -> bool:
-    """Whether a principal in that role can have that name."""
+    """Whether ``sub`` is a valid name for a principal in the given role."""
     if not isinstance(sub, str) or not 1 <= len(sub) <= _SUB_CHARS_MAX or not sub.isprintable():
         return False
     return role is not Role.NODE or is_node_id(sub)
