@@ -1,1 +1,1 @@
-"""A node's bills: when they are issued, how operators correct them, and their forms as JSON, OCPI CDRs and CSV."""
+"""A node's bills: issuing, corrections by operators, and output as JSON, OCPI CDRs and CSV."""

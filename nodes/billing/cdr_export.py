@@ -29,25 +29,31 @@ _PLACES = (
     re.compile(rf"(?P<street>.+?), ?{_CITY}(?:{_STATE})?,? {_POSTAL_CODE}(?<!, \d{{4}})(?:,\D*)?"),
     re.compile(rf"(?P<street>.+?), ?{_CITY} ?[-/,] ?[A-Z]{{2}}(?:,\D*)?"),
 )
-"""A city is recognised by the postal code or the state beside it: ``80331 München``; ``Leeds, LS1 4AB``; ``Recife - PE``.
-Four digits are a house number if they stand alone, or if the street has none. Any other part of an address may as well be a district or a country.
+"""Patterns that split an address into street, city and postal code.
+
+A city is recognised by the adjacent postal code or state: ``80331 München``; ``Leeds, LS1 4AB``; ``Recife - PE``. Any
+other part of an address may as well be a district or a country. Four digits are a house number if the digits stand
+alone, or if the street has no number.
 """
 _NOT_IN_2_2_1 = {"SAE_J3400": "TESLA_S", "MCS": "IEC_62196_T2_COMBO"}
-"""Standards that 2.2.1 doesn't have, with its nearest."""
+"""Connector standards missing from OCPI 2.2.1, each with the nearest standard of 2.2.1."""
 
 
 @dataclass(frozen=True, slots=True)
 class CdrFormat:
-    """What a CDR needs and a node doesn't know. ``ZZ`` and ``ZZZ`` are codes of ISO 3166 that no country has."""
+    """Converts bills to CDRs, adding the values that a CDR needs and a node doesn't know.
+
+    ``ZZ`` and ``ZZZ`` are unassigned country codes of ISO 3166.
+    """
 
     version: str = "2.2.1"
     party: str = NO_PARTY
     country: str = "ZZZ"
     driver_party: str | None = None
-    """The company of the drivers who have charged under a partner's contract."""
+    """The OCPI party of drivers charging under a partner's contract."""
 
     def cdr(self, json: Json, tariff: Tariff | None, signed_data: Json | None = None) -> Json:
-        """Return the CDR of a bill's JSON. A credit has its bill's data, with only ``total_cost`` negated."""
+        """Return the CDR of a bill's JSON. A credit has the cancelled bill's data, with only ``total_cost`` negated."""
         bill = bill_from(json)
         is_credit = bill.kind is BillKind.CREDIT
         periods = tuple(period.period() for period in bill.periods) or (_whole_charge(bill),)
@@ -96,7 +102,10 @@ class CdrFormat:
         return cdr if bill.credits is None else cdr | {"credit": True, "credit_reference_id": ocpi_id(bill.credits)}
 
     def _token_party(self, bill: Bill) -> str:
-        """Return the driver's company. If a partner's party isn't given, an unassigned code stands for its node."""
+        """Return the driver's company.
+
+        If a partner's party isn't given, an unassigned code stands for the partner's node.
+        """
         home = home_of(bill.driver_id)
         if home is None:
             return self.party
@@ -125,7 +134,7 @@ class CdrFormat:
 
 
 def connector_json(connector: str | None, max_power_w: int) -> Json:
-    """Return a point's connector. What a point doesn't say is taken from its standard and its power."""
+    """Return a point's connector in OCPI's form. Missing values are inferred from the standard and the power."""
     is_ac = max_power_w <= _AC_MAX_W if connector is None else connector in _AC_CONNECTORS
     standard = connector or ("IEC_62196_T2" if is_ac else "IEC_62196_T2_COMBO")
     phases = "AC_1_PHASE" if max_power_w <= _ONE_PHASE_MAX_W else "AC_3_PHASE"
@@ -143,7 +152,7 @@ def standard_in(version: str, standard: str) -> str:
 
 
 def evse_id_of(party: str, point_id: str) -> str:
-    """Return the EVSE id of a point that wasn't given one."""
+    """Return the default EVSE id of a point, derived from the party and the point's id."""
     return f"{party.replace('-', '*')}*E{sha256(point_id.encode()).hexdigest()[:12].upper()}"
 
 
@@ -153,9 +162,10 @@ def flat_tariff_id(price_per_kwh_minor: int, currency: str) -> str:
 
 
 def _without_misleading_zeros(dimensions: list[Json], tariff: Tariff) -> list[Json]:
-    """Leave out a volume of 0 if its dimension has steps and several prices.
+    """Leave out a volume of 0 if the dimension has steps and several prices.
 
-    Readers round up by the last period that names a dimension, and the bill by the last period that has some of it.
+    Readers of a CDR round up by the last period that names a dimension, whereas the bill rounds up by the last period
+    with a positive volume.
     """
 
     def misleads(dimension: Json) -> bool:
@@ -167,7 +177,7 @@ def _without_misleading_zeros(dimensions: list[Json], tariff: Tariff) -> list[Js
 
 
 def _whole_charge(bill: Bill) -> Period:
-    """A CDR needs a period, and a partner's bill may have none."""
+    """Return a period that covers the whole charge. A CDR needs a period, and a partner's bill may have none."""
     duration_s = max(0, bill.ended_ms - bill.started_ms) // 1000
     return Period(bill.started_ms // 1000, duration_s, "charging", abs(bill.energy_wh))
 
@@ -181,13 +191,16 @@ def _net_rate(tax: TaxAmount, tariff: Tariff) -> Fraction:
 
 
 def bill_from(json: Json) -> Bill:
-    """Return the bill of its JSON, which may have further members, or lack later ones."""
+    """Return the bill parsed from JSON, which may have further members, or lack members of later versions."""
     bill: Bill = decoder(Bill)({name: json[name] for name in Bill.__dataclass_fields__ if name in json})
     return bill
 
 
 def ocpi_id(text: str) -> str:
-    """Return an identifier that OCPI allows: up to 36 characters of printable ASCII. Any other gets a digest."""
+    """Return an identifier valid in OCPI: up to 36 characters of printable ASCII.
+
+    Other text is cut and gets a digest.
+    """
     if len(text) <= _ID_CHARS and text.isascii() and text.isprintable():
         return text
     head = "".join(char for char in text if char.isascii() and char.isprintable())[:19]

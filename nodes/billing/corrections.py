@@ -1,7 +1,8 @@
-"""What an operator does with bills: correct, refund, assign energy. Each is a credit and a new bill.
+"""An operator's changes to bills: corrections, refunds and assignments of energy.
 
-No idempotency key is needed: a bill is replaced once, and a report is assigned once. The request that did it gets the same
-response again, any other a conflict.
+A change issues a new bill, and a credit for the replaced bill. No idempotency key is needed: a bill is replaced once,
+and a report is assigned once. A repetition of the successful request gets the same response again, and any other
+request gets a conflict.
 """
 
 from dataclasses import dataclass
@@ -26,12 +27,15 @@ UNKNOWN_BILL = PROBLEM_TYPES["unknown-bill"]
 _REPLACED = PROBLEM_TYPES["bill-replaced"]
 _NOT_ASSIGNABLE = PROBLEM_TYPES["not-assignable"]
 _UNTIMED_MS = 8 * 3_600_000
-"""How long a charge is taken to have lasted of which only the stop is known: a night."""
+"""Assumed duration of a charge of which only the stop is known: a night."""
 
 
 @dataclass(frozen=True, slots=True)
 class Assignment:
-    """Who pays for an unassigned report: a driver, or the payer of a session. Point and energy replace the report's."""
+    """An operator's choice of the payer for an unassigned report: a driver, or the payer of a session.
+
+    ``point_id`` and ``energy_wh`` override the report's values.
+    """
 
     reason: str
     driver_id: str | None = None
@@ -41,7 +45,7 @@ class Assignment:
 
 
 class BillOperator:
-    """Answers operators' requests. ``by`` is the operator's name."""
+    """Answers operators' requests to correct bills and to assign reports. ``by`` is the operator's name."""
 
     def __init__(
         self, issuer: BillIssuer, node_actor: NodeActor, store: Store, stations: StationGateway, find_tariff: FindTariff
@@ -53,7 +57,7 @@ class BillOperator:
         self._find_tariff = find_tariff
 
     async def correct(self, bill_id: str, correction: Correction, by: str, *, is_preview: bool = False) -> Answer:
-        """Credit a bill and issue the corrected one. Raises ``RequestError`` or ``StoreError``."""
+        """Credit a bill and issue the corrected bill. Raises ``RequestError`` or ``StoreError``."""
         with self._node_actor.count_request():
             async with self._issuer.lock:
                 answer = await self._correct(bill_id, correction, by, is_preview)
@@ -132,7 +136,7 @@ class BillOperator:
     async def _draft(
         self, station: Station, report: UnassignedReport, assignment: Assignment
     ) -> tuple[Bill | None, Bill] | Answer:
-        """Return the bill that an assignment replaces and the new one, or the problem."""
+        """Return the bill replaced by an assignment and the draft of the new bill, or else the problem."""
         energy_wh = assignment.energy_wh or report.energy_wh
         if energy_wh is None:
             return _invalid("energy_wh", "the report doesn't show how much was charged; give the energy")
@@ -169,7 +173,7 @@ class BillOperator:
 
 
 def _is_repeated(asked: Assignment, by: str, report: UnassignedReport, bill: Bill, former: Bill | None) -> bool:
-    """Whether an assignment is the one that has led to a bill: in payer, point, energy, operator and reason."""
+    """Whether an assignment repeats the request behind ``bill`` in payer, point, energy, operator and reason."""
     assigned_wh = (bill.corrections or rules.NONE).assigned_wh
     if former is not None:
         assigned_wh -= (former.corrections or rules.NONE).assigned_wh

@@ -1,4 +1,4 @@
-"""Bills and their totals as CSV that a spreadsheet opens without an import dialog."""
+"""Bills and totals as CSV that a spreadsheet opens without an import dialog."""
 
 import csv
 import io
@@ -20,7 +20,7 @@ _DECIMAL_COMMA = frozenset({
 # fmt: on
 _POINT_AND_SEMICOLON = frozenset({"de-ch", "it-ch", "de-li"})
 _POINT_AND_COMMA = frozenset({"es-mx", "es-us", "es-pe", "es-gt", "es-do", "es-pr"})
-"""Regions that differ from their language."""
+"""Regions that write a decimal point although the language has a decimal comma."""
 
 _COLUMNS = {
     "id": "código",
@@ -52,19 +52,21 @@ _COLUMNS = {
 """The columns of bills, in English and Portuguese."""
 _PORTUGUESE = _COLUMNS | {"staff_number": "matrícula", "charges": "recargas"}
 _PLAIN_NUMBER = re.compile(r"[1-9][0-9]{0,10}")
-"""A number that a spreadsheet shows as it is written. Such a staff number needs no apostrophe."""
+"""Pattern of numbers that a spreadsheet shows as written. Such a staff number needs no apostrophe."""
 _BOM = "\N{ZERO WIDTH NO-BREAK SPACE}"
-"""Without it, Excel reads UTF-8 as the system's code page."""
+"""Byte order mark, without which Excel reads UTF-8 as the system's code page."""
 
 
 @dataclass(frozen=True, slots=True)
 class CsvFormat:
-    """How the spreadsheets of a language read a file. Times are those of ``zone``, as 2026-11-02 09:00:00: the only form
-    that all of them read as a date, and never with day and month exchanged.
+    """Writes CSV in the conventions of the spreadsheets of a language.
+
+    Times are local to ``zone``, written as 2026-11-02 09:00:00: the only form that all spreadsheets read as a date, and
+    never with day and month exchanged.
     """
 
     language: str = "en"
-    """A tag such as ``pt-BR``."""
+    """A language tag such as ``pt-BR``."""
     zone: tzinfo = UTC
 
     def header(self) -> bytes:
@@ -144,8 +146,9 @@ class CsvFormat:
 
 
 def _as_text(text: str | None) -> str:
-    """Put an apostrophe before what a spreadsheet may take for a formula, number, date or truth value: ``=A1``, ``0041``,
-    ``12E45678``, ``MAR-1``. Quotes don't prevent that.
+    """Put an apostrophe before text that a spreadsheet may take for a formula, number, date or truth value.
+
+    Examples: ``=A1``, ``0041``, ``12E45678``, ``MAR-1``. Quotes don't prevent the conversion.
     """
     if not text:
         return ""

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
 
 
 class BillingFeature(Billing, Feature):
-    """A node's bills. The issuer learns from the node's actor of each booking that is over."""
+    """The billing feature of a node. The node's actor notifies the issuer of each ended booking."""
 
     loaders = (queries.load,)
 

@@ -1,4 +1,4 @@
-"""The figures of a day or month beside those of the one before, added up over the nodes of a network."""
+"""The figures of a day or month and of the preceding period, added up over the nodes of a network."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -25,7 +25,7 @@ _FIGURES = TypeAdapter(list[Figures])
 
 @dataclass(frozen=True, slots=True)
 class FiguresQuery:
-    """Which figures are wanted. All nodes take ``now_ms`` as the present, so that their steps are the same."""
+    """A request for the figures of a period. All nodes take ``now_ms`` as the present, and so use the same steps."""
 
     kind: PeriodKind
     day: date | None
@@ -39,7 +39,7 @@ class FiguresQuery:
 
 
 class NetworkFigures:
-    """Reads this node's figures, and asks the others for theirs."""
+    """Reads this node's figures, and adds the figures of other nodes."""
 
     def __init__(self, node_actor: NodeActor, store: Store, fan_out: FanOut) -> None:
         self._node_actor = node_actor
@@ -47,7 +47,10 @@ class NetworkFigures:
         self._fan_out = fan_out
 
     async def read(self, query: FiguresQuery, node_ids: Sequence[str], caller: Caller | None) -> Answer:
-        """Return the sum of these nodes' figures. It names those that are missing; if that is the only one, its problem."""
+        """Return the sum of the given nodes' figures.
+
+        Lists unreachable nodes in ``missing``. If the only node asked fails, returns the node's error.
+        """
         current, previous = query.periods()
         steps = current.steps(current.total_until_ms)
         steps_before = previous.steps(current.total_until_ms)
@@ -70,7 +73,7 @@ class NetworkFigures:
         return gathered.answer(body)
 
     async def _own(self, edges_ms: Sequence[int], intervals: _Intervals) -> list[Figures]:
-        """Return the figures of the bills, and the time of the charges that are still running."""
+        """Return this node's figures: the sums of the bills, plus the time of running charges."""
         with self._node_actor.count_request():
             parts = await self._store.read_long(queries.read_figures, edges_ms)
         running = sorted(point.session.started_ms for point in self._node_actor.points() if point.session is not None)
@@ -84,7 +87,7 @@ class NetworkFigures:
 
 
 def _figures_from(intervals: _Intervals, _node_id: str, body: Json) -> list[Figures] | None:
-    """Return another node's figures, if it has the same intervals. An outdated database of time zones gives others."""
+    """Return another node's figures; None if the intervals differ, as with an outdated database of time zones."""
     current = body["current"]
     previous = body["previous"]
     found = _FIGURES.validate_python([current["total"], previous["total"], *current["steps"], *previous["steps"]])

@@ -1,8 +1,8 @@
 """Issues a node's bills.
 
-A bill gets its number when it enters the journal's open segment. Segments become durable in order or not at all, so a crash
-leaves no gap. A session's end is written in one transaction with its bill or with a ``DueBill``, and that is deleted in one
-transaction with the bill: so no bill is lost, and none is made twice.
+A bill gets a number on entering the journal's open segment. Segments become durable in order or not at all, so a crash
+leaves no gap. A session's end is written in the same transaction as the bill or as a ``DueBill``, and the ``DueBill``
+is deleted in the same transaction as the bill is written. So no bill is lost, and no bill is issued twice.
 """
 
 import asyncio
@@ -34,21 +34,21 @@ from nodes.util.tasks import end
 
 FindTariff = Callable[[str], Awaitable[Tariff]]
 _STOPPED_MS = 60_000
-"""How long the bill of a session without a station waits for its closing reading, if its driver has stopped it."""
+"""How long the bill of a session without a station waits for the closing reading after a stop by the driver."""
 _UNNOTICED_MS = 900_000
-"""The same if the node has ended it: the charger learns of that only with its next reading."""
+"""How long such a bill waits if the node has ended the session: the charger notices only at the next reading."""
 _STATUS_MS = 3_000
 """How long a bill waits after a driver's stop for the status that says whether the car is still plugged in."""
 _RECONNECT_MS = 900_000
-"""After a node's start, stations have that long to connect and report before a wait ends."""
+"""Time for stations to connect and report after a node's start, before a bill stops waiting for a station."""
 
 _log = logging.getLogger(__name__)
 
 
 class BillIssuer:
-    """Numbers and writes bills, and issues those that are due.
+    """Numbers and writes bills, and issues due bills in the background.
 
-    ``lock`` is held from reading a bill until it is replaced, so that each is credited at most once.
+    ``lock`` is held from reading a bill until the bill is replaced, so that each bill is credited at most once.
     """
 
     def __init__(
@@ -56,15 +56,15 @@ class BillIssuer:
     ) -> None:
         self.lock = asyncio.Lock()
         self.issued: Counter[BillCause] = Counter()
-        """Bills since the node's start, without credits."""
+        """Number of bills issued since the node's start, by cause, without credits."""
         self.due = {due_bill.id: due_bill for due_bill in node_actor.recovered(queries.load).due_bills}
-        """By session."""
+        """Bills waiting to be issued, by session id."""
         self.failed: set[str] = set()
         """The sessions whose billing raised an error."""
         self.on_issued: Observers[[Bill]] = Observers()
-        """Called in a new bill's transaction."""
+        """Observers of each new bill, called within the bill's transaction."""
         self.on_numbered: Observers[[Bill]] = Observers()
-        """The same for bills and credits."""
+        """Observers of each new bill and each credit, called within the same transaction."""
         self._node_actor = node_actor
         self._journal = node_actor.journal
         self._store = store
@@ -80,7 +80,7 @@ class BillIssuer:
         node_actor.booking_over.add(self._on_over)
 
     def start(self) -> None:
-        """Begin to issue the bills that are due."""
+        """Begin to issue due bills."""
         earliest_ms = self._clock.now_ms() + min(self._wait_ms, _RECONNECT_MS)
         for due in list(self.due.values()):
             if due.awaits_station:
@@ -89,7 +89,7 @@ class BillIssuer:
         self._wake_for_next()
 
     def halt(self) -> None:
-        """Issue no more of them. They stay due for the next start."""
+        """Stop issuing due bills. The remaining bills stay due for the next start."""
         self._is_running = False
         if self._timer is not None:
             self._timer[1].cancel()
@@ -102,17 +102,17 @@ class BillIssuer:
         await end(self._task)
 
     def site_id(self, point: Point) -> str | None:
-        """Return the id of the site that a point is in."""
+        """Return the id of a point's site; None if the point is in no site."""
         site = self._sites.site_of(point.id)
         return None if site is None else site.id
 
     async def find(self, query: BillQuery) -> tuple[Bill, str | None] | None:
-        """Return the bill that fits, of all that were issued so far, and the id of the one that has replaced it."""
+        """Return the first matching bill of all bills issued so far, and the id of its replacement, if any."""
         await self._journal.flushed()
         return next(iter(await self._store.read(queries.list_bills, query)), None)
 
     async def draft_again(self, bill: Bill, corrections: Corrections) -> Bill:
-        """Price what a bill is about as it is known now, with these corrections."""
+        """Return a new draft of a bill, priced from the present data and with the given corrections."""
         point = self._point(bill.point_id)
         tariff = None if bill.tariff_id is None else await self._find_tariff(bill.tariff_id)
         if bill.session_id is not None:
@@ -134,7 +134,10 @@ class BillIssuer:
     def issue(
         self, draft: Bill, cause: BillCause, former: Bill | None = None, by: str | None = None, why: str | None = None
     ) -> tuple[Bill | None, Bill]:
-        """Write a bill, after the credit of the one that it replaces, in one transaction. Returns both."""
+        """Write a bill, preceded by the credit of the replaced bill ``former``, in a single transaction.
+
+        Returns the credit (None without ``former``) and the bill.
+        """
         credit = None if former is None else rules.credit_of(former)
         draft.replaces = None if former is None else former.id
         now_ms = self._clock.now_ms()
@@ -154,7 +157,10 @@ class BillIssuer:
         return credit, draft
 
     def _on_over(self, point: Point, booking: Reservation | Session, has_just_ended: bool) -> None:
-        """A booking has ended, or a session that is over has changed. What this writes is in the event's transaction."""
+        """Bill a booking that has ended, or an ended session that has changed, or mark the bill as due.
+
+        All writes are part of the event's transaction.
+        """
         try:
             self._bill_or_wait(point, booking, has_just_ended)
         except Exception:  # noqa: BLE001 - it would end the node; ``_settle`` tries again, and reports it
@@ -228,7 +234,7 @@ class BillIssuer:
         return self._wake_for_next()
 
     async def _end_parking(self, session_id: str) -> None:
-        """Take a car for gone whose station has shown it as plugged in for the whole wait."""
+        """Record a car as gone if the station has shown the car as plugged in for the whole wait."""
         point = self._point(point_of(session_id))
         session = point.ended_session
         if session and session.id == session_id and session.is_parked:
@@ -237,7 +243,7 @@ class BillIssuer:
                 await self._node_actor.handle(Request(point.id, gone))
 
     async def _settle(self, due: DueBill) -> None:
-        """Issue a session's first bill, or a new one if a late report has changed what is to be paid."""
+        """Issue a session's first bill, or a new bill if a late report has changed the amount to pay."""
         try:
             former, draft, cause = await self._draft_due(due.id)
         except StoreError:

@@ -1,4 +1,4 @@
-"""Lists of bills and of charges: pages of one node or of several, and all pages of a filter for an export."""
+"""Lists of bills and of charges: pages from a node or from several nodes, and all matching pages for an export."""
 
 import asyncio
 from collections.abc import AsyncIterator, Callable, Sequence
@@ -23,10 +23,10 @@ from nodes.responses.record_json import Json, record_json
 from nodes.sites.registry import SiteRegistry
 
 Position = tuple[int, str, int]
-"""A bill's place in a list: its time, node and number."""
+"""A bill's place in a list: time, node and number."""
 _EXPORT_PAGE = 200
 _EXPORT_PART = 20
-"""Bills that are converted without a pause for other requests: a few milliseconds."""
+"""Number of bills converted without a pause for other requests, which takes a few milliseconds."""
 _ANY_NUMBER = 2**62
 _FILTERS = (
     "from_ms",
@@ -40,9 +40,9 @@ _FILTERS = (
     "limit",
 )
 _ChargePosition = tuple[int, str, int, str]
-"""A charge's place in a list: its time and node, then its bill's number, or 0 and its session's id."""
+"""A charge's place in a list: time and node, then the bill's number, or 0 and the session's id."""
 _ANY_SESSION = "~"
-"""Sorts after every id."""
+"""Placeholder for a session id that sorts after every real id."""
 
 
 def bill_json(bill: Bill, replaced_by: str | None = None) -> Json:
@@ -53,7 +53,7 @@ def bill_json(bill: Bill, replaced_by: str | None = None) -> Json:
 
 
 class NodeMissing(Exception):
-    """A node didn't return its bills."""
+    """Raised if a node didn't return its bills."""
 
     def __init__(self, node_id: str, answer: Answer) -> None:
         super().__init__(f"{node_id} did not return its bills: {answer.body[:300].decode(errors='replace')}")
@@ -63,16 +63,16 @@ class NodeMissing(Exception):
 
 @dataclass(slots=True)
 class Page:
-    """One node's part of a list."""
+    """A single node's part of a list."""
 
     items: list[Json] = field(default_factory=list)
     totals: Sequence[BillTotals | ChargeTotals] = ()
     has_more: bool = False
     missing: list[Json] = field(default_factory=list)
-    """Partners that the node has asked in vain."""
+    """Partners that the node asked without getting a response."""
 
     def add(self, more: list[Json], place_of: Callable[[Json], Any], after: Any, query: BillQuery) -> None:
-        """Add those of further items that belong on the page. ``after``: the place of the cursor, if there is one."""
+        """Merge further items into the page, up to the limit. ``after`` is the place of the cursor, if any."""
         is_later = gt if query.is_oldest_first else lt
         self.items += (item for item in more if after is None or is_later(place_of(item), after))
         self.items.sort(key=place_of, reverse=not query.is_oldest_first)
@@ -81,7 +81,10 @@ class Page:
 
 
 class BillLists:
-    """Reads durable bills. Only a node knows its own, and its drivers' at partners, so others are asked."""
+    """Lists durable bills across nodes.
+
+    A node knows only its own bills and its drivers' bills at partners, so other nodes are asked.
+    """
 
     def __init__(self, node_actor: NodeActor, store: Store, fan_out: FanOut, at_partners: OtherItems) -> None:
         self._at_partners = at_partners
@@ -91,8 +94,10 @@ class BillLists:
         self._fan_out = fan_out
 
     def nodes_of(self, query: BillQuery, caller: Caller | None, *, of_all: bool = False) -> list[str]:
-        """Return the nodes that a query concerns, unless it names one: the owner of its point, site or session; all, for a
-        driver or card, or with ``of_all``; else this one.
+        """Return the nodes to ask for a query that names no node.
+
+        A query for a point, site or session goes to the owner. A query for a driver or card, or with ``of_all``, goes
+        to all nodes. Any other query stays at this node.
         """
         owned = query.session_id or query.point_id or query.site_id
         if owned is not None and not self._at_partners.covers(owner_of(owned), query, caller):
@@ -109,13 +114,17 @@ class BillLists:
         after: str | None = None,
         has_totals: bool = True,
     ) -> Answer:
-        """Return a page of these nodes' bills. It names those that are missing; if that is the only one, its problem."""
+        """Return a page of the given nodes' bills.
+
+        Lists unreachable nodes in ``missing``. If the only node asked fails, returns the node's error.
+        """
         gathered = await self._fan_out.gather(node_ids, self._question(query, caller, after, has_totals))
         return _merged(gathered, query, partial(_cursor, query), position_of, has_totals=has_totals)
 
     async def all(self, query: BillQuery, node_ids: Sequence[str], caller: Caller | None) -> AsyncIterator[list[Json]]:
-        """Yield all bills of a filter, node by node, oldest first. Raises ``NodeMissing``: for a node that is away, before
-        anything is yielded.
+        """Yield all bills matching a filter, node by node, oldest first.
+
+        Raises ``NodeMissing``; for a node that is unreachable from the start, before anything is yielded.
         """
         query = replace(query, limit=_EXPORT_PAGE, is_oldest_first=True)
 
@@ -184,7 +193,7 @@ def _totals_of_charge(charge: Json) -> ChargeTotals:
 
 
 def position_of(cursor: str) -> Position:
-    """Return the place that a cursor stands for."""
+    """Return the place in a list encoded in a cursor."""
     at_ms, _, bill_id = cursor.partition("_")
     node_id, _, number = bill_id.partition(".b")
     return int(at_ms), node_id, int(number)
@@ -202,7 +211,10 @@ def _page_from(
     node_id: str,
     body: Json,
 ) -> Page | None:
-    """Return another node's page, if its items are that driver's, and that node's or come through it."""
+    """Parse another node's page.
+
+    Returns None unless every item belongs to the requested driver, and comes from or through the responding node.
+    """
     for item in body["items"]:
         if node_id not in (node_of(item), item.get("via")) or driver_id not in (None, item["driver_id"]):
             return None
@@ -218,7 +230,7 @@ def _merged(
     *,
     has_totals: bool,
 ) -> Answer:
-    """Return one page from those of several nodes. ``place_of`` orders the items' cursors."""
+    """Merge the pages of several nodes into a single page. ``place_of`` orders the items' cursors."""
     pages = gathered.parts.values()
     items = [item for page in pages for item in page.items]
     items.sort(key=lambda item: place_of(cursor_of(item)), reverse=not query.is_oldest_first)
@@ -235,7 +247,7 @@ def _merged(
 
 
 def added(totals: Sequence[BillTotals | ChargeTotals]) -> list[Json]:
-    """Return the sums by currency of totals of one kind."""
+    """Add up totals of the same kind by currency."""
     by_currency: dict[str, list[tuple[int, ...]]] = {}
     for total in totals:
         by_currency.setdefault(total.currency, []).append(astuple(total)[1:])
@@ -246,7 +258,10 @@ def added(totals: Sequence[BillTotals | ChargeTotals]) -> list[Json]:
 
 
 class ChargeLists:
-    """Reads durable charges. Only a node knows its own, and its drivers' at partners, so others are asked."""
+    """Lists durable charges across nodes.
+
+    A node knows only its own charges and its drivers' charges at partners, so other nodes are asked.
+    """
 
     def __init__(
         self, node_actor: NodeActor, store: Store, sites: SiteRegistry, fan_out: FanOut, at_partners: OtherItems
@@ -261,7 +276,10 @@ class ChargeLists:
     async def page(
         self, query: ChargeQuery, node_ids: Sequence[str], caller: Caller | None, cursor: str | None = None
     ) -> Answer:
-        """Return a page of these nodes' charges. It names those that are missing; if that is the only one, its problem."""
+        """Return a page of the given nodes' charges.
+
+        Lists unreachable nodes in ``missing``. If the only node asked fails, returns the node's error.
+        """
         bills = query.bills
         filters = {name: getattr(bills, name) for name in _FILTERS}
         call = api_get("/v1/charges", **filters, running=query.is_running, totals=query.has_totals, cursor=cursor)

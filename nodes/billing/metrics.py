@@ -10,7 +10,7 @@ from nodes.metrics import gauge
 
 
 def bill_metrics(issuer: BillIssuer) -> Iterable[Metric]:
-    """Return the metrics as they are now."""
+    """Return the present values of the metrics."""
     bills = CounterMetricFamily("recarga_bills", "Bills issued, without credits", labels=["cause"])
     for cause in BillCause:
         bills.add_metric([cause], issuer.issued[cause])

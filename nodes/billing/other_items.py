@@ -1,4 +1,4 @@
-"""A driver's bills and charges at other companies, which this node adds to its own in every list."""
+"""A driver's bills and charges at other companies, which this node adds to every list."""
 
 from typing import Protocol
 
@@ -12,23 +12,26 @@ Receipt = tuple[Json, Tariff | None]
 
 
 class ItemSource(Protocol):
-    """A feature that knows such bills and charges."""
+    """A feature that knows drivers' bills and charges at other companies."""
 
     def covers(self, owner: str, query: BillQuery, caller: Caller | None) -> bool:
-        """Whether a driver's items at that node come through their own company's nodes."""
+        """Whether a driver's items at the node ``owner`` come through the nodes of the driver's own company."""
 
     async def bills(self, query: BillQuery) -> list[Json]:
-        """Return all bills that fit a query's filters."""
+        """Return all bills matching a query's filters."""
 
     async def receipt(self, bill_id: str, driver_id: str | None) -> Receipt | None:
-        """Return a bill with its tariff, if it is that driver's. No driver: anybody's, also a refused one."""
+        """Return a bill of the given driver, with the tariff.
+
+        Without a driver, returns any bill, even a refused bill.
+        """
 
     async def charges(self, query: ChargeQuery) -> tuple[list[Json], list[Json]]:
-        """Return all charges that fit a query's filters, and what a list says of the companies that didn't respond."""
+        """Return all charges matching a query's filters, and ``missing`` entries for companies that didn't respond."""
 
 
 class OtherItems(ItemSource):
-    """The items of all ``sources`` together. A feature adds itself to these."""
+    """Combines the items of all ``sources``. A feature adds itself to ``sources``."""
 
     def __init__(self) -> None:
         self.sources: list[ItemSource] = []

@@ -1,4 +1,4 @@
-"""The local days and months that figures are compared over."""
+"""The local days and months over which figures are compared."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -10,7 +10,7 @@ _HOUR_MS = 3_600_000
 
 
 class PeriodKind(StrEnum):
-    """A day has hours as its steps, a month has days."""
+    """The length of a period: a day in steps of hours, or a month in steps of days."""
 
     DAY = "day"
     MONTH = "month"
@@ -18,21 +18,21 @@ class PeriodKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Period:
-    """A day or month: the edges of its steps, and the moment up to which its total counts."""
+    """A day or month: the edges of the steps, and the moment up to which the total counts."""
 
     edges_ms: tuple[int, ...]
     total_until_ms: int
 
     def steps(self, until_ms: int) -> list[tuple[int, int]]:
-        """Return the steps that begin before a moment. The last one ends there at the latest."""
+        """Return the steps that begin before ``until_ms``. The last step ends at ``until_ms`` at the latest."""
         return [(start, min(end, until_ms)) for start, end in pairwise(self.edges_ms) if start < until_ms]
 
 
 def compared_periods(kind: PeriodKind, day: date | None, now_ms: int, zone: tzinfo) -> tuple[Period, Period]:
-    """Return the period with that day (None: today), and the one before.
+    """Return the period containing ``day`` (None: today), and the preceding period.
 
-    While the first lasts, the total of the other ends at the same time of day, on the same day of a month; or at its end, if it
-    has no such day. Raises ``ValueError`` for a period that hasn't begun.
+    While the first period lasts, the total of the preceding period ends at the same time of day, on the same day of the
+    month; or at the period's end, if the month has no such day. Raises ``ValueError`` for a period in the future.
     """
     now = datetime.fromtimestamp(now_ms // 1000, zone).replace(microsecond=now_ms % 1000 * 1000)
     first = _first_day(kind, day or now.date())
@@ -48,7 +48,7 @@ def compared_periods(kind: PeriodKind, day: date | None, now_ms: int, zone: tzin
 
 
 def cuts_ms(current: Period, previous: Period) -> Sequence[int]:
-    """Return edges between which figures are read, so that every step and both totals are sums of them."""
+    """Return the edges of the intervals to read, chosen so that every step and both totals are sums of intervals."""
     edges_ms = {*previous.edges_ms, previous.total_until_ms, *current.edges_ms, current.total_until_ms}
     return sorted(edge_ms for edge_ms in edges_ms if edge_ms <= current.total_until_ms)
 
@@ -67,5 +67,5 @@ def _edges_ms(kind: PeriodKind, first: date, zone: tzinfo) -> tuple[int, ...]:
 
 
 def _ms(day: date, clock: time, zone: tzinfo) -> int:
-    """Return the moment of a local time. One that clocks skip counts as if they hadn't changed yet."""
+    """Return the moment of a local time. A time skipped by a clock change is read with the offset before the change."""
     return round(datetime.combine(day, clock, zone).timestamp() * 1000)

@@ -41,7 +41,7 @@ from nodes.util.names import folded
 
 _bill_from = row_reader(Bill)
 _FILTERS = ("number", "session_id", "id_tag", "driver_id", "point_id", "site_id")
-"""The narrowest first."""
+"""The columns by which bills can be filtered, the most selective first."""
 _LATER = BillRow.__table__.alias("later")
 _REPLACING = select(_LATER.c.id).where(_LATER.c.replaces == BillRow.id)
 
@@ -50,14 +50,17 @@ _OLD = OldChargeRow.__table__.c
 _SHARED = ("id", "point_id", "driver_id", "id_tag", "started_ms", "ended_ms", "energy_wh", "currency")
 
 _CHARGE_MAX_MS = 31 * 86_400_000
-"""How far back a charge counts as occupying its point: longer than any window. It bounds what each interval reads."""
+"""Longest time for which a charge counts as occupying a point: longer than any window.
+
+The limit bounds the rows read for each interval.
+"""
 
 _FROM, _UNTIL, _LAST_END = (bindparam(name, type_=BigInteger) for name in ("from_ms", "until_ms", "last_end_ms"))
 _STARTED = col(BillRow.started_ms)
 _ENDED = col(BillRow.ended_ms)
 _CURRENCY = col(BillRow.currency)
 _COUNT = case((col(BillRow.energy_wh) == 0, 0), (col(BillRow.kind) == BillKind.CREDIT.value, -1), else_=1)
-"""What a row adds to the number of charges. A bill without energy, such as that of a no-show, is none."""
+"""A row's contribution to the number of charges. A bill without energy, such as for a no-show, counts as 0."""
 _OVERLAP = case((_ENDED < _UNTIL, _ENDED), else_=_UNTIL) - case((_STARTED > _FROM, _STARTED), else_=_FROM)
 _OCCUPIED = select(func.sum(_COUNT * _OVERLAP), func.max(case((_STARTED < _FROM, _ENDED)))).where(
     _ENDED >= _FROM, _ENDED <= _LAST_END, _STARTED < _UNTIL
@@ -68,15 +71,15 @@ _BILLED = select(*_COLUMNS).where(_ENDED >= _FROM, _ENDED < _UNTIL)
 
 
 class Loaded(NamedTuple):
-    """What issuing goes on from."""
+    """The state from which the issuer resumes after a start."""
 
     bill_number: int
-    """That of the last bill; 0 if there is none."""
+    """The number of the last bill; 0 if there is no bill."""
     due_bills: list[DueBill]
 
 
 class Subtotal(NamedTuple):
-    """The bills less the credits of one driver or point in one currency."""
+    """The bills less the credits of a driver or a point, in a single currency."""
 
     id: str
     currency: str
@@ -86,13 +89,13 @@ class Subtotal(NamedTuple):
 
 
 def load(start: Start) -> Loaded:
-    """Return the last bill's number, and the sessions that wait for a bill."""
+    """Return the last bill's number, and the sessions waiting for a bill."""
     last = start.connection.scalar(select(func.max(BillRow.number)))
     return Loaded(last or 0, all_records(start.connection, DueBill, DueBillRow))
 
 
 def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str | None]]:
-    """Return a page of bills, each with the id of the one that has replaced it."""
+    """Return a page of bills, each with the id of the replacing bill, if any."""
     order = _time(query), col(BillRow.number)
     page = (
         BillRow.__table__.select()
@@ -107,7 +110,7 @@ def list_bills(connection: Connection, query: BillQuery) -> list[tuple[Bill, str
 
 
 def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
-    """Return the totals of all bills that fit the filters, by currency."""
+    """Return the totals of all bills matching the filters, by currency."""
     is_credit = case((col(BillRow.kind) == BillKind.CREDIT.value, 1), else_=0)
     sums: list[Any] = [
         func.sum(column) for column in (is_credit, BillRow.energy_wh, BillRow.excl_minor, BillRow.incl_minor)
@@ -120,7 +123,9 @@ def sum_bills(connection: Connection, query: BillQuery) -> list[BillTotals]:
 
 
 def sum_bills_by(connection: Connection, name: str, query: BillQuery, limit: int) -> list[Subtotal]:
-    """Return the first totals of the bills that fit, by the column ``name`` and the currency, in the order of these."""
+    """Return the first ``limit`` totals of the matching bills, grouped and sorted by the column ``name`` and
+    currency.
+    """
     keys = getattr(BillRow, name), _CURRENCY
     charges = func.sum(case((col(BillRow.kind) == BillKind.CREDIT.value, -1), else_=1))
     totals = select(*keys, charges, func.sum(BillRow.energy_wh), func.sum(BillRow.incl_minor))
@@ -130,16 +135,16 @@ def sum_bills_by(connection: Connection, name: str, query: BillQuery, limit: int
 
 
 def staff_numbers(connection: Connection) -> dict[str, str]:
-    """Return the staff number of each driver who has one."""
+    """Return the staff numbers by driver, omitting drivers without a number."""
     numbered = select(col(ContactRow.id), col(ContactRow.staff_number)).where(col(ContactRow.staff_number) != "")
     return {driver_id: str(staff_number) for driver_id, staff_number in connection.execute(numbered)}
 
 
 def _by_currency(connection: Connection, sums: Select[*tuple[Any, ...]], currency: Any) -> list[tuple[str, list[int]]]:
-    """Return the sums of a query for each currency that it has rows of, in order.
+    """Return the sums of a query for each currency that occurs, sorted by currency.
 
-    Grouping would sort the rows, which takes several times as long as adding them. So the first currency's sums are those
-    of all rows, less those of the later currencies.
+    Grouping would sort the rows, which takes several times as long as adding. So the first currency's sums are computed
+    as the sums of all rows, less the sums of the later currencies.
     """
     *values, first, last = connection.execute(sums.add_columns(func.min(currency), func.max(currency))).one()
     if first is None:
@@ -176,9 +181,9 @@ def _bill_conditions(query: BillQuery, *, is_ordered: bool = False) -> list[Colu
 
 
 def list_charges(connection: Connection, query: ChargeQuery) -> tuple[list[Charge], list[ChargeTotals]]:
-    """Return a page of each kind of charges, and the totals of each kind, all of one moment.
+    """Return a page and the totals of each kind of charge, all from the same snapshot.
 
-    Charges are the bills in force, and the sessions without one. No filter reads a table that grows, only an index of it.
+    Charges are the bills in force, and the sessions without a bill. No filter scans a growing table, only an index.
     """
     charges: list[Charge] = []
     totals: list[ChargeTotals] = []
@@ -197,7 +202,7 @@ def list_charges(connection: Connection, query: ChargeQuery) -> tuple[list[Charg
 
 
 def _recent(connection: Connection, query: ChargeQuery) -> Subquery:
-    """Return the sessions that run, wait for their first bill, or are invalid. They are few."""
+    """Return the sessions that are running, waiting for a first bill, or invalid. There are few such sessions."""
     has_bill = select(col(BillRow.number)).where(col(BillRow.session_id) == DueBillRow.id).exists()
     is_old = select(_OLD.id).where(_OLD.id == DueBillRow.id).exists()
     ids = union_all(select(_SESSION.id).where(NOT_COMPLETED), select(col(DueBillRow.id)).where(~has_bill, ~is_old))
@@ -271,8 +276,9 @@ def _totals(connection: Connection, source: Subquery) -> list[ChargeTotals]:
 
 
 def read_figures(connection: Connection, edges_ms: Sequence[int]) -> list[Figures]:
-    """Return the figures of billed charges between each two of these ascending times. The database adds them up, from the
-    index ``bill_ended`` alone.
+    """Return the figures of billed charges for each interval between consecutive ``edges_ms``, which must ascend.
+
+    The database computes the sums from the index ``bill_ended`` alone.
     """
     found = [Figures(*interval) for interval in pairwise(edges_ms)]
     # From the last interval to the first, so that each tells the next how far the charges reach that began before it.
@@ -295,7 +301,7 @@ def read_figures(connection: Connection, edges_ms: Sequence[int]) -> list[Figure
 
 
 def _add_offered(connection: Connection, found: list[Figures]) -> None:
-    """Add each point's time from its creation until it was retired."""
+    """Set ``offered_ms`` in each interval's figures, counting each point's time from creation to retirement."""
     first_event = select(col(JournalRow.at_ms)).where(col(JournalRow.point_id) == PointRow.id).filter(OF_SETTINGS)
     created = first_event.order_by(col(JournalRow.ver)).limit(1).scalar_subquery().label("at_ms")
     points = select(created).select_from(PointRow).subquery()

@@ -67,17 +67,23 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
 
     @api.get("/bills", "listBills", "List or export bills", DRIVERS, page)
     async def list_bills(http: HttpRequest, asked: Annotated[BillsParameters, Query()]) -> Response:
-        """Without `node`, the bills of a driver or card come from all nodes; those of a point, site or session from its
-        owner; others from the node that is asked, unless `all_nodes`. Drivers get only their own.
+        """Lists bills.
 
-        `format=csv` and `format=ocpi` (an array of CDRs) return all bills that fit, node by node, oldest first. They fail if
-        one of the nodes does.
+        Without `node`, the bills of a driver or card come from all nodes, and the bills of a point, site or session
+        from the owner. Other lists come from the node that is asked, unless `all_nodes` is set. Drivers get only their
+        own bills.
+
+        `format=csv` and `format=ocpi` (an array of CDRs) return all matching bills, node by node, oldest first. Such an
+        export fails if any node fails.
         """
         return await _list(handler, billing, http, asked)
 
     @api.get("/bills/{id}", "getBill", "Get a bill", DRIVERS, ReceiptAnswer | CdrAnswer, "unknown-bill")
     async def get_bill(http: HttpRequest, bill_id: BillPath, asked: Annotated[BillParameters, Query()]) -> Response:
-        """With `format=ocpi`, its CDR. A partner's bill for a driver of this node comes from this node's copy."""
+        """Returns a bill, or with `format=ocpi` the bill's CDR.
+
+        A partner's bill for a driver of this node comes from this node's copy.
+        """
         as_cdr = _cdr_format(asked) if asked.format == "ocpi" else None
         driver_id = driver_of(http, None)
         caller = caller_of(http)
@@ -122,7 +128,10 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
         body: AssignmentBody,
         asked: AskedNode = None,
     ) -> Response:
-        """A report is billed once: the same request gets the same response again."""
+        """Bills a station's unassigned report.
+
+        A report is billed once: the same request gets the same response again.
+        """
         wanted = Assignment(**body.model_dump(exclude={"preview"}))
         return await handler.answer_at(
             http,
@@ -165,7 +174,7 @@ async def _list(handler: RequestHandler, billing: Billing, http: HttpRequest, as
 
 
 def _totals_file(http: HttpRequest, asked: TotalsParameters, response: Response) -> Response:
-    """Return totals as CSV. Incomplete totals are an error, because a file can't tell payroll that it lacks something."""
+    """Return totals as CSV. Incomplete totals are an error, because a file can't tell payroll that rows are missing."""
     totals = orjson.loads(response.body)
     if totals["missing"]:
         missing = totals["missing"][0]
@@ -178,7 +187,7 @@ def _totals_file(http: HttpRequest, asked: TotalsParameters, response: Response)
 
 
 def _chosen(asked: Filters | FiguresParameters, concerned: list[str]) -> list[str]:
-    """Return the node that a request names, or else those of the ``concerned`` that it doesn't leave out."""
+    """Return the node named in a request, or else the ``concerned`` nodes, narrowed by ``among``."""
     if asked.node is not None:
         return [asked.node]
     return [node_id for node_id in concerned if asked.among is None or node_id in asked.among.split(",")]
@@ -192,7 +201,7 @@ def _query(handler: RequestHandler, http: HttpRequest, asked: BillsParameters) -
 
 
 def filtered(handler: RequestHandler, http: HttpRequest, asked: Filters, *, is_by_end: bool) -> BillQuery:
-    """Return the query of these filters; a driver's is limited to their own."""
+    """Return the query for the given filters. A driver's query is limited to the driver's own bills."""
     limits = handler.node.config.limits
     if asked.limit is not None and asked.limit > limits.page_size_max:
         raise invalid("query", "limit", f"expected at most {limits.page_size_max}", asked.limit)
@@ -213,7 +222,7 @@ def filtered(handler: RequestHandler, http: HttpRequest, asked: Filters, *, is_b
 
 
 def export_format(http: HttpRequest, asked: ExportParameters) -> CsvFormat | CdrFormat:
-    """Return the form of the file that is asked for."""
+    """Return the requested format of an export."""
     if asked.format != "csv":
         return _cdr_format(asked)
     return _csv_format(http, asked)
@@ -239,11 +248,12 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
 
     @api.get("/charges", "listCharges", "List charges", DRIVERS, listed(ChargePage))
     async def list_charges(http: HttpRequest, asked: Annotated[ChargesParameters, Query()]) -> Response:
-        """From all nodes that the token is for: running charges first, then by their end, newest first. `from_ms` and
-        `until_ms` concern the end; a running charge counts as now. Drivers get only their own.
+        """Lists charges from all nodes for which the token is valid: running charges first, then by the end, newest
+        first. `from_ms` and `until_ms` concern the end; a running charge counts as ending now. Drivers get only their
+        own charges.
 
-        A charge without a bill is `running`, `waiting` for its last reading, `invalid`, or `unbilled`: it was over before
-        nodes issued bills. It counts as a site's if its point is in that site now.
+        A charge without a bill is `running`, `waiting` for the last reading, `invalid`, or `unbilled` (ended before
+        nodes issued bills). Such a charge belongs to the site in which the point is at present.
         """
         bills = filtered(handler, http, asked, is_by_end=True)
         caller = caller_of(http)
@@ -257,10 +267,11 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
 
     @api.get("/totals", "listTotals", "Add up bills per driver or point", OPERATORS, totals)
     async def list_totals(http: HttpRequest, asked: Annotated[TotalsParameters, Query()]) -> Response:
-        """Of all nodes that the token is for, by the end of the charges. Each currency has a row of its own. Charges
-        without a bill don't count. At most 2,000 rows are returned: narrow the filters if `has_more` is true.
+        """Adds up the bills of all nodes for which the token is valid, selected by the end of the charges. Each
+        currency has a separate row. Charges without a bill don't count. At most 2,000 rows are returned: narrow the
+        filters if `has_more` is true.
 
-        `format=csv` returns the same rows as a file. It fails if a node doesn't respond, or if there are more rows.
+        `format=csv` returns the same rows as a file, and fails if a node doesn't respond, or if there are more rows.
         """
         bills = filtered(handler, http, asked, is_by_end=True)
         caller = caller_of(http)
@@ -283,8 +294,10 @@ def _add_charges_and_figures(api: Operations, handler: RequestHandler, billing: 
 
     @api.get("/figures", "getFigures", "Get revenue, energy and utilisation", OPERATORS, ComparisonAnswer)
     async def get_figures(http: HttpRequest, asked: Annotated[FiguresParameters, Query()]) -> Response:
-        """Of all nodes that the token is valid for. Days on which clocks change have 23 or 25 hours. A correction or refund
-        changes the figures of the charge's own day.
+        """Adds up the figures of all nodes for which the token is valid.
+
+        Days on which clocks change have 23 or 25 hours. A correction or refund changes the figures of the charge's own
+        day.
         """
         caller = caller_of(http)
         query = FiguresQuery(asked.period, asked.date, asked.time_zone, asked.now_ms or node.clock.now_ms())

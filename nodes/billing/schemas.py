@@ -46,11 +46,11 @@ _Among = Annotated[
 _FIRST_DAY = dt.date(2000, 1, 1)
 _FIRST_MS = 946_684_800_000
 _LAST_MS = 7_258_118_400_000
-"""The years 2000 and 2200."""
+"""Latest accepted time, the year 2200. ``_FIRST_MS`` is the year 2000."""
 
 
 class CorrectionBody(Body):
-    """What to change about a bill. Earlier corrections of the same charge stay."""
+    """Changes to a bill. Earlier corrections of the same charge stay."""
 
     reason: _Reason
     energy_wh: EnergyWh | None = Field(default=None, description="billed in place of the meter's")
@@ -71,7 +71,7 @@ class CorrectionBody(Body):
 
 
 class AssignmentBody(Body):
-    """Who pays for a report that fitted no charge."""
+    """The payer for a station's report that fitted no charge."""
 
     reason: _Reason
     driver_id: DriverId | None = Field(default=None, description="gets a bill of its own, at the prices of that time")
@@ -90,7 +90,7 @@ class AssignmentBody(Body):
 
 
 class CdrParameters(BaseModel):
-    """What CDRs need. An unknown parameter is an error, so that a misspelt filter doesn't return everything."""
+    """Parameters for CDRs. An unknown parameter is an error, so that a misspelt filter doesn't return everything."""
 
     model_config = ConfigDict(extra="forbid")
 
@@ -100,13 +100,13 @@ class CdrParameters(BaseModel):
 
 
 class BillParameters(CdrParameters):
-    """The form of one bill."""
+    """The format of a single bill."""
 
     format: Literal["json", "ocpi"] = "json"
 
 
 class Filters(BaseModel):
-    """What lists of bills and of charges share. An unknown parameter is an error."""
+    """Filters shared by lists of bills and of charges. An unknown parameter is an error."""
 
     model_config = ConfigDict(extra="forbid")
 
@@ -136,7 +136,7 @@ _SpreadsheetLanguage = Annotated[
 
 
 class ExportParameters(CdrParameters):
-    """The form of several bills."""
+    """The format of a list or an export of bills."""
 
     format: Literal["json", "ocpi", "csv"] = "json"
     language: _SpreadsheetLanguage = None
@@ -144,7 +144,7 @@ class ExportParameters(CdrParameters):
 
 
 class BillsParameters(ExportParameters, Filters):
-    """Filters and form of a list of bills."""
+    """Filters and format of a list of bills."""
 
     time: Literal["issued", "ended"] = Field(default="issued", description="which time filters and orders")
     current: bool = Field(default=False, description="neither credits nor the bills that they cancel")
@@ -154,12 +154,12 @@ class BillsParameters(ExportParameters, Filters):
 
 
 def _signed_field(member: Member) -> tuple[Any, Any]:
-    """Return a member's field without its range: the amounts of a credit are negative."""
+    """Return a member's field without the range: the amounts of a credit are negative."""
     return response_field(member)[0], ...
 
 
 class BillAnswer(ModelOf[AnswerModel, Bill, _signed_field]):
-    """A bill, or a credit: its energy and amounts are negative. The lines add up to the totals."""
+    """A bill or a credit. A credit has negative energy and amounts. The lines add up to the totals."""
 
     replaced_by: str | None = Field(description="the bill that followed its credit")
 
@@ -188,21 +188,21 @@ class BillPage(AnswerModel):
 
 
 class CdrAnswer(AnswerModel):
-    """A charge detail record, with the members that its version of OCPI defines."""
+    """A charge detail record, with the members defined by the requested version of OCPI."""
 
     id: str
     total_cost: dict[str, Any]
 
 
 class IssuedAnswer(AnswerModel):
-    """A new bill, and the credit of the one that it replaces."""
+    """A new bill, and the credit of the replaced bill."""
 
     credit: BillAnswer | None
     bill: BillAnswer
 
 
 class DraftAnswer(AnswerModel):
-    """What a correction or an assignment would bill."""
+    """A preview of the bill that a correction or an assignment would issue."""
 
     driver_id: str
     energy_wh: int
@@ -221,11 +221,11 @@ class ChargesParameters(Filters):
 
 
 class ChargeAnswer(ModelOf[AnswerModel, Charge, _signed_field]):
-    """A bill in force, with its corrections, or a session that has none."""
+    """A charge: a bill in force, including corrections, or a session without a bill."""
 
 
 class ChargeTotalsAnswer(ModelOf[AnswerModel, ChargeTotals, _signed_field]):
-    """All charges of the list in one currency."""
+    """Totals of all charges of the list in one currency."""
 
 
 class ChargePage(AnswerModel):
@@ -239,7 +239,7 @@ class ChargePage(AnswerModel):
 
 
 class TotalsParameters(Filters):
-    """Which bills to add up, and by what. `limit` and `totals` have no effect."""
+    """The bills to add up, and the grouping. `limit` and `totals` have no effect."""
 
     by: Literal["driver", "point"] = "driver"
     format: Literal["json", "csv"] = "json"
@@ -248,7 +248,7 @@ class TotalsParameters(Filters):
 
 
 class SubtotalAnswer(AnswerModel):
-    """The bills less the credits of one driver or point in one currency."""
+    """The bills less the credits of a driver or a point, in a single currency."""
 
     id: str = Field(description="of the driver or point")
     currency: Currency
@@ -259,7 +259,7 @@ class SubtotalAnswer(AnswerModel):
 
 
 class SubtotalList(AnswerModel):
-    """Totals in the order of their ids."""
+    """Totals, sorted by the id of the driver or point."""
 
     items: list[SubtotalAnswer]
     has_more: bool = Field(description="whether later ids are left out; the items are complete all the same")
@@ -268,7 +268,10 @@ class SubtotalList(AnswerModel):
 
 
 class FiguresParameters(BaseModel):
-    """Which figures. An unknown parameter is an error, so that a filter that doesn't exist isn't ignored."""
+    """Parameters of a request for figures.
+
+    An unknown parameter is an error, so that a nonexistent filter isn't ignored.
+    """
 
     model_config = ConfigDict(extra="forbid")
 
@@ -289,7 +292,7 @@ class RevenueAnswer(AnswerModel):
 
 
 class FiguresAnswer(AnswerModel):
-    """The figures of an interval. Charges, energy and revenue are those of the bills of charges that ended in it."""
+    """The figures of an interval. Charges, energy and revenue come from the bills of charges ended in the interval."""
 
     from_ms: int
     until_ms: int = Field(description="excluded")
@@ -302,7 +305,7 @@ class FiguresAnswer(AnswerModel):
 
 
 class PeriodAnswer(AnswerModel):
-    """A day or month."""
+    """The figures of a day or month."""
 
     from_ms: int
     until_ms: int = Field(description="excluded")
@@ -311,7 +314,7 @@ class PeriodAnswer(AnswerModel):
 
 
 class ComparisonAnswer(AnswerModel):
-    """A period and the one before."""
+    """The figures of a period and of the preceding period."""
 
     period: PeriodKind
     time_zone: str

@@ -1,4 +1,4 @@
-"""The parts of a node's billing, and its exports."""
+"""Assembles the parts of a node's billing, and produces receipts and exports."""
 
 import asyncio
 from collections.abc import AsyncIterator, Sequence
@@ -31,7 +31,10 @@ from nodes.store.queries import find_signed_values
 
 
 class Billing:
-    """``issuer`` issues bills, ``operator`` corrects them, ``lists``, ``charges`` and ``figures`` read them."""
+    """A node's billing: ``issuer`` issues bills and ``operator`` corrects bills.
+
+    ``lists``, ``charges`` and ``figures`` answer queries.
+    """
 
     def __init__(
         self,
@@ -57,7 +60,7 @@ class Billing:
         self._ask = ask
 
     async def show(self, bill_id: str, driver_id: str | None, as_cdr: CdrFormat | None = None) -> Answer:
-        """Return one of this node's bills with its tariff. For other drivers it doesn't exist."""
+        """Return a bill of this node with the tariff. If ``driver_id`` is given, other drivers' bills are not found."""
         found = await self._store.read(queries.list_bills, BillQuery(number=number_of(bill_id)))
         if not found or found[0][0].id != bill_id or driver_id not in (None, found[0][0].driver_id):
             return problem(UNKNOWN_BILL, f"there is no bill {bill_id}")
@@ -67,7 +70,9 @@ class Billing:
         return await self.receipt(json, own, as_cdr)
 
     async def receipt(self, json: Json, own: Tariff | None, as_cdr: CdrFormat | None) -> Answer:
-        """Return a bill of this node, or the copy of a partner's, with its tariff."""
+        """Return a bill of this node, or the copy of a partner's bill, with the tariff ``own``; or else the bill's
+        CDR.
+        """
         if as_cdr is not None:
             return Answer(200, orjson.dumps(as_cdr.cdr(json, own, await self._signed_data(json, None))))
         bill = bill_from(json)
@@ -80,7 +85,10 @@ class Billing:
     async def export(
         self, query: BillQuery, node_ids: Sequence[str], caller: Caller | None, form: CsvFormat | CdrFormat
     ) -> AsyncIterator[bytes]:
-        """Yield a file with all bills of a filter, in parts. Raises ``NodeMissing``, mostly before the first."""
+        """Yield a file with all bills matching a filter, in parts.
+
+        Raises ``NodeMissing``, mostly before the first part.
+        """
         tariffs: dict[str | None, Tariff | None] = {None: None}
         before = form.header() if isinstance(form, CsvFormat) else b"["
         separator = b"\n"
@@ -110,7 +118,11 @@ class Billing:
         return tariff
 
     async def _signed_data(self, bill: Json, caller: Caller | None) -> Json | None:
-        """Signed values name the session's card, so a bill that was given to another driver has none. Nor has a copy."""
+        """Return the signed meter values of a bill in OCPI's form, if any.
+
+        Signed values name the session's card, so a bill given to another driver has none. Nor has the copy of a
+        partner's bill.
+        """
         station_id = bill["place"]["station_id"]
         is_moved = "via" in bill or (bill["corrections"] or {}).get("driver_id")
         if bill["session_id"] is None or station_id is None or is_moved:

@@ -17,7 +17,7 @@ from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer
 
 MAX_TOTALS = 2_000
-"""Rows in a response of ``/v1/totals``, one per driver or point and currency: about 200 kB."""
+"""Maximum number of rows in a response of ``/v1/totals``: about 200 kB. A row is a driver or point in a currency."""
 
 _ROWS = TypeAdapter(list[queries.Subtotal])
 _KEY = attrgetter("id", "currency")
@@ -34,12 +34,12 @@ async def read_totals(
     caller: Caller | None,
     at_partners: OtherItems,
 ) -> Answer:
-    """Return these nodes' totals ``by`` driver or point. Those of one driver include what they owe ``at_partners``.
+    """Return the given nodes' totals ``by`` driver or point. A single driver's totals include bills ``at_partners``.
 
-    Each node gives its first rows in the order of their ids. So the rows that are returned are exact even if there are
-    more. The largest rows of each node would not add up to the largest of all.
+    Each node returns its first rows in the order of ids, so the returned rows are exact even if there are more. The
+    largest rows of each node would not add up to the largest of all.
 
-    A driver's staff number is that of this node's contact, or else that of a node that has bills of the driver.
+    A driver's staff number comes from this node's contact, or else from a node that has bills of the driver.
     """
     staff_numbers = await store.read_long(queries.staff_numbers) if by == "driver" else {}
 
