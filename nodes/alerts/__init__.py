@@ -1,1 +1,1 @@
-"""Alerts: what needs an operator's attention, and the webhooks that report it."""
+"""Alerts about problems that need an operator's attention, and webhooks to report the alerts."""

@@ -9,7 +9,7 @@ from nodes.point_search.index import PointIndex
 
 
 class BrokerConditions:
-    """A ``ConditionSource`` that reports a broker's refusal at once, and its absence after ``alert_offline_s``."""
+    """A ``ConditionSource`` that reports a broker's refusal at once, and a lost broker after ``alert_offline_s``."""
 
     def __init__(self, config: NodeConfig, point_index: PointIndex) -> None:
         self._config = config
@@ -18,7 +18,7 @@ class BrokerConditions:
         """Since when the broker has had a problem."""
 
     def __call__(self, now_ms: int) -> Iterator[Condition]:
-        """Yield the broker's problem, if it has one."""
+        """Yield the broker's problem, if any."""
         refusal = self._point_index.refusal
         if refusal is None and self._point_index.connected:
             self._since_ms = None

@@ -1,4 +1,4 @@
-"""What is wrong at a node now, as the state of its components shows."""
+"""Finds the present problems of a node in the state of the node's components."""
 
 import asyncio
 import shutil
@@ -30,7 +30,7 @@ from nodes.store.sql_store import SqlStore
 
 
 class Disk(NamedTuple):
-    """The file system of a folder."""
+    """Free and total space of the file system that holds a folder."""
 
     free_bytes: int
     total_bytes: int
@@ -39,14 +39,17 @@ class Disk(NamedTuple):
 
 @dataclass(slots=True)
 class Space:
-    """The last measurement. PostgreSQL doesn't tell its clients how much of its disk is free."""
+    """The last measurement of disks and database size. PostgreSQL doesn't tell clients how much disk space is free."""
 
     disks: dict[str, Disk] = field(default_factory=dict)
-    """By what the folder holds: ``data`` or ``archive``."""
+    """The disks, by the folder's purpose: ``data`` or ``archive``."""
     database_bytes: int | None = None
 
     async def measure(self, store: Store, folders: Mapping[str, Path]) -> None:
-        """Measure again. What can't be measured keeps its value: a disk or database that is gone fails the next write."""
+        """Measure again.
+
+        A failed measurement keeps the old value: a lost disk or database fails the next write anyway.
+        """
         for name, folder in folders.items():
             with suppress(OSError):
                 self.disks[name] = await asyncio.to_thread(_disk_of, folder)
@@ -62,15 +65,15 @@ def _disk_of(folder: Path) -> Disk:
 
 
 Key = tuple[AlertKind, str]
-"""Kind and subject: each has at most one alert."""
+"""An alert's kind and subject. There is at most one alert per key."""
 _RECOVERED = 1.2
-"""A disk's alert closes at this multiple of the free space at which it opens, so that it doesn't flap."""
+"""Hysteresis against flapping: a disk's alert closes at this multiple of the free space at which the alert opens."""
 _CHECKED_AT_ONCE = 1_000
 """How many stations and points are checked before other tasks get a turn."""
 
 
 class Conditions:
-    """Reads the problems from memory."""
+    """Finds the node's present problems in the in-memory state."""
 
     def __init__(
         self,
@@ -83,7 +86,10 @@ class Conditions:
         count_standbys: Callable[[], int | None],
         sources: Sequence[ConditionSource],
     ) -> None:
-        """``count_standbys`` and ``sources``: see ``Core.count_standbys`` and ``Core.condition_sources``."""
+        """Keep the components to check.
+
+        For ``count_standbys`` and ``sources``, see ``Core.count_standbys`` and ``Core.condition_sources``.
+        """
         self.space = Space()
         self._count_standbys = count_standbys
         self._sources = sources
@@ -97,7 +103,7 @@ class Conditions:
         self._archiver = archiver
 
     async def suspects(self, known: Mapping[Key, Alert], now_ms: int) -> set[str]:
-        """Return the ids of the stations and points that have a problem or an alert. Requests are served meanwhile."""
+        """Return the ids of the stations and points with a problem or an alert. Requests are served meanwhile."""
         of_stations = (
             self._of_station(station, known, now_ms) for station in list(self._stations.registry.stations.values())
         )
@@ -112,9 +118,9 @@ class Conditions:
     def present(
         self, known: Mapping[Key, Alert], now_ms: int, only: Container[str] | None = None
     ) -> Iterator[Condition]:
-        """Yield all problems. If ``only`` is given, stations and points whose ids aren't in it are skipped.
+        """Yield all problems. If ``only`` is given, stations and points with other ids are skipped.
 
-        Problems that have an alert (``known``) last until they are certainly over.
+        A problem with an alert (``known``) is reported until the problem is certainly over.
         """
         for station in self._stations.registry.stations.values():
             if only is None or station.id in only:
@@ -135,7 +141,10 @@ class Conditions:
             yield from source(now_ms)
 
     def of_bill(self, bill: Bill) -> Condition | None:
-        """Return that a bill's tariff has a gap, if so. It lasts until the version that is in force now has been replaced."""
+        """Return a condition if a gap in a bill's tariff left energy without a price.
+
+        The condition lasts until the tariff's present version has been replaced.
+        """
         catalog = self._node_actor.tariffs
         version = catalog.versions.get(bill.tariff_id or "")
         if version is None or (energy_wh := unpriced_wh(bill, version.tariff)) <= 0:
@@ -244,7 +253,7 @@ _SENTENCES = {
 
 
 def described(alert: Alert) -> str:
-    """Return an alert as one sentence."""
+    """Describe an alert in a sentence."""
     subject = alert.subject
     details = alert.details
     match alert.kind:

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 
 
 class AlertsFeature(AlertMonitor, Feature):
-    """A node's alerts and webhooks. Only a live process checks at intervals, so they start when that serves."""
+    """A node's alerts and webhooks. Periodic checks run only in a live process, and start when the process serves."""
 
     loaders = (queries.load,)
 

@@ -12,7 +12,7 @@ from nodes.metrics import counter, gauge
 
 
 def alert_metrics(monitor: AlertMonitor) -> Iterable[Metric]:
-    """Return the metrics as they are now."""
+    """Return the present values of the metrics."""
     yield from _space_metrics(monitor.space)
     alerts = GaugeMetricFamily("recarga_alerts", "Open alerts", labels=["kind"])
     counts = Counter(alert.kind for alert in monitor.open_alerts())

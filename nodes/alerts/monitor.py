@@ -1,4 +1,4 @@
-"""Opens and closes a node's alerts, and queues their webhooks."""
+"""Opens and closes a node's alerts, and queues the webhook messages."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Sequence
@@ -19,15 +19,15 @@ from nodes.stations.pending import STANDBY_WH
 _NO_PAYER = "no driver pays"
 _DOUBTS_OF_STATION_MAX = 20
 _ALERTS_MAX = 2_000
-"""Beyond either bound, a station's further doubts share one alert."""
+"""Bound on all alerts. Beyond this bound or the bound per station, a station's further doubts share an alert."""
 _FAULT_CHARS = 1_000
 
 
 class AlertMonitor:
-    """Compares the alerts with the problems that exist: at intervals once it is started, and whenever they are read.
+    """Keeps the alerts in line with the present problems: at intervals once started, and whenever alerts are read.
 
-    Only a live process starts it, so a node in virtual time has no timer of it. An alert and its messages are written in one
-    transaction, so a restart neither loses nor repeats them.
+    Only a live process starts the monitor, so a node in virtual time has no timer for alerts. An alert and the alert's
+    messages are written in the same transaction, so a restart neither loses nor repeats messages.
     """
 
     def __init__(self, node_actor: NodeActor, conditions: Conditions, clock: Clock) -> None:
@@ -54,7 +54,7 @@ class AlertMonitor:
             self._task = asyncio.create_task(self._watch(measure))
 
     def stop(self) -> None:
-        """Change and send nothing more."""
+        """Stop changing alerts and sending webhooks."""
         self._is_stopped = True
         self.webhooks.stop()
         if self._task is not None:
@@ -65,9 +65,9 @@ class AlertMonitor:
         return [alert for alert in self._alerts.values() if alert.closed_ms is None]
 
     def _on_bill(self, bill: Bill) -> None:
-        """Open the alerts about a gap in a new bill's tariff and about a missing payer, and close those that a correction deals with.
+        """Open alerts about a gap in a new bill's tariff or a missing payer, and close alerts resolved by a correction.
 
-        Nothing else remembers that, so it is written at once.
+        Nothing else records these problems, so the alerts are written at once.
         """
         if (found := self.conditions.of_bill(bill)) is not None:
             self._open(*found)
@@ -83,7 +83,7 @@ class AlertMonitor:
                     self._save(replace(alert, closed_ms=bill.issued_ms))
 
     def add_doubt(self, kind: AlertKind, subject: str, details: AlertDetails) -> None:
-        """Open an alert of one of the ``DOUBTS``. If its subject has one, the new reason is added to that."""
+        """Open an alert of a kind in ``DOUBTS``. If the subject has such an alert, the new reason is appended."""
         station_id = details.station_id
         reason = details.fault
         assert station_id is not None and reason is not None
@@ -109,20 +109,20 @@ class AlertMonitor:
         return [alert for alert in self.open_alerts() if alert.kind in DOUBTS]
 
     def dismiss(self, alert_id: str) -> None:
-        """Close an alert of one of the ``DOUBTS``, if it is open. Other kinds close only with their problem."""
+        """Close an open alert of a kind in ``DOUBTS``. Alerts of other kinds close only when the problem is over."""
         for alert in self._doubts():
             if alert.id == alert_id:
                 self._save(replace(alert, closed_ms=self._clock.now_ms()))
 
     def rewrite_faults(self, change: Callable[[str], str]) -> None:
-        """Change the descriptions of faults in the alerts, and in the messages that wait."""
+        """Apply ``change`` to the descriptions of faults in the alerts and in the waiting messages."""
         for alert in list(self._alerts.values()):
             if alert.details.fault is not None:  # also if it stays: the stored one may be older
                 self._save(replace(alert, details=replace(alert.details, fault=change(alert.details.fault))))
         self.webhooks.rewrite_faults(change)
 
     async def read(self) -> list[Json]:
-        """Check now, and return the open alerts when they are durable. Raises ``StoreError``."""
+        """Check now, and return the open alerts once durable. Raises ``StoreError``."""
         await self._check()
         items = [self._json(alert) for alert in self.open_alerts()]
         await self._journal.flushed()
@@ -162,7 +162,10 @@ class AlertMonitor:
             self._alerts[kind, subject] = replace(alert, details=details)
 
     def _announce(self) -> None:
-        """Queue what has opened, and what has stayed closed. A pause follows, so that changes share a message."""
+        """Queue messages about new alerts, and about alerts that have stayed closed.
+
+        A pause follows, so that several changes share a message.
+        """
         if self._clock.monotonic_s() < self._quiet_until_s:
             return
         now_ms = self._clock.now_ms()
@@ -202,14 +205,18 @@ class AlertMonitor:
 
 
 def _has_no_payer(bill: Bill) -> bool:
-    """Whether a station's charge is billed to a card that stands for no driver. An operator's own decision doesn't count."""
+    """Whether a station's charge is billed to a card without a driver. An operator's own decision doesn't count."""
     is_of_card = bill.place.station_id is not None and bill.driver_id == f"{UNKNOWN_DRIVER}{bill.id_tag}"
     is_by_node = bill.cause in (BillCause.SESSION, BillCause.WAIT, BillCause.LATE_REPORT)
     return is_of_card and is_by_node and bill.kind is BillKind.BILL and bill.energy_wh > STANDBY_WH
 
 
 def _deals_with(bill: Bill, alert: Alert) -> bool:
-    """Whether a refund or a correction ends a doubt: about the payer by naming a driver, and any other by stating the energy."""
+    """Whether a refund or a correction resolves the doubt in an alert.
+
+    A refund resolves any doubt. A correction resolves a doubt about the payer by naming a driver, and any other doubt
+    by stating the energy.
+    """
     if bill.cause is BillCause.REFUND or bill.corrections is None:
         return bill.cause is BillCause.REFUND
     is_about_payer = (alert.details.fault or "").startswith(_NO_PAYER)

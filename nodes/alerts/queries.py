@@ -1,4 +1,4 @@
-"""Loads alerts, and the webhook messages that wait."""
+"""Loads alerts and undelivered webhook messages."""
 
 from typing import NamedTuple
 
@@ -11,7 +11,7 @@ from nodes.store.queries import all_records, records
 
 
 class Loaded(NamedTuple):
-    """The messages are oldest first."""
+    """The alerts and the undelivered webhook messages found at a node's start. The messages are oldest first."""
 
     alerts: list[Alert]
     messages: list[WebhookMessage]

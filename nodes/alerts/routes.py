@@ -33,8 +33,9 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
         http: HttpRequest,
         asked: Annotated[NodeId | None, Query(alias="node", description="only this one; default: all nodes")] = None,
     ) -> Response:
-        """An alert closes by itself when its problem is over. One about a bill lasts until that is corrected, or the alert
-        dismissed.
+        """An alert closes by itself when the problem is over.
+
+        An alert about a bill lasts until the bill is corrected, or the alert is dismissed.
         """
 
         async def own() -> Answer:
@@ -46,7 +47,7 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
 
     @api.delete("/alerts/{id}", "dismissAlert", "Dismiss an alert about a bill", OPERATORS, AlertList)
     async def dismiss_alert(http: HttpRequest, alert_id: _AlertPath) -> Response:
-        """Closes a `doubtful_bill` or `stop_missing`, if it is open. Returns the open alerts of its node."""
+        """Closes an open `doubtful_bill` or `stop_missing` alert. Returns the open alerts of the same node."""
 
         async def answer() -> Answer:
             monitor.dismiss(alert_id)
@@ -56,7 +57,7 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
 
     @api.post("/webhooks/test", "testWebhooks", "Send a test event to a node's webhooks", OPERATORS, WebhookOutcomes)
     async def test_webhooks(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """Each address that the node was started with gets one signed `webhook.test`, without retries."""
+        """Sends a signed `webhook.test` to each webhook address configured at the node's start, without retries."""
 
         async def answer() -> Answer:
             return ok({"items": await monitor.webhooks.test()})

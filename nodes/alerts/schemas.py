@@ -9,7 +9,7 @@ from nodes.responses.record_models import ModelOf
 
 
 class AlertDetailsAnswer(ModelOf[AnswerModel, AlertDetails, response_field]):
-    """What is known about an alert. Members that don't apply to its kind are null."""
+    """Details of an alert. Members that don't apply to the alert's kind are null."""
 
 
 class AlertAnswer(AnswerModel):
@@ -34,7 +34,7 @@ class AlertList(AnswerModel):
 
 
 class WebhookOutcome(AnswerModel):
-    """What a receiver has answered."""
+    """A receiver's response to a test event."""
 
     node: NodeId
     receiver: str = Field(description="its host, and its place among the options", examples=["https://host (no. 1)"])
@@ -44,6 +44,6 @@ class WebhookOutcome(AnswerModel):
 
 
 class WebhookOutcomes(AnswerModel):
-    """One item for each `--webhook` of the node."""
+    """The results of a test, with an item for each `--webhook` of the node."""
 
     items: list[WebhookOutcome]

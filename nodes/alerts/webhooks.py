@@ -19,9 +19,9 @@ from nodes.responses.record_json import Json
 from nodes.util.backoff import backoff
 
 _OVERTAKEN_AFTER = 5
-"""Error responses after which a message no longer holds up later ones: the receiver may never take it."""
+"""Number of error responses after which a message no longer blocks later messages: the receiver may never accept it."""
 _GONE = 410
-"""By Standard Webhooks, the receiver wants no more messages."""
+"""HTTP status by which a receiver asks for no more messages, according to Standard Webhooks."""
 _RETRY_AFTER_S_MAX = 3_600
 
 _log = logging.getLogger(__name__)
@@ -31,14 +31,14 @@ _log = logging.getLogger(__name__)
 class _Outbox:
     receiver: Receiver
     messages: dict[str, WebhookMessage] = field(default_factory=dict)
-    """Oldest first."""
+    """Undelivered messages by id, oldest first."""
     refusals: Counter[str] = field(default_factory=Counter)
-    """Error responses, by message."""
+    """Number of error responses, by message id."""
     wake: asyncio.Event = field(default_factory=asyncio.Event)
 
 
 class Webhooks:
-    """Delivers messages at least once, and in order unless a receiver keeps refusing one."""
+    """Delivers messages at least once, and in order unless a receiver keeps refusing a message."""
 
     def __init__(self, node_actor: NodeActor, clock: Clock) -> None:
         self.receivers: dict[str, _Outbox] = {}
@@ -53,7 +53,7 @@ class Webhooks:
         self._is_testing = False
 
     def start(self, receivers: Sequence[Receiver]) -> None:
-        """Begin to send, first what the last process has left."""
+        """Begin to send, starting with the messages left by the previous process."""
         self.receivers = {receiver.key: _Outbox(receiver) for receiver in receivers}
         for message in self._recovered:
             if message.receiver in self.receivers:
@@ -67,7 +67,7 @@ class Webhooks:
         self._tasks = [asyncio.create_task(self._send(receiver)) for receiver in self.receivers.values()]
 
     def stop(self) -> None:
-        """Send nothing more. A message under way is sent again by the next process."""
+        """Stop sending. A message under way is sent again by the next process."""
         for task in self._tasks:
             task.cancel()
 
@@ -84,7 +84,7 @@ class Webhooks:
             self._drop(outbox, next(iter(outbox.messages.values())), "too many wait")
 
     def rewrite_faults(self, change: Callable[[str], str]) -> None:
-        """Change the descriptions of faults in the messages that wait."""
+        """Apply ``change`` to the descriptions of faults in the waiting messages."""
 
         def changed(message: WebhookMessage) -> WebhookMessage:
             body = message.body
@@ -156,7 +156,10 @@ class Webhooks:
                     timer.cancel()
 
     async def _send_waiting(self, outbox: _Outbox) -> Outcome | None:
-        """Send the messages in order, up to the first that fails. Returns the last failure."""
+        """Send the waiting messages in order, up to the first failure that blocks later messages.
+
+        Returns the last failure.
+        """
         failed = None
         messages = list(outbox.messages.values())
         if messages:
