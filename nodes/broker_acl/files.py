@@ -29,10 +29,10 @@ _WRITES_POINT = re.compile(r"^topic write pontos/([^/+#]+)/\+$", re.MULTILINE)
 
 
 def acl_text(cluster: str, points: Mapping[str, Collection[str]]) -> str:
-    """Return Mosquitto's access control list (mosquitto.conf(5), acl_file) for the points of each node. Everything
-    else is denied.
+    """Return Mosquitto's access control list (mosquitto.conf(5), acl_file) for the points of each node.
 
-    The ``pontos/…`` topics are the public feed, which contains no drivers: all clients may read them.
+    Everything else is denied. The ``pontos/…`` topics are the public feed, which contains no drivers and is readable by
+    all clients.
     """
     lines = ["# all clients, also anonymous ones", f"topic read {UPTIME_TOPIC}"]
     lines += [f"topic read {point_topic('+', kind)}" for kind in POINT_KINDS]
@@ -49,7 +49,7 @@ def acl_text(cluster: str, points: Mapping[str, Collection[str]]) -> str:
 
 
 def is_own(node_id: str, point_id: str) -> bool:
-    """Whether that is a point id of this node. Nothing else may get into the list."""
+    """Whether ``point_id`` is a valid id of a point of ``node_id``. Nothing else may get into the list."""
     return is_point_id(point_id) and owner_of(point_id) == node_id
 
 
@@ -63,7 +63,7 @@ def points_in(text: str) -> dict[str, set[str]]:
 
 
 _ITERATIONS = 101
-"""Mosquitto's default. Passwords that people choose would need more; these are 256 random bits."""
+"""Iterations of PBKDF2: Mosquitto's default. Passwords chosen by people would need more; these are 256 random bits."""
 _SALT_BYTES = 12
 
 
@@ -97,13 +97,14 @@ RABBITMQ_DEFINITIONS = "rabbitmq.json"
 ERLANG_COOKIE = "erlang_cookie"
 """The secret by which the members of a RabbitMQ cluster know each other."""
 _READABLE = 0o644
-"""Readable by all: broker and programs run as other users, each with its own volume."""
+"""File mode readable by all: broker and programs run as other users, each with a separate volume."""
 
 
 class AccessFolder:
-    """``<folder>/broker`` for the broker, ``<folder>/<node>/{password,keys.json}`` for each node.
+    """Writes the access files: ``<folder>/broker`` for the broker, ``<folder>/<node>/{password,keys.json}`` per node.
 
-    ``<folder>/<name>/token`` for other programs. Each folder has one reader, and in containers is a volume of its own.
+    Other programs get ``<folder>/<name>/token``. Each folder has a single reader, and in containers is a separate
+    volume.
     """
 
     def __init__(self, folder: Path, cluster: str) -> None:

@@ -1,4 +1,4 @@
-"""The users and rights of a RabbitMQ broker, as a file of definitions that it imports."""
+"""The users and rights of a RabbitMQ broker, as a file of definitions for the broker to import."""
 
 import base64
 import hashlib
@@ -7,7 +7,7 @@ from collections.abc import Mapping
 from typing import Any
 
 PUBLIC_USER = "public.reader"
-"""The user of anonymous clients, with its own name as its password. No node has a dot in its id."""
+"""The user of anonymous clients, whose password is the user name. No node id has a dot, so no node has this name."""
 _QUEUES = "^mqtt-subscription-"
 _QUEUES_AND_EXCHANGE = r"^(mqtt-subscription-|amq\.topic$)"
 _NOTHING = "^$"

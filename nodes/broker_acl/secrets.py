@@ -1,4 +1,4 @@
-"""Mirrors folders of ``recarga access`` in Kubernetes Secrets, which outlive its pod and which other pods mount."""
+"""Mirrors folders of ``recarga access`` in Kubernetes Secrets, which outlive the pod and which other pods mount."""
 
 import asyncio
 import logging
@@ -32,12 +32,12 @@ class _Secret(BaseModel):
 class SecretMirror:
     """Keeps the files of folders and the entries of Secrets equal. A missing Secret is created.
 
-    If a Secret has changed since it was last seen, its entries replace the files. Otherwise the files replace its entries.
-    Nothing is deleted, so a Secret that was emptied is filled again.
+    If a Secret has changed since the last sync, the entries replace the files. Otherwise the files replace the entries.
+    Nothing is deleted, so an emptied Secret is filled again.
     """
 
     def __init__(self, pairs: Sequence[str], account: Path) -> None:
-        """``pairs``: ``FOLDER=SECRET``. ``account``: the folder of a service account's token. Raises ``ConfigError``."""
+        """Parse ``pairs`` of ``FOLDER=SECRET``. ``account`` is a service account's folder. Raises ``ConfigError``."""
         self._folders: dict[str, Path] = {}
         for text in pairs:
             folder, _, name = text.rpartition("=")
@@ -95,7 +95,11 @@ class SecretMirror:
                 self._seen[name] = files
 
     async def _read(self, session: aiohttp.ClientSession, name: str) -> _Secret:
-        """A missing Secret is created by server-side apply: unlike with POST, the right to that can be limited to its name."""
+        """Return a Secret, creating the Secret if missing.
+
+        Creation uses server-side apply, because unlike with POST, the right to apply can be limited to the Secret's
+        name.
+        """
         async with session.get(self._url / name) as response:
             if response.status != 404:
                 response.raise_for_status()

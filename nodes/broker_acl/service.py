@@ -1,4 +1,4 @@
-"""What ``recarga access`` does: writes the files of Mosquitto and of the nodes, and keeps them up to date."""
+"""Implements ``recarga access``: writes the files of Mosquitto and of the nodes, and keeps the files up to date."""
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
@@ -94,7 +94,7 @@ def _role(text: str) -> Role:
 
 
 def _nothing() -> None:
-    """Return no token: nodes without keys don't require one."""
+    """Return no token: nodes without keys require none."""
 
 
 async def _until_stopped(followers: Sequence[AclSync | SecretMirror], every_s: float) -> None:

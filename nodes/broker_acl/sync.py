@@ -27,12 +27,12 @@ Jwk = dict[str, Any]
 class NodeKeys:
     """Creates a key for each node, and updates the nodes' key files (``<folder>/<node>/keys.json``).
 
-    A node's key signs tokens of that node only and of no other role; the other nodes get its public half. HS256 has
-    no public half: whoever verifies can sign, so it isn't used here.
+    A node's key signs only the node's own tokens, in no other role; the other nodes get the public half. HS256 isn't
+    used here: without a public half, every verifier could sign.
     """
 
     def __init__(self, keys: Path, folder: AccessFolder, node_ids: Sequence[str]) -> None:
-        """``keys``: the network's keys, with their private halves."""
+        """Keep the paths. ``keys`` is the file with the network's keys, including the private halves."""
         self._keys = keys
         self._folder = folder
         self._node_ids = node_ids
@@ -51,7 +51,9 @@ class NodeKeys:
             self._write(node_id, [private, *others], revocations)
 
     def _own(self, node_id: str, named: Collection[str]) -> Jwk:
-        """Return the node's key; a new one if an operator has removed it from the network's file."""
+        """Return the node's key; a new key if there is none, or if an operator has removed it from the network's
+        file.
+        """
         path = self._folder.keys_of(node_id)
         if path.exists():
             (private, *_), _ = read_key_file(path)
@@ -70,14 +72,15 @@ class NodeKeys:
 ACL_SYNC_ROLE = "keeper"
 """The ``sub`` of this program's own token."""
 RENEWED_S = 3_600
-"""How often tokens are renewed, and so how soon after a key rotation all of them are signed with the new key."""
+"""How often tokens are renewed, and so how soon after a key rotation all tokens are signed with the new key."""
 _LIFETIME_S = 86_400
 """Lifetime of tokens: this program may be down for most of a day."""
 
 
 class ServiceTokens:
-    """Signs tokens for programs that cannot sign in, such as Prometheus. ``roles`` by the name of the token's
-    folder.
+    """Signs tokens for programs that cannot sign in, such as Prometheus.
+
+    ``roles`` gives each token's role, by the name of the token's folder.
     """
 
     def __init__(
@@ -92,7 +95,7 @@ class ServiceTokens:
         self._due_s = clock.monotonic_s()
 
     def own(self) -> str:
-        """Return this program's own token, with the role ``reader``. Renews all tokens when they are due."""
+        """Return this program's own token, with the role ``reader``. Renews all tokens when due."""
         if self._clock.monotonic_s() >= self._due_s:
             self._due_s = self._clock.monotonic_s() + RENEWED_S
             self._own = self._sign(Role.READER, ACL_SYNC_ROLE)
@@ -110,7 +113,7 @@ class ServiceTokens:
 _TIMEOUT = aiohttp.ClientTimeout(total=10, sock_connect=2)
 _PAGE = 1_000
 _PAGES_MAX = 20
-"""Enough for all points of a node (``Limits.points_max``)."""
+"""Maximum number of pages read from a node: enough for all points (``Limits.points_max``)."""
 
 _log = logging.getLogger(__name__)
 
@@ -121,12 +124,12 @@ class _Node(BaseModel):
 
 
 class _WrongNode(Exception):
-    """Another node responds at the address. The argument is its id."""
+    """Raised if another node responds at the address. The argument is the responding node's id."""
 
 
 class _Nodes(BaseModel):
     items: list[_Node] = Field(min_length=1)
-    """The responding node is the first."""
+    """The known nodes, the responding node first."""
 
 
 class _Point(BaseModel):
@@ -141,8 +144,8 @@ class _Page(BaseModel):
 class AclSync:
     """Updates the access control list in ``folder`` from the points of the nodes at ``urls`` (by node id).
 
-    Each node is asked for its own points only, so that none can add itself to another's topics. ``token`` returns
-    the bearer token for a request, None if nodes have no keys.
+    Each node is asked for its own points only, so that no node can gain access to another node's topics. ``token``
+    returns the bearer token for a request, None if nodes have no keys.
     """
 
     def __init__(
@@ -154,7 +157,7 @@ class AclSync:
         known = folder.known_points()
         self._points = {node_id: set(known.get(node_id, ())) for node_id in urls}
         self._listed: dict[str, int] = {}
-        """How many points each node had when it last listed them."""
+        """The number of points of each node at the last listing."""
         self._failing: set[str] = set()
         """Nodes whose last query failed, so that only the first failure is logged."""
 
@@ -170,8 +173,9 @@ class AclSync:
         self._folder.write_acl(self._points)
 
     async def follow(self, every_s: float) -> None:
-        """Every ``every_s`` seconds, ask each node for its number of points, and for the points if there are new
-        ones. Never returns.
+        """Every ``every_s`` seconds, ask each node for the number of points, and list the points after a change.
+
+        Never returns.
         """
         async with aiohttp.ClientSession(timeout=_TIMEOUT, cookie_jar=aiohttp.DummyCookieJar()) as session:
             while True:
