@@ -1,4 +1,4 @@
-"""How cells plug into a node and its gossip."""
+"""How cells plug into a node and the node's gossip."""
 
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
@@ -21,7 +21,9 @@ if TYPE_CHECKING:
 
 
 class CellsFeature(Feature):
-    """A node as a holder of cells, as an owner that feeds holders, and as a searcher."""
+    """The cells feature of a node, which acts as a holder of cells, as an owner that feeds holders, and as a
+    searcher.
+    """
 
     def __init__(self, core: Core) -> None:
         self.holding = holding = Holding(core.actor, core.view, core.clock)
@@ -64,7 +66,7 @@ class CellsFeature(Feature):
         self.holding.start()
 
     async def on_drained(self) -> None:
-        """Decide and send no more."""
+        """Stop deciding placements and sending feeds."""
         self.holding.stop()
         await self.feeds.stop()
 
@@ -72,7 +74,10 @@ class CellsFeature(Feature):
         return None if self.holding.placement is None else not self.holding.is_deciding
 
     def _on_member_changed(self, node: NodeView) -> None:
-        """Review the placement, and feed no removed node. A dead one may only be cut off, and wouldn't notice."""
+        """Review the placement, and end the feed of a removed node.
+
+        A dead node keeps its feed: the node may only be cut off, and wouldn't notice the feed's end.
+        """
         self.holding.review()
         if node.state is NodeState.REMOVED:
             self.feeds.subscribe(node.node_id, WORLD)

@@ -1,7 +1,8 @@
-"""Feeds: an owner sends each holder the changes of its points in that holder's area.
+"""Feeds: an owner sends each holder the changes of the owner's points in the holder's area.
 
-A holder names its area whenever it asks the owner (``nodes.cluster.gossip.anti_entropy``). So the two need not agree on the
-placement, and nothing is retained at the broker, which would hand a new subscriber only some of it.
+A holder names its area in every question to the owner (``nodes.cluster.gossip.anti_entropy``). So the two need not
+agree on the placement, and nothing is retained at the broker, which would hand a new subscriber only some of the
+retained messages.
 """
 
 import asyncio
@@ -20,22 +21,22 @@ from nodes.util.long_work import paced
 from nodes.util.tasks import end
 
 _NO_CELL = 0
-"""Stands for the cell of a point without a location. No area covers it."""
+"""Placeholder for the cell of a point without a location. No area covers this cell."""
 
 
 @dataclass(slots=True)
 class Feed:
-    """What one holder gets."""
+    """The state of the feed to a single holder."""
 
     area: Area
     hash: PointsHash = field(default_factory=PointsHash)
     """The hash of the points in the area."""
     due: dict[str, None] = field(default_factory=dict)
-    """Points to send: changed ones, and those that have left the area."""
+    """Points to send: changed points, and points that have left the area."""
 
 
 class Feeds:
-    """The feeds of this node's points. Without any, it does nothing."""
+    """The feeds of this node's points. Idle while no holder has a feed."""
 
     def __init__(self, node_actor: NodeActor, publisher: GossipPublisher | None, clock: Clock) -> None:
         self._node_actor = node_actor
@@ -44,7 +45,7 @@ class Feeds:
         self._limits = node_actor.config.limits
         self._feeds: dict[str, Feed] = {}
         self._cells: dict[str, int] = {}
-        """The smallest cell of each point, as the feeds have it."""
+        """The smallest cell of each point, as last entered into the feeds."""
         self._readers: dict[int, list[str]] = {}
         """A cache of the holders whose feeds cover a cell."""
         self._changed: dict[str, None] = {}
@@ -57,7 +58,10 @@ class Feeds:
         self._is_stopped = False
 
     def subscribe(self, holder: str, area: Area) -> PointsHash | None:
-        """Feed a holder that area from now on, and return the present hash of its points. The whole world needs no feed."""
+        """Feed a holder an area from now on, and return the present hash of the area's points.
+
+        The whole world needs no feed, and gives None.
+        """
         feed = self._feeds.get(holder)
         if feed is None and area is WORLD:
             return None
@@ -78,7 +82,9 @@ class Feeds:
         return feed.hash
 
     def hash_for(self, holder: str, of_all: str | None) -> str | None:
-        """Return the hash that a ping has for a node: that of the node's feed, or else ``of_all``, the hash of all points."""
+        """Return the points hash for a ping to a node: the hash of the node's feed, or else ``of_all``, of all
+        points.
+        """
         feed = self._feeds.get(holder)
         if feed is None:
             return of_all
@@ -86,7 +92,7 @@ class Feeds:
         return feed.hash.text
 
     def repeat_hash(self, holder: str) -> None:
-        """Send a holder a message of its feed, also if no point has changed."""
+        """Send a holder a feed message, even if no point has changed."""
         self._due[holder] = None
         self._note(())
 
@@ -96,12 +102,12 @@ class Feeds:
             self._note(event.point_id for event in events)
 
     def on_time(self, point_id: str) -> None:
-        """Note a point that has changed by time alone."""
+        """Note a point changed by the passing of time alone."""
         if self._feeds:
             self._note([point_id])
 
     async def stop(self) -> None:
-        """Send no more."""
+        """Stop sending feeds."""
         self._is_stopped = True
         if self._repeating is not None:
             self._repeating.cancel()
@@ -114,7 +120,7 @@ class Feeds:
             self._sending = asyncio.create_task(self._run(self._publisher))
 
     def _sort_changes(self) -> None:
-        """Enter the changed points into the feeds that have them, or had them."""
+        """Enter each changed point into the feeds that cover the point's present or former location."""
         for point in filter(None, map(self._node_actor.point, self._changed)):
             lat = point.spec.location.lat
             lon = point.spec.location.lon
@@ -148,7 +154,7 @@ class Feeds:
             await self._clock.sleep_s(self._limits.feed_ms / 1000)
 
     async def _flush(self, publisher: GossipPublisher) -> None:
-        """Send each holder the present states of its due points, once they are durable."""
+        """Send each holder the present states of the due points, once durable."""
         holders = self._due
         self._due = {}
         messages: list[tuple[str, Json]] = []
@@ -171,7 +177,7 @@ class Feeds:
         await publisher.feed(messages)
 
     def _repeat(self) -> None:
-        """Send the hashes once more, because a holder can't notice that it has missed the last message."""
+        """Send the hashes once more, because a holder can't notice the loss of the last message."""
         self._due |= self._unrepeated
         self._unrepeated = {}
         self._repeating = None

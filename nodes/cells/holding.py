@@ -1,7 +1,7 @@
-"""Decides which area this node holds, from the nodes that are up and where their points are.
+"""Decides which area this node holds, from the living nodes and the locations of their points.
 
-A suspicion moves no cell; a death, a farewell or a new node does. A node then goes on holding its former cells for a while,
-because the others learn of the change at different times, and the new holder has to load them.
+A suspicion moves no cell; a death, a farewell or a new node does. A node then goes on holding the former cells for a
+while, because the other nodes learn of the change at different times, and the new holder has to load the cells.
 """
 
 from collections import deque
@@ -20,11 +20,11 @@ from nodes.ports import Clock, JournalEvent, Timer
 from nodes.util.hooks import Observers
 
 _GATHER_S = 1.0
-"""Changes within this time make one new placement."""
+"""Delay before a new placement, so that changes within this time lead to a single placement."""
 _RESAMPLE_SHARE = 0.25
-"""A node takes a new sample when this share of its points is new or has moved. Each one costs every node a request."""
+"""Share of new or moved points at which a node takes a new sample. Each sample costs every node a request."""
 _FORMER_MAX = 16
-"""Maximum number of former placements that are kept."""
+"""Maximum number of former placements kept."""
 
 
 class FormerPlacement(NamedTuple):
@@ -35,7 +35,7 @@ class FormerPlacement(NamedTuple):
 
 
 class Holding:
-    """The present placement and the former ones. Sets the view's area and this node's sample."""
+    """Keeps the present and former placements, and sets the view's area and this node's sample."""
 
     def __init__(self, node_actor: NodeActor, view: View, clock: Clock) -> None:
         self.placement: Placement | None = None
@@ -81,7 +81,7 @@ class Holding:
         self.review()
 
     def stop(self) -> None:
-        """Decide no more."""
+        """Stop deciding placements."""
         self._is_running = False
         for timer in filter(None, (self._gathering, self._expiring)):
             timer.cancel()
@@ -95,12 +95,12 @@ class Holding:
                     self.review()
 
     def review(self) -> None:
-        """Decide again soon, because the nodes or their samples have changed."""
+        """Decide again soon, because the nodes or the samples have changed."""
         if self._is_running and self._gathering is None:
             self._gathering = self._clock.call_later_s(_GATHER_S, self._gathered)
 
     def decide(self) -> None:
-        """Compute the placement, and hold this node's cells of it and of the former ones."""
+        """Compute the placement, and hold this node's cells of the new placement and of the former placements."""
         if not self._is_running:
             return
         if self._needs_sample():
@@ -139,11 +139,11 @@ class Holding:
         self.on_decided()
 
     def _count_unheard(self) -> int:
-        """Return how many nodes are up, but have sent neither a sample nor their points."""
+        """Return how many nodes are up, but have sent neither a sample nor points."""
         return sum(node.sample is None and node.synced is None and _is_up(node) for node in self._view.nodes.values())
 
     def _held_area(self) -> Area:
-        """Return this node's cells of the present and former placements. If they are too many, the oldest are left out."""
+        """Return this node's cells of the present and former placements. Beyond the limit, the oldest are left out."""
         placements = [self.placement, *(former.placement for former in self.former)]
         areas = (WORLD if placement is None else placement.area_of(self._node_id) for placement in placements)
         cells = (cell for area in areas for cell in area.cells)
@@ -184,7 +184,11 @@ class Holding:
 
 
 def _is_up(node: NodeView) -> bool:
-    """Before its first ping has ended, a node is up if its status says so. So a node that starts needs no pings to decide."""
+    """Whether a node counts as up for the placement.
+
+    Before the first ping has ended, the node's birth or death message decides. So a starting node needs no pings to
+    decide.
+    """
     if node.state is NodeState.UNKNOWN:
         return node.reason.code is ReasonCode.NEVER_MET and node.url is not None and not node.is_over
     return node.shown[0] in (NodeState.ALIVE, NodeState.SUSPECT)

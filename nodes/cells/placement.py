@@ -1,6 +1,7 @@
 """The placement: how the map is divided into cells, and which two nodes hold each.
 
-Every node computes it from the samples of the nodes that are up, so nodes that know the same agree without a vote.
+Every node computes the placement from the samples of the living nodes, so nodes with the same knowledge agree without a
+vote.
 """
 
 import heapq
@@ -14,16 +15,22 @@ from nodes.domain.cells import DEPTH, Area, Sample
 
 COPIES = 2
 _LOAD_MAX = 1.2
-"""Most points that a node holds, in relation to the mean. A lower bound moves more cells when a node comes or goes."""
+"""Maximum number of points held by a node, relative to the mean.
+
+A lower bound moves more cells when a node comes or goes.
+"""
 _TRIES = 64
-"""Number of nodes that are tried for a cell. If all are full, the least loaded one takes it."""
+"""Number of nodes tried for a cell. If all are full, the least loaded node takes the cell."""
 
 Members = tuple[tuple[str, Sample], ...]
 """Nodes with their samples, sorted by id."""
 
 
 class Placement:
-    """Cells that cover the world. Each has at most as many points as a node owns on average, so dense cities have small ones."""
+    """A division of the world into cells, with the holders of each cell.
+
+    A cell has at most as many points as a node owns on average, so dense cities have small cells.
+    """
 
     def __init__(self, members: Members) -> None:
         self.members = members
@@ -49,17 +56,17 @@ class Placement:
             self.holders[cell] = tuple(chosen)
 
     def area_of(self, node_id: str) -> Area:
-        """Return what a node holds."""
+        """Return the area held by a node."""
         return Area.of(cell for cell, holders in self.holders.items() if node_id in holders)
 
     def holders_of(self, cell: int) -> tuple[str, ...]:
-        """Return the nodes that hold all of a cell; none if it is divided."""
+        """Return the nodes that hold all of a cell; no nodes if the cell is divided."""
         while cell and cell not in self.holders:
             cell >>= 1
         return self.holders.get(cell, ())
 
     def nearest(self, within: int, distance_m: Callable[[int], float], radius_m: float) -> Iterator[tuple[float, int]]:
-        """Yield the cells in a circle with their distances, nearest first. All of the circle is ``within`` that cell."""
+        """Yield the cells in a circle with distances, nearest first. The cell ``within`` contains the whole circle."""
         waiting = [(0.0, within)]
         while waiting:
             away_m, cell = heapq.heappop(waiting)
@@ -79,7 +86,7 @@ def placement_of(members: Members) -> Placement:
 
 
 def _candidates(ring: list[tuple[bytes, str]], cell: int) -> Iterator[str]:
-    """Yield the nodes to try for a cell: for each try, the one that follows its hash on the ring."""
+    """Yield the nodes to try for a cell: for each try, the node that follows the try's hash on the ring."""
     for turn in range(_TRIES):
         position = bisect_left(ring, (_hash(f"{cell} {turn}"),))
         _, node_id = ring[position % len(ring)]

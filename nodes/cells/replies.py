@@ -1,4 +1,4 @@
-"""Reads another node's reply to a search. That node may be a competitor's, so nothing is passed on unchecked."""
+"""Reads another node's reply to a search. The sender may be a competitor, so nothing is passed on unchecked."""
 
 from typing import Annotated, NamedTuple
 
@@ -32,7 +32,7 @@ class HeldPoints(NamedTuple):
 
 
 def read_reply(body: bytes, search: HeldSearch) -> HeldPoints:
-    """Return a reply without the points of other places and owners than were asked for.
+    """Parse a reply, dropping points outside the requested places and owners.
 
     Raises ``ValueError`` or ``TypeError`` if any part of the reply is invalid.
     """
@@ -42,7 +42,7 @@ def read_reply(body: bytes, search: HeldSearch) -> HeldPoints:
 
 
 def _item_of(point: _FoundPoint, near: Near | None) -> Json:
-    """Return the members of a point that this version knows. Its owner and its distance are computed here."""
+    """Return the members of a point known to this version. The owner and the distance are computed here."""
     item = point.model_dump(exclude_unset=True)
     item["node"] = owner_of(point.id)
     if near is not None:

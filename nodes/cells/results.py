@@ -1,4 +1,4 @@
-"""What a search asks another node, and how the nodes' results become one page."""
+"""The search request sent to other nodes, and the merging of the nodes' results into a page."""
 
 import math
 from collections.abc import Callable
@@ -17,7 +17,7 @@ from nodes.responses.record_json import Json
 ROUNDING_M = 1.0
 """Margin in comparing the distances of a point and of a cell."""
 _COMPANY_SHARE = 0.25
-"""Share of a first page that is kept for the points of the searching node's company, if a competitor was asked."""
+"""Share of a first page reserved for the points of the searching node's company, if a competitor was asked."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,7 +28,7 @@ class HeldSearch:
     after: str
     limit: Annotated[int, Field(ge=1, le=1_000)]
     after_at: Coordinates | None = None
-    """Where the point ``after`` is."""
+    """The location of the point ``after``."""
     cells: Annotated[
         tuple[Annotated[int, Field(ge=1, le=CELL_MAX)], ...], Field(max_length=AREA_CELLS_MAX, fail_fast=True)
     ] = ()
@@ -50,7 +50,7 @@ HELD_SEARCH = TypeAdapter(HeldSearch)
 
 
 class _Hit(NamedTuple):
-    """A point that was found."""
+    """A point found by a search."""
 
     order: tuple[float, str]
     """The point's place on the page: by distance, and then by id."""
@@ -61,7 +61,7 @@ class Page(NamedTuple):
     """The first points of a search."""
 
     in_order: list[Json]
-    """The nearest points, or those with the first ids. The next page begins after the last of them."""
+    """The nearest points, or the points with the first ids. The next page begins after the last point of this list."""
     ahead: list[Json]
     """Farther points of the searching node's company, which would otherwise be on a later page."""
 
@@ -70,7 +70,7 @@ class Results:
     """The points found so far, each once, in the newest version."""
 
     def __init__(self, search: HeldSearch, node_id: str, is_rival: Callable[[str], bool] = lambda _: False) -> None:
-        """``is_rival`` tells whether a node is another company's than that of the searching node ``node_id``."""
+        """Begin with no results. ``is_rival`` tells whether a node belongs to another company than ``node_id``."""
         self.search = search
         self.has_more = False
         self.has_asked_rival = False
@@ -91,7 +91,7 @@ class Results:
         return self._last is None or first <= self._last
 
     def add(self, items: list[Json], next_cursor: object, teller: str, *, is_owner: bool = False) -> None:
-        """Add the points that a node has found. Raises ``ValueError`` if an owner tells of another node's point."""
+        """Add the points found by a node. Raises ``ValueError`` if an owner reports another node's point."""
         near = self.search.filters.near
         is_told_by_rival = self._is_rival(teller)
         if is_owner:
@@ -124,14 +124,14 @@ class Results:
         return near.distance_m(*place_of(last)) + ROUNDING_M
 
     def _key_of(self, item: Json) -> object:
-        """Return what identifies a point. One that has moved may be at its former holder and at its new one."""
+        """Return the key that identifies a point. A moved point may be at both the former holder and the new holder."""
         return item["id"]
 
     def page(self) -> Page:
         """Return the first points.
 
-        A competitor can invent any number of nearer points. So if one was asked, a share of the first page belongs to the
-        nearest points of this node's company.
+        A competitor can invent any number of nearer points. So if a competitor was asked, a share of the first page
+        belongs to the nearest points of this node's company.
         """
         hits = self._first_hits()
         if not self.has_asked_rival or self.search.after:
@@ -158,5 +158,5 @@ def _order_of(hit: _Hit) -> tuple[float, str]:
 
 
 def place_of(item: Json) -> Coordinates:
-    """Return where a point is."""
+    """Return the coordinates of a point."""
     return item["location"]["lat"], item["location"]["lon"]

@@ -23,7 +23,7 @@ class HeldPointsAnswer(AnswerModel):
 
 
 class PointSummaryAnswer(AnswerModel):
-    """Where points are, and what they offer. Retired ones don't count."""
+    """A summary of the locations, connectors and companies of points. Retired points don't count."""
 
     groups: list[PointGroup] = Field(description="each point with a location is in one of them")
     without_location: int = Field(description="number of the other points")
@@ -45,7 +45,7 @@ def cells_router(handler: RequestHandler, summaries: Summaries) -> APIRouter:
         is_forwarded=False,
     )
     async def search_held(http: HttpRequest, body: HeldSearch) -> Response:
-        """Changes nothing, and asks no other node."""
+        """Searches only the points that this node owns or holds. Changes nothing, and asks no other node."""
         return await handler.send(http, handler.node.id, SearchHeld(HELD_SEARCH.dump_python(body)))
 
     @api.get(

@@ -1,8 +1,8 @@
-"""Searches the points of a large network: near a place at the holders of its cells, and otherwise at the owners.
+"""Searches the points of a large network: near a place at the holders of the cells, and otherwise at the owners.
 
 The nearest sources are asked first, and only as many as could still change the page. So most searches take one or two
-requests, however large the network is. A competitor that holds a cell may hide or invent points, so whenever one is asked, the
-nodes of this node's company are asked for their own points as well.
+requests, however large the network is. A competitor that holds a cell may hide or invent points, so whenever a
+competitor is asked, the nodes of this node's company are asked for their own points as well.
 """
 
 import asyncio
@@ -38,15 +38,15 @@ K = TypeVar("K")
 V = TypeVar("V")
 
 _ASK_MS = 1_000
-"""Time for one node to respond; then the next holder is asked. A search takes it about a millisecond."""
+"""Time for a node to respond before the next holder is asked. A search takes a node about a millisecond."""
 _ASKS_IN_A_ROW = 4
-"""A search's time limit, as a multiple of ``_ASK_MS``. It is within a client's default timeout."""
+"""A search's time limit, as a multiple of ``_ASK_MS``. The limit is within a client's default timeout."""
 _CURSORS_MAX = 1_000
 """Number of cursors whose places are remembered, so that paging goes on if the point's owner is down."""
 
 
 class Found(NamedTuple):
-    """A page of points, and what may be missing in it."""
+    """A page of points, with entries for the nodes and areas whose points may be missing."""
 
     items: list[Json]
     next_cursor: str | None
@@ -58,12 +58,12 @@ class _Source:
     """A cell or an owner that a search has to look at."""
 
     first: Any
-    """None of its points comes before this distance or id."""
+    """Lower bound on the distance or id of the source's points."""
     nodes: list[str]
-    """The nodes that are left to ask for it."""
+    """The nodes left to ask for the source."""
     cell: int | None = None
     missing: list[Json] = field(default_factory=list)
-    """What the best response so far lacks."""
+    """The ``missing`` entries of the best response so far."""
     is_answered: bool = False
 
 
@@ -83,11 +83,11 @@ class NetworkSearch:
         self._turns = count()
         self._cursors: dict[str, Coordinates] = {}
         self._listed_ahead: dict[HeldSearch, frozenset[str]] = {}
-        """Ids of the points that a first page has listed ahead of their turn, by the search for the following page."""
+        """Ids of the points that a first page has listed early, keyed by the search for the following page."""
 
     @property
     def is_needed(self) -> bool:
-        """Whether the network is large, or was so recently that this node hasn't all points yet."""
+        """Whether the network is large, or was large so recently that this node doesn't have all points yet."""
         if self._holding.placement is not None or self._view.area is not WORLD:
             return True
         return any(node.loaded is not WORLD and node.state is NodeState.ALIVE for node in self._view.nodes.values())
@@ -110,7 +110,7 @@ class NetworkSearch:
         return Answer(200, orjson.dumps(found._asdict()), timing=timing)
 
     async def find(self, filters: Filters, after: str, limit: int) -> Found | Answer:
-        """Return a page, or the problem that the place of the cursor's point is unknown."""
+        """Return a page, or a problem if the location of the cursor's point can't be found out."""
         near = filters.near
         after_at = await self._place_of(after) if after and near is not None else None
         if isinstance(after_at, Answer):
@@ -144,7 +144,7 @@ class NetworkSearch:
         return not self._is_rival(owner_of(point_id))
 
     async def _ask_in_batches(self, sources: Iterator[_Source], results: Results) -> tuple[list[_Source], bool]:
-        """Ask for sources until the next can't change the page. Returns those that were asked for, and whether any is left."""
+        """Query sources until the next can't change the page. Returns the queried sources, and whether any is left."""
         until_s = self._clock.monotonic_s() + _ASKS_IN_A_ROW * _ASK_MS / 1000
         asked: list[_Source] = []
         following = next(sources, None)
@@ -170,7 +170,7 @@ class NetworkSearch:
         return None if None in place else place
 
     def _owners(self, search: HeldSearch) -> Iterator[_Source]:
-        """Yield the owners in the order of their points' ids, except those of which this node holds all points."""
+        """Yield the owners in the order of point ids, except owners of which this node holds all points."""
         filters = search.filters
         for prefix, node in sorted((f"{node_id}.", node) for node_id, node in self._view.nodes.items()):
             is_wanted = filters.node in (None, node.node_id) and (
@@ -182,7 +182,7 @@ class NetworkSearch:
                 yield _Source(prefix if filters.near is None else 0.0, [node.node_id])
 
     def _cells(self, placement: Placement, near: Near, after_at: Coordinates | None) -> Iterator[_Source]:
-        """Yield the cells in a circle, nearest first, without those that earlier pages have covered."""
+        """Yield the cells in a circle, nearest first, except cells covered by earlier pages."""
         south, west, north, east = box_around(near)
         corner = cell_at(south, west)
         opposite = cell_at(north, east)
@@ -198,7 +198,7 @@ class NetworkSearch:
                 yield _Source(away_m, self._nodes_for(cell, placement, turn), cell)
 
     def _nodes_for(self, cell: int, placement: Placement, turn: int) -> list[str]:
-        """Return the present and former holders of a cell, in the order in which they are asked."""
+        """Return the present and former holders of a cell, in the order of asking."""
         nodes = [self._node_id] if self._view.area.covers(cell) else []
         nodes += sorted(placement.holders_of(cell), reverse=turn % 2 == 1)
         for former in self._holding.former:
@@ -207,7 +207,9 @@ class NetworkSearch:
         return sorted(dict.fromkeys(nodes), key=self._preference)
 
     def _preference(self, node_id: str) -> int:
-        """Return a node's rank: this node comes first, then its company's living nodes, then other living nodes."""
+        """Return a node's rank: this node comes first, then the same company's living nodes, then other living
+        nodes.
+        """
         if node_id not in self._view.nodes:
             return 0
         if not self._is_living_peer(node_id):
@@ -219,9 +221,9 @@ class NetworkSearch:
         return node is not None and node.state is NodeState.ALIVE
 
     async def _ask_for(self, sources: Sequence[_Source], results: Results, until_s: float) -> list[_Source]:
-        """Ask for each source until a node has all of it that can be had, or none is left.
+        """Query each source until a node has returned all obtainable points, or no node is left.
 
-        Returns the company's nodes that were asked in addition, because a competitor was.
+        Returns the company's own nodes that were asked in addition, because a competitor was asked.
         """
         of_company: list[_Source] = []
         while sources := [source for source in sources if source.nodes]:
@@ -246,14 +248,14 @@ class NetworkSearch:
         return node_id != self._node_id and self._view.is_rival(node_id)
 
     def _search_company(self, results: Results) -> list[_Source]:
-        """Add this node's own points to the results, and return the other nodes of its company as sources."""
+        """Add this node's own points to the results, and return the company's other nodes as sources."""
         search = results.search
         only_own = replaced(search.filters, node=self._node_id)
         results.add(*self._index.page(only_own, search.after, search.limit, search.after_at), self._node_id)
         return [source for source in self._owners(search) if not self._is_rival(source.nodes[0])]
 
     async def _ask_one(self, node_id: str, sources: list[_Source], results: Results, left_ms: int) -> None:
-        """Ask one node for some sources, and note for each of them what is still missing."""
+        """Ask a node for some sources, and record the points still missing from each source."""
         cells = tuple(source.cell for source in sources if source.cell is not None)
         lacks = await self._lacks_of(node_id, cells, results, left_ms)
         for source in sources:
@@ -272,7 +274,7 @@ class NetworkSearch:
     async def _lacks_of(
         self, node_id: str, cells: tuple[int, ...], results: Results, left_ms: int
     ) -> list[str] | Answer:
-        """Add a node's points to the results. Returns the owners whose points it lacks, or its problem."""
+        """Add a node's points to the results. Returns the owners whose points the node lacks, or the node's problem."""
         if node_id == self._node_id:
             lacks = self._view.lacking(cells)
             return _NOT_HELD if lacks is None else lacks
@@ -317,7 +319,7 @@ def _distance_m(near: Near, cell: int) -> float:
 
 
 def _missing_of(sources: Sequence[_Source]) -> list[Json]:
-    """Return what a page lacks, once for each node and area."""
+    """Return the ``missing`` entries of a page, once for each node and area."""
     distinct = {}
     for source in sources:
         for missing in source.missing:

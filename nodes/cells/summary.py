@@ -1,6 +1,6 @@
-"""Summaries of points, for a map that can't hold them all: groups with their counts, connector types and companies.
+"""Summaries of points, for a map that can't hold all points: groups with counts, connector types and companies.
 
-Each owner summarises its own points. A node that is asked for the whole network merges these summaries, and keeps the result
+Each owner summarises its own points. A node asked for the whole network merges these summaries, and keeps the result
 for a minute. So the other nodes' cost doesn't depend on the number of open pages.
 """
 
@@ -25,19 +25,19 @@ from nodes.responses.record_json import Json
 from nodes.util.long_work import paced
 
 _OWN_GROUPS_MAX = 256
-"""Maximum number of groups in the summary of one node: about 20 kB."""
+"""Maximum number of groups in the summary of a node: about 20 kB."""
 _GROUPS_MAX = 1_024
 """Maximum number of groups in the summary of the network. A map shows about a hundred marks at once."""
 _KEEP_S = 60.0
 _RETRY_S = 10.0
-"""After this time, the nodes that were missing are asked again."""
+"""Time after which nodes missing from the summary are asked again."""
 _FINEST = DEPTH // 2
 _Count = Annotated[int, Field(ge=0, le=10**9)]
 
 
 @dataclass(frozen=True, slots=True)
 class PointGroup:
-    """Points in one cell of a grid that has `2^level` rows and columns. `lat` and `lon` are their mean."""
+    """The points in a cell of a grid with `2^level` rows and columns. `lat` and `lon` are the points' mean location."""
 
     lat: Annotated[float, Field(ge=-90, le=90)]
     lon: Annotated[float, Field(ge=-180, le=180)]
@@ -47,7 +47,7 @@ class PointGroup:
 
 @dataclass(frozen=True, slots=True)
 class _OwnSummary:
-    """One node's points, without retired ones. The bounds are for those of other nodes."""
+    """The summary of a node's points, except retired points. The bounds validate other nodes' summaries."""
 
     groups: Annotated[list[PointGroup], Field(max_length=_OWN_GROUPS_MAX, fail_fast=True)]
     without_location: _Count
@@ -59,7 +59,7 @@ _OWN_SUMMARY = TypeAdapter(_OwnSummary)
 
 
 class Summaries:
-    """The summary of this node's points, and that of the network."""
+    """Computes and caches the summaries of this node's points and of the network's points."""
 
     def __init__(self, node_actor: NodeActor, fan_out: FanOut, clock: Clock) -> None:
         self._node_actor = node_actor
@@ -145,7 +145,10 @@ def _body(parts: dict[str, _OwnSummary], groups: list[PointGroup], missing: list
 
 
 async def _merge(groups: list[PointGroup], most: int) -> list[PointGroup]:
-    """Join groups by the cells of the finest grid that leaves at most so many. A coarser group keeps its own cell."""
+    """Join groups by the cells of the finest grid that leaves at most ``most`` groups.
+
+    A coarser group keeps its cell.
+    """
     cells = [_within(cell_at(group.lat, group.lon), group.level) async for group in paced(groups)]
     level = _FINEST
     distinct = set(cells)
@@ -159,7 +162,7 @@ async def _merge(groups: list[PointGroup], most: int) -> list[PointGroup]:
 
 
 def _within(cell: int, level: int) -> int:
-    """Return the cell of that level around a cell, or the cell itself if it is larger."""
+    """Return the cell of the given level around a cell, or the cell itself if larger."""
     return cell >> max(0, cell.bit_length() - 1 - 2 * level)
 
 
