@@ -1,1 +1,1 @@
-"""What connects the nodes of a network: gossip, membership and HTTP requests between nodes."""
+"""Communication between the nodes of a network: gossip, membership and HTTP requests."""

@@ -1,6 +1,6 @@
-"""The members of events that the event stream shows. Whatever isn't listed here stays in the journal.
+"""Allowlists of the event members shown in the event stream. Unlisted members stay in the journal.
 
-No list has a driver's name or needs, a card, or anything that links the stops of a trip.
+No list has a driver's name or needs, a card, or any link between the stops of a trip.
 """
 
 from nodes.domain.events import (
@@ -57,7 +57,7 @@ PUBLIC: dict[type, tuple[str, ...]] = {
     TripCancelAsked: (),
     TripCancelEnded: (),
 }
-"""For every reader: what happens at a point, but not who is there."""
+"""Members shown to every reader, by event type: the activity at a point, but no person."""
 
 # A transaction's id can be a hash over the card, and a station without a password is known by its id alone.
 _TRANSACTION = ("station_id", "transaction_id")
@@ -73,8 +73,10 @@ RESTRICTED: dict[type, tuple[str, ...]] = {
     TripAborted: ("reason", "stop"),
     TripCancelEnded: ("outcomes",),
 }
-"""Further members for the node's operators, and for the driver whom the event names or whose trip it is."""
+"""Further members shown to the node's operators, and to the driver named in the event or owning the trip."""
 
 OF_TARIFF = ("price_per_kwh_minor", "cost_minor", "idle_fee_from_ms")
-"""Members that are null for the public if a booking has a tariff: they would show a group's prices, and that its driver is in
-one. That they are null shows neither."""
+"""Members that are null for the public if a booking has a tariff.
+
+The values would reveal a group's prices, and the driver's membership in a group. Null values reveal neither.
+"""

@@ -1,4 +1,4 @@
-"""One reader of the event stream: past events from the journal, then new ones, each as this reader may see it."""
+"""Reads the event stream for a single reader: past events from the journal, then new events, filtered by rights."""
 
 from collections.abc import AsyncGenerator
 from contextlib import aclosing
@@ -13,16 +13,18 @@ from nodes.store.queries import journal_after, list_bookings
 
 _REPLAY_AT_ONCE = 500
 _EARLIER_TRIPS_MAX = 100
-"""Trips from before the stream's first event that are recognised as the reader's, the newest ones."""
+"""Maximum number of a driver's newest trips from before the stream's first event that are recognised as the
+reader's.
+"""
 
 
 async def read_events(
     node_actor: NodeActor, store: Store, reader: Principal | None, after_ver: int | None, next_item: NextItem
 ) -> AsyncGenerator[StreamItem, None]:
-    """Yield the events after ``after_ver``, then new ones, without a gap or repetition. If that is not possible,
-    ``missed_item`` comes first.
+    """Yield the events after ``after_ver``, then new events, without a gap or repetition.
 
-    ``reader`` None: the node has no keys, so everybody is its operator. ``next_item`` is from ``EventStream.joined``.
+    If the stream can't resume without a gap, ``missed_item`` comes first. ``reader`` is None on a node without keys,
+    where everybody is an operator. ``next_item`` is from ``EventStream.joined``.
     """
     node_id = node_actor.config.node_id
     is_for_node = reader is None or reader.nodes is None or node_id in reader.nodes
@@ -41,7 +43,7 @@ async def read_events(
 
 
 class _Driver:
-    """Recognises one driver's events. Only a trip's first event names the driver."""
+    """Recognises a driver's events. Only a trip's first event names the driver."""
 
     def __init__(self, driver_id: str, trip_ids: set[str]) -> None:
         self._id = driver_id

@@ -20,33 +20,38 @@ from nodes.util.hooks import Observers
 
 @statically_frozen
 class StreamItem:
-    """One event of the stream. ``ver`` is this node's, from which a reader can resume; None for other nodes' events."""
+    """An event of the stream. ``ver`` is this node's event number, for resuming; None for other nodes' events."""
 
     type: str
     node: str
     subject: str
     data: bytes
-    """JSON."""
+    """The event as JSON."""
     ver: int | None = None
     source: JournalEvent | None = field(default=None, repr=False, compare=False)
-    """The whole event, if it is this node's. Never sent."""
+    """The whole journal event, for events of this node. Never sent."""
 
     @property
     def id(self) -> str | None:
-        """The event's id, such as ``server1:17``. It names the node, because a proxy may send the reader to another one
-        later, whose events have other numbers.
+        """The event's id, such as ``server1:17``.
+
+        The id names the node, because a proxy may later send the reader to another node, whose events have other
+        numbers.
         """
         return None if self.ver is None else f"{self.node}:{self.ver}"
 
 
 @statically_frozen
 class Interest:
-    """What a reader wants."""
+    """A reader's filter on the stream."""
 
     point_ids: frozenset[str] | None = None
-    """Only these points' events, and the nodes' states; None: all events."""
+    """The points whose events are wanted, besides the nodes' states; None: all events."""
     driver_id: str | None = None
-    """The reader is told when this driver's bookings may have changed. It must be allowed to list them."""
+    """The driver whose changed bookings are announced to the reader.
+
+    The reader must be allowed to list the bookings.
+    """
 
     def has(self, item: StreamItem) -> bool:
         """Whether an item is wanted."""
@@ -61,25 +66,24 @@ EVENTS_MISSED = "events.missed"
 _FOR_ALL = (NODE_STATE, BOOKINGS_CHANGED, EVENTS_MISSED)
 _OF_ANOTHER_NODE = 2**53
 _CLOSE_ONE_S = 5
-"""``Retry-After`` of a reader with too many streams: one of them must be closed first."""
+"""``Retry-After`` for a reader with too many streams, which must close a stream first."""
 
 
 class EventStream:
-    """Distributes items to readers. A reader that falls ``backlog`` items behind is disconnected and can resume by
-    ``ver``.
+    """Distributes items to readers. A reader ``backlog`` items behind is disconnected and can resume by ``ver``.
 
-    A reader counts until its connection has ended, because its queue uses memory until then.
+    A reader counts until the connection has ended, because the reader's queue uses memory until then.
     """
 
     def __init__(self, *, readers_max: int, backlog: int) -> None:
         self.on_item: Observers[[StreamItem]] = Observers()
-        """Called with every item, as a reader gets it that is never late. Virtual runs record them."""
+        """Called with every item, in the order seen by a reader that never lags. Virtual runs record the items."""
         self._readers_max = readers_max
         self._backlog = backlog
         self._readers: dict[int, asyncio.Queue[StreamItem | None]] = {}
         self._interests: dict[int, Interest] = {}
         self._lost: set[int] = set()
-        """Readers that were too slow, and whose connections have not ended yet."""
+        """Readers dropped for being too slow, whose connections have not ended yet."""
         self._of: Counter[str] = Counter()
         """Number of readers of each principal, if callers are authenticated."""
         self._next = 0
@@ -90,7 +94,7 @@ class EventStream:
         return len(self._readers) + len(self._lost)
 
     def publish(self, make: Callable[[], StreamItem]) -> None:
-        """Queue an item for every reader. It is created only if there is one."""
+        """Queue an item for every interested reader. ``make`` is called only if there is a reader or an observer."""
         if not self._readers and not self.on_item:
             return
         item = make()
@@ -129,11 +133,11 @@ class EventStream:
     def joined(
         self, whose: str | None = None, whose_max: int = 0, interest: Interest | None = None
     ) -> Generator[NextItem, None, None]:
-        """Be a reader within the context: the returned function waits for the next item, and returns None when the
-        stream is closed or this reader is too slow.
+        """Register a reader for the duration of the context, and provide a function that waits for the next item.
 
-        ``whose`` names the reader's principal, who may have ``whose_max`` streams; None: no limit. Raises
-        ``NodeBusy``, or ``TooManyRequests`` if the principal has too many.
+        The function returns None when the stream is closed or the reader is too slow. ``whose`` names the reader's
+        principal, which may have ``whose_max`` streams; None: no limit. Raises ``NodeBusy``, or ``TooManyRequests`` if
+        the principal has too many streams.
         """
         if self._closed or len(self) >= self._readers_max:
             raise NodeBusy(f"{len(self)} event streams are open, the limit")
@@ -176,9 +180,9 @@ class EventStream:
 
 
 def resume_ver(node_id: str, last_event_id: str) -> int:
-    """Return the number in an event's id if the event is this node's, else one that is higher than any event's.
+    """Return the ``ver`` in the id of an event of this node; for any other id, a number above every ``ver``.
 
-    Ids without a node are this node's: earlier versions sent them.
+    Ids without a node, as sent by earlier versions, count as this node's.
     """
     whose, _, ver = last_event_id.rpartition(":")
     is_own = whose in ("", node_id) and ver.isascii() and ver.isdecimal() and len(ver) <= 15
@@ -186,22 +190,20 @@ def resume_ver(node_id: str, last_event_id: str) -> int:
 
 
 def missed_item(node_id: str, ver: int) -> StreamItem:
-    """Return the item that tells a reader that events after the last one it had may be missing. The stream continues after
-    ``ver``.
-    """
+    """Return the item that warns a reader of possibly missed events. The stream continues after ``ver``."""
     data: Json = {"type": EVENTS_MISSED, "node": node_id, "ver": ver}
     return StreamItem(EVENTS_MISSED, node_id, node_id, json_bytes(data), ver)
 
 
 def own_event_item(node_id: str, journal_event: JournalEvent) -> StreamItem:
-    """Return the public stream item of an event of this node. That of a trip doesn't say which trip it is."""
+    """Return the public stream item of an event of this node. The item of a trip's event doesn't name the trip."""
     subject = None if is_trip_id(journal_event.point_id) else journal_event.point_id
     blank = () if getattr(journal_event.event, "tariff_id", None) is None else OF_TARIFF
     return _event_item(node_id, journal_event, subject, PUBLIC.get(type(journal_event.event), ()), blank)
 
 
 def restricted_event_item(node_id: str, journal_event: JournalEvent) -> StreamItem:
-    """Return the stream item of an event of this node for its operators, and for the event's driver."""
+    """Return the stream item of an event of this node as shown to the node's operators and the event's driver."""
     kind = type(journal_event.event)
     return _event_item(node_id, journal_event, journal_event.point_id, PUBLIC.get(kind, ()) + RESTRICTED.get(kind, ()))
 

@@ -25,35 +25,41 @@ Json = dict[str, Any]
 
 @dataclass(frozen=True, slots=True)
 class Question(Generic[T]):
-    """What each node is asked on a caller's behalf."""
+    """A question put to each node on a caller's behalf."""
 
     caller: Caller | None
     own: Callable[[], Awaitable[T]]
-    """Returns this node's part."""
+    """Returns this node's part of the result."""
     action: Callable[[str], Action]
-    """Returns the request for another node, such as ``api_get`` does."""
+    """Returns the request for a given other node; ``api_get`` builds such a function."""
     read: Callable[[str, Json], T | None]
-    """Returns that node's part from its response. None, or an error of a missing or wrong member: it doesn't fit the request."""
+    """Extracts a node's part from the response.
+
+    Returns None, or raises for a missing or wrong member, if the response doesn't fit the request.
+    """
     is_slow: bool = False
-    """Whether a node may take as long as for any request, such as for its totals. Otherwise all share ``list_ms``."""
+    """Whether each node gets the normal request timeout, as needed for totals.
+
+    Otherwise all nodes share ``list_ms``.
+    """
     driver_id: str | None = None
-    """The one driver whom it is about, if so. Then nodes that are known to have nothing of them aren't asked."""
+    """The driver that the question is about, if any. Nodes known to have no data of the driver aren't asked."""
 
 
 def api_get(path: str, **parameters: object) -> Callable[[str], CallApi]:
-    """Return a ``Question.action``: a ``GET`` with ``node`` and those of the parameters that aren't None."""
+    """Return a ``Question.action``: a ``GET`` with ``node`` and the given parameters, omitting None values."""
     given = {name: value for name, value in parameters.items() if value is not None}
     return lambda node_id: CallApi("GET", f"{path}?{urlencode({'node': node_id} | given)}")
 
 
 @dataclass(frozen=True, slots=True)
 class Gathered(Generic[T]):
-    """The parts of the nodes that have responded, and the problems of the others, both in the order of the nodes."""
+    """The result of a fan-out: the responding nodes' parts and the other nodes' problems, in the order of the nodes."""
 
     parts: dict[str, T]
     problems: dict[str, Answer]
     spared: Sequence[str] = ()
-    """The nodes that weren't asked, because their part is known to be empty."""
+    """The nodes skipped because of a part known to be empty."""
 
     @staticmethod
     def of(results: Mapping[str, T | Answer], spared: Sequence[str] = ()) -> "Gathered[T]":
@@ -66,7 +72,7 @@ class Gathered(Generic[T]):
 
     @property
     def missing(self) -> list[Json]:
-        """What a list says about the nodes that it lacks."""
+        """The ``missing`` entries of a list: each failed node with the type and detail of the problem."""
         bodies = {node_id: answer.json() for node_id, answer in self.problems.items()}
         return [
             {"node": node_id, "type": body.get("type"), "detail": str(body.get("detail", ""))}
@@ -74,7 +80,7 @@ class Gathered(Generic[T]):
         ]
 
     def answer(self, members: Json, also_missing: Iterable[Json] = ()) -> Answer:
-        """Return a response with these members, ``nodes`` and ``missing``. If the only node is missing, its problem."""
+        """Return a response with ``members``, ``nodes`` and ``missing``. If the only node failed, return its error."""
         covered = sorted([*self.parts, *self.spared]) if self.spared else list(self.parts)
         if len(self.problems) == 1 and not covered:
             return next(iter(self.problems.values()))
@@ -82,11 +88,11 @@ class Gathered(Generic[T]):
 
 
 class FanOut:
-    """Bounds the questions in flight, the nodes that are asked at once, and the time."""
+    """Asks several nodes a question, with bounds on the questions in flight, the nodes asked at once, and the time."""
 
     def __init__(self, config: NodeConfig, view: View, clock: Clock, ask: Ask) -> None:
         self.locate: Hook[[str, Caller | None], Awaitable[set[str] | None]] = Hook(_anywhere)
-        """Returns the nodes that may have something of a driver; None: any."""
+        """Returns the nodes that may have data of a driver; None: any node."""
         self._node_id = config.node_id
         self._limits = config.limits
         self._view = view
@@ -95,7 +101,7 @@ class FanOut:
         self._in_flight = 0
 
     def nodes_of(self, caller: Caller | None, also: Container[str] = ()) -> list[str]:
-        """Return the nodes of the network that a caller's token is for, or that are in ``also``, sorted."""
+        """Return the nodes of the network for which a caller's token is valid or which are in ``also``, sorted."""
         others = (known.node_id for known in self._view.nodes.values() if known.state is not NodeState.REMOVED)
         node_ids = sorted({self._node_id, *others})
         return [
@@ -103,7 +109,10 @@ class FanOut:
         ]
 
     async def gather(self, node_ids: Sequence[str], question: Question[T]) -> Gathered[T]:
-        """Ask these nodes. Raises ``RequestError`` or ``StoreError`` if this node can't do that, or can't read its part."""
+        """Ask the given nodes.
+
+        Raises ``RequestError`` or ``StoreError`` if this node is busy or can't read its part.
+        """
         if self._in_flight >= self._limits.lists_max:
             raise NodeBusy(f"{self._in_flight} lists of several nodes are in progress")
         at_once = asyncio.Semaphore(self._limits.list_peers_at_once)
@@ -125,14 +134,14 @@ class FanOut:
         return Gathered.of(results, [node_id for node_id in node_ids if node_id not in results])
 
     async def narrowed(self, node_ids: Sequence[str], question: Question[T]) -> Sequence[str]:
-        """Return those of the nodes whose part may not be empty."""
+        """Return ``node_ids`` without the nodes whose part is known to be empty."""
         if question.driver_id is None or len(node_ids) < 2:
             return node_ids
         found = await self.locate(question.driver_id, question.caller)
         return node_ids if found is None else [node_id for node_id in node_ids if node_id in found]
 
     async def ask(self, node_id: str, question: Question[T], left_ms: int | None = None) -> T | Answer:
-        """Return one node's part, or its problem. ``left_ms``: what remains of ``list_ms``."""
+        """Return a node's part, or the node's problem. ``left_ms`` is the remainder of ``list_ms``."""
         if node_id == self._node_id:
             if question.caller is not None:
                 question.caller.principal.check_node(node_id)

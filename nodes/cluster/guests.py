@@ -1,4 +1,4 @@
-"""What other nodes may ask of this node's points: under a contract, or as the coordinator of a trip."""
+"""Rules for other nodes' requests about this node's points: under a contract, or as the coordinator of a trip."""
 
 from collections.abc import Awaitable
 
@@ -13,24 +13,35 @@ from nodes.requests.request import PlanTrip, Request, ReserveWeekly
 Booking = Reserve | ReserveNow | PlugIn | PrepareStop | MoveReservation
 """The commands that need an agreement in force. All other requests about a booking work after the agreement's end, too."""
 Choosing = ReserveAny | ReserveWeekly
-"""The requests that a partner's driver can't make, because their home authorizes one named point and time."""
+"""Requests that a partner's driver can't make, because the driver's home node authorizes a single named point and
+time.
+"""
 ONLY_NAMED_POINTS = "a partner's driver reserves one named point at a time, and can't wait in line"
 
 
 class Guests:
-    """The guard of all requests. It is part of the core, so that a node without agreements has it too."""
+    """Guards all requests against misuse by other nodes.
+
+    Part of the core, so a node without agreements is guarded too.
+    """
 
     def __init__(self, rivals: Rivals, roaming: Roaming) -> None:
         self._rivals = rivals
         self._roaming = roaming
 
     def check(self, request: Request, sender: str | None) -> Awaitable[None] | None:
-        """Refuse what another node may not send, and a booking under a contract without an agreement. See ``Guard``."""
+        """Refuse a request that the sender may not send, and a booking under a contract without an agreement.
+
+        See ``Guard``.
+        """
         home = self.home_of_booking(request, sender)
         return None if home is None else self._roaming.check_agreement(home, request.key)
 
     def home_of_booking(self, request: Request, sender: str | None) -> str | None:
-        """Return the node under whose contract a request books, if any. Raises ``Forbidden`` if its sender may not send it."""
+        """Return the node under whose contract a request books, if any.
+
+        Raises ``Forbidden`` if the sender has no right.
+        """
         action = request.action
         if sender is not None and request.caller is None:
             _check_key(request.key, sender)
@@ -51,7 +62,10 @@ class Guests:
 
 
 def _check_key(key: str | None, sender: str) -> None:
-    """Raise ``Forbidden`` if a key begins with the id of another node's trip. All nodes share one space of idempotency keys."""
+    """Raise ``Forbidden`` if a key begins with the id of another node's trip.
+
+    All nodes share a space of idempotency keys.
+    """
     trip_id = (key or "").partition("/")[0]
     if is_trip_id(trip_id) and owner_of(trip_id) != sender:
         raise Forbidden(f"the idempotency key is one of {owner_of(trip_id)}")

@@ -1,8 +1,9 @@
-"""The lease of a process that has standbys: whether it may still act for its node.
+"""The lease of a process with standbys, which says whether the process may still act for the node.
 
-The database refuses the writes of a process that has been replaced. The lease covers what needs no write, such as a read, a
-station's authorization or gossip. It lasts ``lease_s`` from the moment a confirmed renewal was sent, and a standby takes over
-only after a silence of ``takeover_silence_s``, which is longer. So the two need clocks of about the same speed, not the same time.
+The database refuses the writes of a replaced process. The lease covers actions without a write, such as a read, a
+station's authorization or gossip. The lease lasts ``lease_s`` from the moment a confirmed renewal was sent, and a
+standby takes over only after a silence of ``takeover_silence_s``, which is longer. So the two processes need clocks of
+about the same speed, not the same time.
 """
 
 import asyncio
@@ -22,15 +23,15 @@ _log = logging.getLogger(__name__)
 
 
 class Lock(Protocol):
-    """The lock for which the processes of a node compete, while this one holds it."""
+    """The lock for which the processes of a node compete, held by this process."""
 
     name: str
-    """For error messages."""
+    """The name of the lock in error messages."""
     has_standby: bool
-    """Whether another process waited for it at the last renewal."""
+    """Whether another process waited for the lock at the last renewal."""
 
     async def renew(self) -> None:
-        """Return when the database has confirmed that this process holds the lock. Raises ``StoreError`` if it doesn't."""
+        """Return when the database has confirmed that this process holds the lock. Raises ``StoreError`` otherwise."""
 
     async def release(self) -> None:
         """Let a standby take over. May be called again."""
@@ -39,11 +40,14 @@ class Lock(Protocol):
 class Lease:
     """Renews a lock from ``start`` until ``release``.
 
-    A lease that has run out is valid again after the next renewal: the process only pauses, since nobody has taken over.
+    An expired lease is valid again after the next renewal: the process only pauses, since nobody has taken over.
     """
 
     def __init__(self, lock: Lock, clock: Clock, limits: Limits, now_s: Callable[[], float] | None = None) -> None:
-        """``now_s``: a time that also runs while the machine is suspended; by default the clock's process time."""
+        """Create the lease, not valid before ``start``.
+
+        ``now_s`` returns a time that also runs while the machine is suspended; by default the clock's process time.
+        """
         self.lock = lock
         self.is_released = False
         self._clock = clock
@@ -51,7 +55,7 @@ class Lease:
         self._now_s = now_s or clock.monotonic_s
         self._until_s = -inf
         self._on_lost: Callable[[StoreError], None] | None = None
-        """None unless the lease has been started, and not revoked."""
+        """The callback for a lost lease; None before ``start`` and after ``revoke``."""
         self._task: asyncio.Task[None] | None = None
 
     @property
@@ -65,20 +69,23 @@ class Lease:
             raise Draining("this process doesn't serve, because its lease on the database has run out")
 
     async def start(self, on_lost: Callable[[StoreError], None]) -> None:
-        """Renew now, which may raise ``StoreError``, and then at intervals. ``on_lost`` is called once if that fails."""
+        """Renew now, which may raise ``StoreError``, and then at intervals.
+
+        ``on_lost`` is called once if a renewal fails.
+        """
         self._on_lost = on_lost
         await self._renew()
         self._task = asyncio.create_task(self._keep())
 
     def revoke(self) -> None:
-        """Act no more, for good. The lock stays taken."""
+        """Invalidate the lease for good. The lock stays taken."""
         self._until_s = -inf
         self._on_lost = None
         if self._task is not None:
             self._task.cancel()
 
     async def release(self) -> None:
-        """Act no more, and let a standby take over."""
+        """Invalidate the lease, and let a standby take over."""
         self.is_released = True
         self.revoke()
         await end(self._task)

@@ -1,1 +1,1 @@
-"""Gossip over MQTT: what this node publishes, and its view of the other nodes' points."""
+"""Gossip over MQTT: publishing this node's points, and keeping a view of the other nodes' points."""

@@ -1,14 +1,16 @@
-"""Anti-entropy: one task that asks the owners of points for data that gossip has lost, or that was forged.
+"""Anti-entropy: a task that asks the owners of points for data lost or forged in gossip.
 
-It has nothing to do while gossip works. A node is asked when its digest differs from the view of its points, when it
-is not known to be up, when its messages contradict each other, or when its journal has grown by ``attest_events``
-since it last confirmed its position. The view first has a round to agree by itself. Then the node is asked for the
-missing range of its journal, or for a snapshot, one page at a time over all nodes.
+The task is idle while gossip works. A node is asked when the node's digest differs from the view, when the node is not
+known to be up, when the node's messages contradict each other, or when the node's journal has grown by
+``attest_events`` since the last confirmed position. The view first has a round to agree by itself. Then the node is
+asked for the missing range of the journal, or for a snapshot, one page at a time over all nodes.
 
-A view that needed a repair shows that the owner's gossip may not arrive. So the owner answers the first question through the
-broker as well. Until such a message arrives, the view counts as stale and the owner is asked in every round.
+A view that needed a repair shows that the owner's gossip may not arrive. So the owner answers the first question
+through the broker as well. Until such a message arrives, the view counts as stale and the owner is asked in every
+round.
 
-In a large network each question names this node's area. The owner answers for that area, and feeds it from then on.
+In a large network each question names this node's area. The owner answers for the area, and sends a feed of the area
+from then on.
 """
 
 import asyncio
@@ -38,21 +40,24 @@ from nodes.util.tasks import end
 _RIVAL_PULL_S = 60
 """Time limit for all pages of another company's node: the other nodes wait meanwhile."""
 _UNHEARD_PER_ROUND = 4
-"""Nodes whose gossip doesn't arrive that are asked in one round. With more of them, each is asked less often."""
+"""Number of nodes asked per round because their gossip doesn't arrive.
+
+With more such nodes, each is asked less often.
+"""
 _HEAD = 2**53 - 1
 """A ``ver`` above every event: the response holds only the node's position."""
 
 
 class AntiEntropy:
-    """Asks owners until the view agrees with them. ``start`` creates the task, ``stop`` ends it."""
+    """Asks owners until the view agrees with the owners' data. ``start`` creates the task, ``stop`` ends the task."""
 
     def __init__(self, node_id: str, clock: Clock, peers: Peers, view: View, limits: Limits) -> None:
         self.questions = 0
         self.failures = 0
         self.points = 0
-        """Points received in responses."""
+        """Number of points received in responses."""
         self.on_points: Observers[[]] = Observers()
-        """Called when a node without feeds has another number of points in the view."""
+        """Called when the number of points in the view changes for a node without feeds."""
         self._node_id = node_id
         self._clock = clock
         self._peers = peers
@@ -66,7 +71,7 @@ class AntiEntropy:
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        """Create the task. Nodes that the operator configured are asked if they are silent for a round."""
+        """Create the task. Nodes configured by the operator are asked after a round of silence."""
         self._task = asyncio.create_task(self._run())
         for node_id in sorted(self._view.nodes):
             self.sign(node_id, is_born=False)
@@ -81,8 +86,9 @@ class AntiEntropy:
             self._task = None
 
     def sign(self, node_id: str, is_born: bool) -> None:
-        """Schedule a question to a node whose points seem to be missing or wrong. A node that has just started gets
-        no extra round.
+        """Schedule a question to a node whose points seem to be missing or wrong.
+
+        ``is_born`` says that the node has just started, which resets the backoff of earlier failures.
         """
         if self._task is None:
             return
@@ -92,7 +98,7 @@ class AntiEntropy:
             self._later(node_id)
 
     def _later(self, node_id: str) -> None:
-        """Ask a round from now, or later if the node did not respond before."""
+        """Schedule a question a round from now, or later if the node did not respond before."""
         limits = self._limits
         failed = self._failed.get(node_id, 0)
         first_ms = limits.anti_entropy_ms * _spread(self._node_id, node_id)
@@ -143,7 +149,7 @@ class AntiEntropy:
             self._failed.pop(node_id, None)
 
     async def _pull(self, node: NodeView, area: Area) -> None:
-        """Get what is missing: a range of the journal if it is short and sufficient, else a snapshot."""
+        """Fetch the missing data: a range of the journal if short and sufficient, else a snapshot."""
         # 1. Ask only for the node's position and points hash: often the view has caught up by then.
         view = self._view
         asked = question(self._view, node)
@@ -167,7 +173,10 @@ class AntiEntropy:
             node.loaded = area
 
     def _is_near(self, node: NodeView, page: JournalPage) -> bool:
-        """Whether the journal contains all that is missing. A new epoch changes every point without an event."""
+        """Whether a short range of the journal holds all missing changes.
+
+        A new epoch changes every point without an event.
+        """
         synced = node.synced
         return (
             synced is not None and synced[0] == page.epoch and page.head_ver - synced[1] <= self._limits.pull_events_max
@@ -190,7 +199,7 @@ class AntiEntropy:
             await self._clock.sleep_s(self._limits.pull_pause_ms / 1000)
 
     async def _pull_snapshot(self, node: NodeView, area: Area) -> bool:
-        """Returns whether all pages were read."""
+        """Read the node's points in an area into the view, page by page. Returns whether all pages were read."""
         view = self._view
         after = ""
         doubted = node.doubted
@@ -211,7 +220,7 @@ class AntiEntropy:
         return False
 
     async def _ask_journal(self, node: NodeView, after: int, area: Area) -> JournalPage | None:
-        """Return a page of the node's journal; None if it has been trimmed before that."""
+        """Return a page of the node's journal; None if the events after ``after`` have been trimmed."""
         answer = await self._ask(node, ReadJournal(after, self._limits.pull_items, area))
         if is_problem(answer, JOURNAL_TRIMMED):
             return None
@@ -237,5 +246,5 @@ def _body(node_id: str, answer: Answer) -> bytes:
 
 
 def _spread(node_id: str, owner_id: str) -> float:
-    """Return a factor from 0.75 to 1.25 that is fixed per pair of nodes, so that they don't all ask at once."""
+    """Return a factor from 0.75 to 1.25, fixed per pair of nodes, so that the nodes don't all ask at once."""
     return 0.75 + blake2b(f"{node_id} {owner_id}".encode(), digest_size=1).digest()[0] / 510

@@ -1,4 +1,4 @@
-"""The address of a broker, and what a client needs to log in there."""
+"""The address of a broker, with a client's credentials."""
 
 import re
 import secrets
@@ -14,7 +14,10 @@ from nodes.redaction import redacted_url
 _PORTS = {"mqtt": 1883, "mqtts": 8883, "ws": 80, "wss": 443}
 """Default port by URL scheme (IANA)."""
 _COMMA_BETWEEN_URLS = re.compile(r",\s*(?=\w+://|$)")
-"""A comma separates URLs only before a scheme, because a password or a query may contain commas."""
+"""Separator in a list of URLs.
+
+A comma separates only before a scheme, because a password or a query may contain commas.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -30,9 +33,9 @@ class BrokerAddress:
     password: str | None = field(default=None, repr=False)
     is_tls: bool = False
     websocket_path: str | None = field(default=None, repr=False)
-    """The WebSocket's path with its query, which may hold a secret. None: no WebSocket."""
+    """The WebSocket's path with the query, which may hold a secret. None: no WebSocket."""
     certificate: tuple[Path, Path | None] | None = None
-    """The files of the client's certificate and of its private key (PEM). Without a second file, the first has both."""
+    """The PEM files of the client's certificate and private key. Without a second file, the first has both."""
 
     @property
     def name(self) -> str:
@@ -109,7 +112,7 @@ def read_addresses(
 
 
 def _split_urls(text: str) -> list[str]:
-    """Split a list of URLs. A word continues the URL before it if that is incomplete, as when a password has a space."""
+    """Split a list of URLs. A word continues an incomplete preceding URL, as when a password has a space."""
     urls: list[str] = []
     for word in _COMMA_BETWEEN_URLS.sub(" ", text).split():
         if urls and "://" not in word and not _is_valid(urls[-1]):
@@ -128,5 +131,5 @@ def _is_valid(url: str) -> bool:
 
 
 def random_client_id(node_id: str) -> str:
-    """Return an MQTT client id that can't be guessed. A broker disconnects a client when another one uses its id."""
+    """Return an unguessable MQTT client id. A broker disconnects a client when another client uses the same id."""
     return f"recarga-{node_id}-{secrets.token_hex(8)}"

@@ -1,7 +1,7 @@
 """Tests whether a broker can carry gossip, by the round trips of some messages.
 
-The test has a connection of its own, without a last will, because many brokers close the connection of a client whose message
-they don't accept. It uses QoS 0, because a message that comes back needs no acknowledgement.
+The test has a separate connection, without a last will, because many brokers close the connection after an unacceptable
+message. The test uses QoS 0, because an echoed message needs no acknowledgement.
 """
 
 import asyncio
@@ -21,19 +21,22 @@ from nodes.domain.cluster import Refused
 from nodes.ports import BrokerRefusal, Message
 
 _ECHO_S = 1.0
-"""Time for a message to come back from a broker that responds."""
+"""Time for a message to come back from a responsive broker."""
 _POINT_BYTES = 2_000
-"""Size of the state of a point that has many reservations."""
+"""Size of the state of a point with many reservations."""
 _ARRIVED_MAX = 100
-"""Maximum number of unread messages. Only one test message is under way at a time, but others can write to its topic."""
+"""Maximum number of unread messages.
+
+Only one test message is under way at a time, but others can write to the topic.
+"""
 
 
 class NotDelivered(Exception):
-    """A broker has not delivered a test message. The text says what the broker did instead."""
+    """Raised if a broker has not delivered a test message. The text describes the broker's behaviour."""
 
 
 class CheckClient:
-    """A connection to a broker that sends test messages, and waits for them to arrive."""
+    """A connection to a broker that sends test messages and waits for the echo."""
 
     def __init__(self, address: BrokerAddress, client_id: str, limits: Limits) -> None:
         self._arrived: asyncio.Queue[Message] = asyncio.Queue(_ARRIVED_MAX)
@@ -49,7 +52,7 @@ class CheckClient:
                 raise NotDelivered(f"it has refused the subscription to {topic_filter}")
 
     async def send(self, topic: str, size_bytes: int = 0, *, retain: bool = False) -> bytes:
-        """Publish a message of at least that size, and return its unique payload. Raises like ``subscribe``."""
+        """Publish a message of at least ``size_bytes``, and return the unique payload. Raises like ``subscribe``."""
         _, _, node_id, _ = topic.split("/")
         event = encode_event(  # a CloudEvent like all gossip, for programs that read every topic
             type_="node.check",
@@ -67,7 +70,7 @@ class CheckClient:
         return payload
 
     async def receive(self, payload: bytes) -> Message:
-        """Return the message with that payload when it arrives. Raises like ``subscribe``."""
+        """Wait for the message with the given payload, and return the message. Raises like ``subscribe``."""
         message = await self._wait_for(payload)
         if message is None:
             await self.subscribe(self._last_filter)  # shows whether the broker has hung up, or is only slow
@@ -102,7 +105,7 @@ class CheckClient:
 
 @asynccontextmanager
 async def connected(address: BrokerAddress, client_id: str, limits: Limits) -> AsyncIterator[CheckClient]:
-    """Provide a test client that has logged in. Raises ``MqttError``, such as ``LoginRefused``, or ``OSError``."""
+    """Provide a logged-in test client. Raises ``MqttError``, such as ``LoginRefused``, or ``OSError``."""
     client = CheckClient(address, client_id, limits)
     try:
         async with asyncio.timeout(limits.broker_timeout_s):
@@ -114,7 +117,7 @@ async def connected(address: BrokerAddress, client_id: str, limits: Limits) -> A
 
 @dataclass(frozen=True, slots=True)
 class BrokerFit:
-    """The result of a broker's test: which messages the broker refuses, and how it treats topics."""
+    """The result of a broker's test: which messages the broker refuses, and how the broker treats topics."""
 
     refusal: BrokerRefusal | None = None
     """The first kind of message that the broker has not delivered."""
@@ -123,9 +126,9 @@ class BrokerFit:
 
 
 async def check_fit(client: CheckClient, topics: tuple[str, str], limits: Limits) -> BrokerFit:
-    """Send ever more demanding messages, until one doesn't come back. Raises ``MqttError`` if the broker is silent.
+    """Send ever more demanding messages, until a message doesn't come back.
 
-    ``topics`` are the result of ``check_topics``.
+    ``topics`` are the result of ``check_topics``. Raises ``MqttError`` if the broker is silent.
     """
     plain_topic, dotted_topic = topics
     try:

@@ -1,4 +1,4 @@
-"""One connection to a broker, by aiomqtt, that can be ended at any moment."""
+"""A single aiomqtt connection to a broker, which can be ended at any moment."""
 
 import asyncio
 import logging
@@ -23,10 +23,12 @@ from nodes.ports import Message
 _CLOSE_S = 1.0
 """Time for the last packets to leave when a connection is closed."""
 _UNCONFIRMED_MAX = 96
-"""Messages of one call that are in flight together: three for each point in a batch of the publisher. AWS IoT allows 100, and
-aiomqtt's time per message grows with their number."""
+"""Maximum number of messages of a call in flight together: three for each point in a batch of the publisher.
+
+AWS IoT allows 100, and aiomqtt's time per message grows with the number of messages.
+"""
 FILTERS_PER_PACKET_MAX = 8
-"""Topic filters in one SUBSCRIBE or UNSUBSCRIBE. AWS IoT closes the connection for more."""
+"""Maximum number of topic filters in a SUBSCRIBE or UNSUBSCRIBE. AWS IoT closes the connection for more."""
 _TOPIC_BYTES_MAX = 65_535
 _LOGIN_REFUSALS = {
     1: "unacceptable protocol version",
@@ -45,27 +47,31 @@ _T = TypeVar("_T")
 
 
 class LoginRefused(MqttError):
-    """The broker has refused the connection. The text is its reason."""
+    """Raised if the broker has refused the connection. The text is the broker's reason."""
 
 
 class BrokerConnection:
-    """An ``aiomqtt.Client`` for one connection: ``open``, then ``subscribe`` and ``publish``, and always ``close``.
+    """An ``aiomqtt.Client`` for a single connection: ``open``, then ``subscribe`` and ``publish``, and always
+    ``close``.
 
-    ``subscribe`` and ``publish`` wait as long as bytes arrive, because their answer may be queued behind all retained messages.
-    They raise ``MqttError`` after a silence of ``broker_timeout_s``; ``open`` has no time limit.
+    ``subscribe`` and ``publish`` wait as long as bytes arrive, because the answer may be queued behind all retained
+    messages. Both raise ``MqttError`` after a silence of ``broker_timeout_s``; ``open`` has no time limit.
 
-    All calls raise ``MqttError`` as soon as the connection ends. aiomqtt alone can't do that:
-    its calls outlast the connection, and its thread goes on connecting after a cancellation
-    (https://github.com/empicano/aiomqtt/issues/377). So the TCP connection is made here, and shut down to end both.
+    All calls raise ``MqttError`` as soon as the connection ends. With aiomqtt alone, calls outlast the connection, and
+    aiomqtt's thread goes on connecting after a cancellation (https://github.com/empicano/aiomqtt/issues/377). So the
+    TCP connection is made here, and shut down to end both the calls and the thread.
     """
 
     def __init__(self, on_message: Callable[[Message], None], limits: Limits, **options: Any) -> None:
-        """``options`` are those of ``aiomqtt.Client``. The end of a payload above ``gossip_bytes_max`` may be missing."""
+        """Create the client, passing ``options`` to ``aiomqtt.Client``.
+
+        The end of a payload above ``gossip_bytes_max`` may be missing.
+        """
         self.on_message = on_message
         self.qos = 1
         """The quality of service of subscriptions and of published messages. With 0, the broker acknowledges no message."""
         self.ended: asyncio.Future[str] = asyncio.get_running_loop().create_future()
-        """Done, with the reason, when the connection has ended."""
+        """A future that completes with the reason when the connection has ended."""
         self._loop = asyncio.get_running_loop()
         self._silence_s = limits.broker_timeout_s
         self._socket: socket.socket | None = None
@@ -117,7 +123,7 @@ class BrokerConnection:
             raise
 
     async def subscribe(self, topics: Sequence[str]) -> list[str]:
-        """Subscribe to topic filters. Returns those that the broker has refused."""
+        """Subscribe to topic filters. Returns the filters refused by the broker."""
         calls = (self._client.subscribe([(topic, self.qos) for topic in packet]) for packet in _packets_of(topics))
         answers = cast("list[list[ReasonCode]]", await self._unless_ended(asyncio.gather(*calls)))
         codes = (code for answer in answers for code in answer)
@@ -128,7 +134,7 @@ class BrokerConnection:
         await self._unless_ended(asyncio.gather(*map(self._client.unsubscribe, _packets_of(topics))))
 
     async def publish(self, messages: Sequence[Message]) -> None:
-        """Publish messages in that order, without waiting between them, until the broker has acknowledged all."""
+        """Publish messages in order, without waiting in between, and wait until the broker has acknowledged all."""
         for start in range(0, len(messages), _UNCONFIRMED_MAX):
             batch = messages[start : start + _UNCONFIRMED_MAX]
             calls = (
@@ -148,10 +154,10 @@ class BrokerConnection:
                 self._socket.shutdown(socket.SHUT_RDWR)
 
     async def close(self) -> None:
-        """Disconnect in order if the connection still exists, so that the broker doesn't publish the will.
+        """Disconnect cleanly if the connection still exists, so that the broker doesn't publish the will.
 
-        paho closes its socket right after DISCONNECT. If messages are arriving, the kernel would answer them with a
-        reset, which the broker may see first. So the connection is read until the broker closes it.
+        paho closes the socket right after DISCONNECT. The kernel would answer messages still arriving with a reset,
+        which the broker may see first. So the connection is read until the broker closes its end.
         """
         self._paho.on_message = None
         if self._socket is None or self._opening is None:
@@ -169,7 +175,7 @@ class BrokerConnection:
             await asyncio.wait([self._opening])
 
     def _release(self, opening: asyncio.Task[object]) -> None:
-        """Close the sockets, now that aiomqtt's thread has ended."""
+        """Close the sockets after aiomqtt's thread has ended."""
         assert self._socket is not None
         _retrieve(opening)
         self._paho._sock_close()
@@ -204,7 +210,7 @@ class BrokerConnection:
             self.on_message(Message(message.topic, bytes(message.payload), retain=bool(message.retain)))
 
     def _on_disconnected(self, disconnected: asyncio.Future[None]) -> None:
-        """After an exception in reading, aiomqtt leaves the socket open."""
+        """Abort the connection after an exception in reading, because aiomqtt leaves the socket open."""
         error = disconnected.exception()
         if error is None or self.ended.done():
             return
@@ -217,7 +223,7 @@ class BrokerConnection:
         self._end("the connection has ended")
 
     def _on_socket_register_write(self, _client: object, _userdata: object, sock: Any) -> None:
-        """Like aiomqtt's, but not for a socket that is closed by then: its descriptor may be another one's."""
+        """Watch the socket for writing, as aiomqtt does, but skip a closed socket, whose descriptor may be reused."""
 
         def add_writer() -> None:
             if (present := self._paho.socket()) is not None and present is sock:
@@ -233,6 +239,6 @@ def _packets_of(topics: Sequence[str]) -> list[list[str]]:
 
 
 def _retrieve(future: asyncio.Future[Any]) -> None:
-    """Keep asyncio from logging an exception that nobody waits for any more."""
+    """Keep asyncio from logging the exception of a future that is no longer awaited."""
     if not future.cancelled():
         future.exception()

@@ -1,4 +1,4 @@
-"""Keeps track of what a broker refuses, and logs it once."""
+"""Tracks a broker's refusals, and logs each refusal once."""
 
 import logging
 import re
@@ -8,7 +8,7 @@ from nodes.domain.cluster import Refused
 from nodes.ports import BrokerRefusal, Message
 
 _ECHO_S = 10.0
-"""Time for an own message to come back: twice that in which the broker must acknowledge it."""
+"""Time for an own message to come back: twice the time allowed for the broker's acknowledgement."""
 _HANG_UPS_MIN = 3
 """Number of connections in a row that must end early to count as a refusal. A broker's restart ends one or two."""
 _KINDS_OF_MESSAGES = {Refused.TOPICS: "topics with a dot", Refused.SIZE: "large messages"}
@@ -26,51 +26,54 @@ _log = logging.getLogger(__name__)
 
 
 def explain(refusal: BrokerRefusal) -> str:
-    """Return what a broker refuses, and what to do about it, as the rest of a sentence that begins with the broker."""
+    """Describe a broker's refusal and the remedy, as the rest of a sentence that begins with the broker."""
     what = _KINDS_OF_MESSAGES.get(refusal.what, f"the {refusal.what}")
     return f"refuses {what} ({refusal.detail}): {_ADVICE[refusal.what]}"
 
 
 class RefusalTracker:
-    """Finds out what a broker refuses, from what happens on a client's connections.
+    """Infers a broker's refusals from the events on a client's connections.
 
-    MQTT 3.1.1 has no way to refuse a message, and Mosquitto grants subscriptions that its access list forbids. So the
-    first message that the client publishes to one of its own subscriptions has to come back.
+    MQTT 3.1.1 has no way to refuse a message, and Mosquitto grants subscriptions forbidden by the access list. So the
+    first message that the client publishes to a subscribed topic has to come back.
     """
 
     def __init__(self, broker: str) -> None:
         self.broker = broker
-        """The name of the broker in the log. In a cluster, it is that of the member in use."""
+        """The name of the broker in the log; in a cluster, the name of the member in use."""
         self._refusal: BrokerRefusal | None = None
-        """The refusal that was seen on the present connection."""
+        """The refusal seen on the present connection."""
         self._refused_by = broker
         self._misfit: BrokerRefusal | None = None
-        """The refusal that the last check of the broker has found."""
+        """The refusal found by the last check of the broker."""
         self._hang_ups = 0
-        """Connections in a row that have ended early."""
+        """Number of consecutive connections that have ended early."""
         self._hanging_up: BrokerRefusal | None = None
         self._subscribed = re.compile("")
         self._logged: BrokerRefusal | str | None = None
-        """What the log last said to be wrong; None: nothing is."""
+        """The last logged problem; None if there is no problem."""
         self._awaits_echo = False
         self._is_behind = False
-        """Whether retained messages have arrived since the last check: the echo is queued behind them."""
+        """Whether retained messages have arrived since the last check: the echo is queued behind such messages."""
         self._probe: tuple[Message, float] | None = None
-        """The message that has to come back, and since when."""
+        """The message whose echo is awaited, and the start of the wait."""
 
     @property
     def refusal(self) -> BrokerRefusal | None:
-        """The broker's present refusal, if any. The result of a check comes first, because it names a cause."""
+        """The broker's present refusal, if any. The result of a check names a cause, and so takes precedence."""
         return self._misfit or self._refusal or self._hanging_up
 
     def on_checked(self, misfit: BrokerRefusal | None) -> None:
-        """A check has shown which kind of message the broker doesn't deliver, if any."""
+        """Record the result of a check: the kind of message that the broker doesn't deliver, if any."""
         if misfit is not None and misfit != self._misfit:
             self._log_refusal(misfit)
         self._misfit = misfit
 
     def on_ended_early(self, unconfirmed: Message | None) -> None:
-        """A connection has ended soon after the login. ``unconfirmed`` is the first message of a failed publication."""
+        """Count a connection that ended soon after the login.
+
+        ``unconfirmed`` is the first message of a failed publication.
+        """
         self._hang_ups += 1
         if self._hang_ups == _HANG_UPS_MIN:
             moment = "soon after each login" if unconfirmed is None else f"while the node sends {unconfirmed.topic}"
@@ -78,25 +81,28 @@ class RefusalTracker:
             self._log_refusal(self._hanging_up)
 
     def on_stable(self) -> None:
-        """The connection has lasted long enough to count as working."""
+        """Note that the connection has lasted long enough to count as working."""
         if self._hanging_up is not None:
             _log.warning("broker %s: the connection works now", self.broker)
         self._hang_ups = 0
         self._hanging_up = None
 
     def on_started(self, subscriptions: Sequence[str]) -> None:
-        """The client will subscribe to these topic filters."""
+        """Record the topic filters to which the client will subscribe."""
         patterns = (
             re.escape(subscription).replace(r"\+", "[^/]*").replace(r"\#", ".*") for subscription in subscriptions
         )
         self._subscribed = re.compile("|".join(patterns))
 
     def on_login_refused(self, reason: str) -> None:
-        """The broker has refused the connection."""
+        """Record that the broker has refused the login."""
         self._refuse(Refused.LOGIN, reason)
 
     def on_failed(self, reason: str, *, is_lasting: bool) -> None:
-        """There is no connection, for another reason. Only a lasting failure is a warning: brokers are restarted."""
+        """Log a failed connection other than a refused login.
+
+        Only a lasting failure is a warning, as brokers restart.
+        """
         if self.broker == self._refused_by:  # another member's absence doesn't mend a wrong password
             self._refusal = None
         if is_lasting and not isinstance(self._logged, str):
@@ -106,7 +112,7 @@ class RefusalTracker:
             _log.info("broker %s: %s", self.broker, reason)
 
     def on_subscribed(self, refused: Sequence[str]) -> None:
-        """The broker has answered a subscription, and refused these topic filters."""
+        """Record the broker's answer to a subscription, with the ``refused`` topic filters."""
         self._awaits_echo = not refused
         self._probe = None
         if refused:
@@ -115,7 +121,7 @@ class RefusalTracker:
             self._clear()
 
     def on_publishing(self, messages: Sequence[Message], now_s: float) -> None:
-        """The client is about to publish messages."""
+        """Choose, from messages about to be published, the message whose echo is awaited."""
         for message in messages if self._awaits_echo else ():
             if self._probe is None:
                 self._probe = (message, now_s) if self._subscribed.fullmatch(message.topic) else None
@@ -128,7 +134,7 @@ class RefusalTracker:
         return self._refusal is not None and self._refusal.what is Refused.SUBSCRIPTION
 
     def on_message(self, message: Message) -> None:
-        """A message has arrived."""
+        """Check whether an arriving message is the awaited echo."""
         self._is_behind |= message.retain
         if self._probe is not None and message.topic == self._probe[0].topic and not message.retain:
             self._awaits_echo = False
@@ -136,7 +142,7 @@ class RefusalTracker:
             self._clear()
 
     def check_echo(self, now_s: float) -> Message | None:
-        """Return the message to publish again, if it hasn't come back in time."""
+        """Return the message to publish again if the echo is overdue; else None."""
         was_behind = self._is_behind
         self._is_behind = False
         if self._probe is None or was_behind or now_s - self._probe[1] < _ECHO_S:

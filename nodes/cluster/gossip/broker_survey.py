@@ -1,4 +1,6 @@
-"""The tests of ``recarga broker check``: what each member of a broker delivers, and whether the members form one cluster."""
+"""The tests of ``recarga broker check``: which messages each member of a broker delivers, and whether the members
+form a cluster.
+"""
 
 import ssl
 from collections.abc import AsyncIterator, Sequence
@@ -29,7 +31,7 @@ _CLUSTER_UNTESTED = "Whether this member is in one cluster with the others was n
 
 
 class Outcome(StrEnum):
-    """The result of one test."""
+    """The verdict of a test."""
 
     OK = "ok"
     NOTE = "note"
@@ -38,7 +40,7 @@ class Outcome(StrEnum):
 
 
 class Finding(NamedTuple):
-    """The result of one test at one member."""
+    """The result of a test at a member of the broker."""
 
     broker: str
     outcome: Outcome
@@ -46,7 +48,7 @@ class Finding(NamedTuple):
 
 
 async def survey(members: Sequence[BrokerAddress], topics: tuple[str, str], client_id: str | None) -> list[Finding]:
-    """Test each member, one after the other. Without a ``client_id``, each connection has a random one."""
+    """Test each member in turn. Without a ``client_id``, each connection has a random id."""
     findings: list[Finding] = []
     first_working: BrokerAddress | None = None
     for member in members:
@@ -106,7 +108,7 @@ async def _test_member(
 
 
 async def _test_cluster(first: BrokerAddress, other: BrokerAddress, topic: str) -> tuple[Outcome, str]:
-    """Test whether a message that is published at one member arrives at another."""
+    """Test whether a message published at the member ``first`` arrives at the member ``other``."""
     async with (
         connected(first, random_client_id("check"), _LIMITS) as sender,
         connected(other, random_client_id("check"), _LIMITS) as receiver,

@@ -18,11 +18,14 @@ from nodes.config import Limits
 from nodes.errors import ConfigError
 
 _PACKET_BYTES_MAX = 2 * Limits().gossip_bytes_max
-"""As for Mosquitto in the compose files. MQTT allows 256 MB, of which amqtt would make several copies."""
+"""Largest packet, as for Mosquitto in the compose files.
+
+MQTT allows 256 MB, of which amqtt would make several copies.
+"""
 
 
 class EmbeddedBroker:
-    """An MQTT 3.1.1 broker in this process. It has no access control, and so listens on a loopback address only."""
+    """An MQTT 3.1.1 broker in this process, without access control, and therefore on a loopback address only."""
 
     def __init__(self, host: str, port: int) -> None:
         logging.getLogger("amqtt").setLevel(logging.ERROR)
@@ -48,7 +51,7 @@ class EmbeddedBroker:
 
 
 class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
-    """amqtt 0.12 with a limit for packets, and without messages for clients that haven't subscribed to them."""
+    """amqtt 0.12 with a size limit for packets, and without delivery to clients that haven't subscribed."""
 
     async def stream_connected(
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, listener_name: str
@@ -60,7 +63,10 @@ class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
             writer.close()
 
     async def _initialize_client_session(self, *arguments: Any) -> tuple[Any, Session]:
-        """Amqtt would resume a clean session, which ends with its connection (MQTT 3.1.1, 3.1.2.4)."""
+        """Set up a client's session, without resuming an earlier clean session as amqtt would.
+
+        A clean session ends with the connection (MQTT 3.1.1, 3.1.2.4).
+        """
         handler, session = await super()._initialize_client_session(*arguments)
         if session.parent and session.clean_session:
             await self._del_all_subscriptions(session)
@@ -71,19 +77,22 @@ class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
     async def _publish_retained_messages_for_subscription(
         self, subscription: tuple[str, int], session: Session
     ) -> None:
-        """When a client connects, amqtt calls this with the subscriptions of all clients."""
+        """Send retained messages only for the client's own subscriptions.
+
+        When a client connects, amqtt calls this method with the subscriptions of all clients.
+        """
         subscribers = self.subscriptions.get(subscription[0], ())
         if any(subscriber.client_id == session.client_id for subscriber, _ in subscribers):
             await super()._publish_retained_messages_for_subscription(subscription, session)
 
 
 class _PacketReader:
-    """amqtt's ``ReaderAdapter`` for a stream that ends at the first packet that is too long, or shorter than its fields."""
+    """amqtt's ``ReaderAdapter``, ending the stream at the first packet that is too long, or shorter than its fields."""
 
     def __init__(self, reader: asyncio.StreamReader) -> None:
         self._stream = StreamReaderAdapter(reader)
         self._header: MQTTFixedHeader | None = None
-        """That of the packet which is arriving: amqtt cancels a read that takes long, and begins another."""
+        """The header of the arriving packet, kept because amqtt cancels a slow read and begins another."""
         self._packet = BytesIO()
         self._left = 0
         """Unread bytes of the packet; negative: the stream has ended."""

@@ -1,8 +1,7 @@
-"""Gossip payloads: CloudEvents 1.0 in JSON, with ``node``, ``epoch``, ``ver`` and ``pointseq`` as extension
-attributes.
+"""Gossip payloads: CloudEvents 1.0 in JSON, with ``node``, ``epoch``, ``ver`` and ``pointseq`` as extension attributes.
 
-Reading validates a message and checks that it fits its topic. Unknown members are ignored, since newer nodes may
-send more.
+Reading validates a message and checks that the message fits the topic. Unknown members are ignored, since newer nodes
+may send more.
 """
 
 from collections.abc import Iterable
@@ -33,10 +32,10 @@ Millis = Annotated[int, Field(ge=0, le=_COUNT_MAX, description="milliseconds sin
 NodeId = Annotated[str, Field(pattern=NODE_ID_PATTERN)]
 PointId = Annotated[str, Field(pattern=POINT_ID_PATTERN)]
 _LIST = Field(max_length=1000, fail_fast=True)
-"""Checked up to its first invalid entry: three bytes, ``{},``, make twenty errors."""
+"""A bounded list, validated only up to the first invalid entry: three bytes, ``{},``, make twenty errors."""
 _TERMS_MAX = 20
 _ENVELOPE_BYTES = 1_024
-"""More than a message takes besides its points, with the longest id of a node."""
+"""Upper bound on the size of a message without points, with the longest id of a node."""
 
 
 class Strict(BaseModel):
@@ -46,15 +45,15 @@ class Strict(BaseModel):
 
 
 def read_strictly(model: type[D], text: bytes) -> D:
-    """Return JSON as a model. Raises ``ValueError``.
+    """Parse JSON into a model. Raises ``ValueError``.
 
-    pydantic's own parser would copy an object once for each member that it lacks.
+    pydantic's own parser would copy an object once for each missing member.
     """
     return model.model_validate(orjson.loads(text))
 
 
 class Taken(Strict):
-    """Until when a point is taken."""
+    """The time until which a point is in use or reserved."""
 
     until_ms: Millis
     open_ended: bool
@@ -91,7 +90,7 @@ class Place(Strict):
 
 
 def _few_terms(terms: object) -> object:
-    """Pydantic would validate all entries before it counts them."""
+    """Reject too many terms before validation, because pydantic would validate all entries before counting."""
     if isinstance(terms, dict) and len(terms) > _TERMS_MAX:
         raise ValueError(f"expected at most {_TERMS_MAX} terms")
     return terms
@@ -107,7 +106,7 @@ class _OfPoint(Strict):
 
 
 def _gossip_field(member: Member) -> tuple[Any, Any]:
-    """Field rule for gossip: a newer node may have other connectors and wider ranges, an older one fewer members."""
+    """Field rule for gossip: a newer node may have other connectors and wider ranges, an older node fewer members."""
     kind: Any = member.type
     if kind is int:
         kind = Count
@@ -121,11 +120,11 @@ def _gossip_field(member: Member) -> tuple[Any, Any]:
 
 # mypy takes the model for a subclass of PointSpec (``TypedAs``): a frozen dataclass, whose members have other types.
 class PointState(ModelOf[_OfPoint, PointSpec, _gossip_field], TypedAs[PointSpec, None]):  # type: ignore[misc]
-    """The state of a point as another node tells it, without its reserved windows."""
+    """The state of a point as reported by another node, without the reserved windows."""
 
     location: Place  # type: ignore[assignment]
     terms: _GossipTerms  # type: ignore[assignment]
-    """With all terms that the owner's version has, also later ones."""
+    """All terms known to the owner's version, including terms of later versions."""
     status: PointStatus = Field(strict=False)
     maintenance: bool
     fault: Annotated[str, Field(max_length=500)] | None
@@ -159,15 +158,15 @@ class ReplicatedPoint(Availability):  # type: ignore[misc] # as for ``PointState
 
 
 class ReservationNews(Strict):
-    """The latest change of one reservation, without its driver."""
+    """The latest change of a reservation, without the driver."""
 
     id: Annotated[str, Field(max_length=200)]
     status: ReservationStatus = Field(strict=False)
     start_ms: Millis | None = None
     end_ms: Millis | None = None
-    """The window, if it has changed."""
+    """The end of the window; like ``start_ms``, set only if changed."""
     released_ms: Millis | None = None
-    """From when the window is free, if the reservation has ended."""
+    """The time from which the window is free, if the reservation has ended."""
     pointseq: Count
 
 
@@ -180,7 +179,7 @@ class Reservations(Strict):
 
 
 class SessionNews(Strict):
-    """The latest change of one session."""
+    """The latest change of a session."""
 
     id: Annotated[str, Field(max_length=200)]
     status: SessionStatus = Field(strict=False)
@@ -196,58 +195,60 @@ class Charging(Strict):
 
 
 class SampleOfPoints(Strict):
-    """Where a node's points are, roughly. Large networks divide the map by it."""
+    """A sample of the locations of a node's points, by which large networks divide the map."""
 
     points: Annotated[int, Field(ge=0, le=1_000_000, description="number of its points that have a location")]
     cells: Annotated[list[Annotated[int, Field(ge=1 << DEPTH, le=CELL_MAX)]], Field(max_length=SAMPLE_MAX)]
-    """Some of their places: a 1, followed by 36 bits of a geohash."""
+    """The sampled locations, each encoded as a 1 followed by 36 bits of a geohash."""
 
     def read(self) -> Sample:
-        """Return it as a record."""
+        """Return the sample as a record."""
         return Sample(self.points, tuple(self.cells))
 
 
 class Birth(Strict):
-    """A node has connected to the broker."""
+    """The message that a node has connected to the broker."""
 
     url: Annotated[str, Field(max_length=300, pattern=r"^https?://[!-~]+$"), AfterValidator(_address)]
     points: Count
     life: Count
-    """Counts the node's connections to the broker within its epoch."""
+    """The number of the node's connection to the broker, counted within the epoch."""
     sample: SampleOfPoints | None = None
-    """Nodes of earlier versions have none, and hold no cells."""
+    """A sample of the node's points. Nodes of earlier versions have no sample, and hold no cells."""
 
 
 class Death(Strict):
-    """A node has left, or its connection has ended (last will)."""
+    """The message that a node has left, or that the node's connection has ended (last will)."""
 
     life: Count
-    """The connection that ended. A will that arrives after the next birth is ignored."""
+    """The number of the ended connection. A will arriving after the next birth is ignored."""
     reason: Annotated[str, Field(max_length=200)] = ""
 
 
 class Digest(Strict):
-    """The head of a node's journal, and a hash over the versions of its points."""
+    """The head of a node's journal, and a hash over the versions of the node's points."""
 
     points_hash: Annotated[str, Field(max_length=64)]
 
 
 class ChangedPoints(Strict):
-    """Points of a node that have changed again since their last public message (``points``), or in a holder's area (``feed``)."""
+    """Points of a node changed again since the last public message (``points``), or changed in a holder's area
+    (``feed``).
+    """
 
     points: Annotated[list[ReplicatedPoint], _LIST]
     points_hash: Annotated[str, Field(max_length=64)]
-    """As in the digest, with these changes."""
+    """The hash over the points' versions, as in the digest, including these changes."""
 
 
 class Validity(Strict):
-    """Until when the published states of a node's points hold."""
+    """The time until which the published states of a node's points are valid."""
 
     valid_until_ms: Millis
 
 
 _Line = Annotated[str, Field(min_length=1, max_length=200, pattern=r"^[^\r\n]*$")]
-"""A line break would end an event in the streams that pass it on."""
+"""Text of a single line. A line break would end an event in the streams that relay the text."""
 
 
 class Event(Strict, Generic[D]):
@@ -267,7 +268,7 @@ class Event(Strict, Generic[D]):
     ver: Count
     """The head of the node's journal."""
     pointseq: Count = 0
-    """The point's sequence number: with ``epoch`` it is its version."""
+    """The point's sequence number, which together with ``epoch`` is the point's version."""
     data: D
 
 
@@ -294,7 +295,10 @@ def encode_event(
 
 
 def split_by_size(states: Iterable[dict[str, Any]], message_bytes: int) -> list[list[dict[str, Any]]]:
-    """Divide the states of points among messages of at most that size. Without any, there is one empty message."""
+    """Divide the states of points among messages of at most ``message_bytes``.
+
+    No states give a single empty message.
+    """
     parts: list[list[dict[str, Any]]] = [[]]
     used_bytes = _ENVELOPE_BYTES
     for state in states:
@@ -309,7 +313,7 @@ def split_by_size(states: Iterable[dict[str, Any]], message_bytes: int) -> list[
 
 @lru_cache(maxsize=1)
 def _rfc_3339(ms: int) -> str:
-    """Return a time as text. The messages of one flush have the same."""
+    """Return a time as RFC 3339 text. Cached, because the messages of a flush share a time."""
     return f"{_minute(ms // 60_000)}:{ms // 1000 % 60:02}.{ms % 1000:03}+00:00"
 
 
@@ -333,9 +337,9 @@ _MODELS: dict[Kind, type[Event[Any]]] = {
 
 @lru_cache(maxsize=64)
 def read_message(topic_text: str, cluster: str, payload: bytes) -> tuple[Topic, Event[Any]] | str:
-    """Return the event in a message, or the reason why it is dropped.
+    """Return the topic and the event of a message, or the reason for dropping the message.
 
-    Cached, because brokers repeat messages, and in simulations many nodes of one process receive the same one.
+    Cached, because brokers repeat messages, and in simulations many nodes of a process receive the same message.
     """
     topic = parse_topic(topic_text, cluster)
     if topic is None:
@@ -351,7 +355,7 @@ def read_message(topic_text: str, cluster: str, payload: bytes) -> tuple[Topic, 
 
 @lru_cache(maxsize=64)
 def relayed_payload(topic_text: str, cluster: str, payload: bytes) -> bytes:
-    """Return a valid message as the event stream passes it on: with the members that this node knows, and no others.
+    """Return a valid message as relayed by the event stream: with only the members known to this node.
 
     Cached like ``read_message``.
     """
@@ -366,7 +370,7 @@ def relayed_payload(topic_text: str, cluster: str, payload: bytes) -> bytes:
 
 
 def _is_consistent(topic: Topic, event: Event[Any]) -> bool:
-    """Whether the event is about its topic, and sent by the node that owns it."""
+    """Whether the event is about the topic's subject, and names the subject's owner as sender."""
     data = event.data
     if topic.kind is Kind.AVAILABILITY and data.id != topic.subject:
         return False
@@ -380,7 +384,7 @@ def _is_consistent(topic: Topic, event: Event[Any]) -> bool:
 
 
 def lasting(data: Availability) -> tuple[object, ...]:
-    """Return the part of a point's state that depends on its version only, and not on the time."""
+    """Return the part of a point's state that depends only on the version, and not on the time."""
     return (
         data.name,
         data.max_power_w,

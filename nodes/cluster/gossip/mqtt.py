@@ -21,17 +21,19 @@ from nodes.util.backoff import backoff
 from nodes.util.tasks import end
 
 _KEEPALIVE_S = 10
-"""MQTT keep-alive. A node counts as gone after a silence of one and a half of these, a broker after one to two."""
+"""MQTT keep-alive interval. A node counts as gone after a silence of 1.5 intervals, a broker after 1 to 2."""
 _HOSTED_FILTERS_MAX = 50
-"""Topic filters that AWS IoT allows one connection."""
+"""Maximum number of topic filters per connection at AWS IoT."""
 _CROWDED_TRIES = 2
-"""After so many failures in a row to subscribe to more filters than that, the bus uses wildcards instead."""
+"""Consecutive failures to subscribe to more than ``_HOSTED_FILTERS_MAX`` filters, after which the bus uses
+wildcards.
+"""
 
 _log = logging.getLogger(__name__)
 
 
 class MqttBus:
-    """A connection to a broker that is made again whenever it ends, or the broker is silent for too long.
+    """A bus over an MQTT broker that reconnects whenever the connection ends or the broker is silent for too long.
 
     With several addresses, each new connection goes to the next member of the cluster.
     """
@@ -45,10 +47,10 @@ class MqttBus:
         limits: Limits,
         check_topics: tuple[str, str] | None = None,
     ) -> None:
-        """Create a bus that is not connected yet. It tests each broker on ``check_topics``, if these are given."""
+        """Create the bus without connecting. With ``check_topics``, each broker is first tested on these topics."""
         self.connects = 0
         self._members = deque([address] if isinstance(address, BrokerAddress) else address)
-        """The member in use comes first."""
+        """The members of the broker cluster, the member in use first."""
         self._client_id = client_id
         self._clock = clock
         self._rng = rng
@@ -65,11 +67,11 @@ class MqttBus:
         self._logged_in_s: float | None = None
         """When the broker accepted the login of the present attempt."""
         self._unconfirmed: Message | None = None
-        """The first message of a publication that has failed on the present connection."""
+        """The first message of a failed publication on the present connection."""
         self._task: asyncio.Task[None] | None = None
         self._wanted: Sequence[str] = ()
         self._subscribed: set[str] = set()
-        """The topic filters that the present connection has."""
+        """The topic filters subscribed on the present connection."""
         self._subscribing = asyncio.Lock()
         self._refusals = RefusalTracker(self._members[0].name)
 
@@ -131,7 +133,7 @@ class MqttBus:
             await self._clock.sleep_s(pause_ms * (0.5 + self._rng.random()) / 1000)
 
     async def _attempt(self, listener: BusListener, *, has_failed_long: bool) -> None:
-        """Connect to the next member, and deliver its messages until the connection ends."""
+        """Connect to the next member, and deliver messages until the connection ends."""
         address = self._members[0]
         self._refusals.broker = address.name
         self._logged_in_s = None
@@ -156,7 +158,7 @@ class MqttBus:
         return self._logged_in_s is not None and now_s - self._logged_in_s > longest_ms / 1000
 
     async def _check(self, address: BrokerAddress, topics: tuple[str, str]) -> None:
-        """Find out how the broker treats gossip. Raises ``MqttError`` or ``OSError`` if it can't be reached."""
+        """Find out how the broker treats gossip. Raises ``MqttError`` or ``OSError`` if the broker can't be reached."""
         async with connected(address, self._client_id, self._limits) as client:
             fit = await check_fit(client, topics, self._limits)
         # If the next login fails, the broker has refused what only that one has, such as the retained last will.
@@ -216,7 +218,7 @@ class MqttBus:
             await connection.close()
 
     def _filters(self) -> list[str]:
-        """Return the wanted topic filters in the form that this broker needs."""
+        """Return the wanted topic filters in the form required by this broker."""
         filters = list(self._wanted)
         if len(filters) > _HOSTED_FILTERS_MAX and self._crowded_failures >= _CROWDED_TRIES:
             if not self._uses_wildcards:
@@ -258,8 +260,9 @@ class MqttBus:
     async def _keep_alive(self, connection: BrokerConnection) -> None:
         """Ping the broker until the connection ends. Raises ``MqttError`` then.
 
-        paho's own pings come so late that a pause of the node of four seconds would cost the connection. What the broker
-        has refused is tried again with each ping. The connection stays meanwhile, for what it allows.
+        paho's own pings come so late that a pause of the node of four seconds would cost the connection. Refused
+        subscriptions and messages are tried again with each ping. The connection stays open meanwhile, for the
+        permitted traffic.
         """
         loop = asyncio.get_running_loop()
         while True:

@@ -1,6 +1,6 @@
 """Bounds and corrections for paho-mqtt, the protocol engine of aiomqtt.
 
-They override private methods, so ``pyproject.toml`` allows only the tested versions.
+The corrections override private methods, so ``pyproject.toml`` allows only the tested versions.
 """
 
 import socket
@@ -14,21 +14,26 @@ from websockets.frames import Frame, Opcode
 _READ_BYTES = 16_384
 """Bytes per read: one TLS record."""
 _READS_PER_TURN = 400
-"""Reads per turn of the event loop: about 100 messages, or 6 MB of a long one."""
+"""Reads per turn of the event loop: about 100 messages, or 6 MB of a long message."""
 _UNSENT_MAX = 20_000
-"""Packets that wait for a broker that doesn't read: as many as Mosquitto queues for a subscriber in the compose files."""
+"""Maximum number of unsent packets for a broker that doesn't read: as many as Mosquitto queues for a subscriber in
+the compose files.
+"""
 _LONG_FRAME = 127
 """Second byte of a WebSocket frame whose length follows in eight bytes (RFC 6455, 5.2)."""
 _MASKED = 0x80
 
 
 class BoundedPaho(Client):
-    """paho's client on a TCP connection that is given to it, with bounded memory and time per turn of the event loop."""
+    """paho's client on a given TCP connection, with bounded memory and bounded time per turn of the event loop."""
 
     tcp_socket: socket.socket
-    """paho gets a duplicate, so the connection can be ended from outside, and outlives paho's ``close``."""
+    """The TCP connection.
+
+    paho gets a duplicate, so the connection can be ended from outside, and outlives paho's ``close``.
+    """
     packet_bytes_max: int
-    """The end of a longer packet is dropped while it arrives. MQTT allows 256 MB."""
+    """Largest packet kept whole. The end of a longer packet is dropped on arrival. MQTT allows 256 MB."""
     login_code = 0
     """Return code of CONNACK. paho doesn't report code 1, an unacceptable protocol version."""
     heard_s = 0.0
@@ -36,7 +41,10 @@ class BoundedPaho(Client):
     _reads_left = 0
 
     def loop_read(self, max_packets: int = 1) -> MQTTErrorCode:
-        """Read many packets. paho reads one per turn, with which a busy node would fall behind the broker."""
+        """Read many packets.
+
+        paho reads a single packet per turn, with which a busy node would fall behind the broker.
+        """
         self._reads_left = _READS_PER_TURN
         code = MQTTErrorCode.MQTT_ERR_SUCCESS
         while not code and self._may_read():
@@ -46,7 +54,10 @@ class BoundedPaho(Client):
         return code
 
     def _may_read(self) -> bool:
-        """What TLS has decrypted must be read now: the socket doesn't become readable for it."""
+        """Whether another read is allowed in this turn.
+
+        Data already decrypted by TLS must be read now, because the socket doesn't become readable for such data.
+        """
         sock: Any = self._sock
         return self._reads_left > 0 or (hasattr(sock, "pending") and sock.pending() > 0)
 
@@ -68,7 +79,10 @@ class BoundedPaho(Client):
         return super()._handle_connack()
 
     def _create_socket(self) -> Any:
-        """Do the handshakes of TLS and WebSocket, in aiomqtt's thread. paho leaves the socket open if they fail."""
+        """Do the handshakes of TLS and WebSocket, in aiomqtt's thread.
+
+        paho leaves the socket open if a handshake fails.
+        """
         sock = self.tcp_socket.dup()
         sock.settimeout(self.connect_timeout)
         if self._ssl_context is not None:
@@ -92,7 +106,7 @@ class _WebSocket(_WebsocketWrapper):
         return bytearray(Frame(Opcode(opcode), data).serialize(mask=True))
 
     def _recv_impl(self, length: int) -> bytes:
-        """Drop what has been read of a long frame. paho keeps it, and copies it with every read."""
+        """Read from a frame, dropping the consumed part of a long frame, which paho would copy with every read."""
         frame = self._readbuffer
         read = self._payload_head
         if read and frame[1] & _MASKED:
@@ -103,7 +117,10 @@ class _WebSocket(_WebsocketWrapper):
         return super()._recv_impl(length)
 
     def _send_impl(self, data: bytes | bytearray) -> int:
-        """After a part of a frame paho's wrapper returns 0, for which its client drops the packet from the queue."""
+        """Send data, and raise ``BlockingIOError`` after a partly sent frame.
+
+        paho's wrapper would return 0, for which paho's client drops the packet from the queue.
+        """
         if sent := super()._send_impl(data):
             return sent
         raise BlockingIOError

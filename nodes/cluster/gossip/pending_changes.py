@@ -1,4 +1,4 @@
-"""What the gossip publisher has yet to send of a point's reservations and sessions."""
+"""Changes of a point's reservations and sessions that the gossip publisher has yet to send."""
 
 from nodes.domain.events import (
     ReservationConfirmed,
@@ -20,8 +20,9 @@ from nodes.responses.record_json import Json
 
 
 class PendingPointChanges:
-    """Unsent changes of one point, coalesced: the latest of each reservation and session, the newest ``limit`` of
-    them.
+    """Unsent changes of a point, coalesced to the latest change of each reservation and session.
+
+    Only the newest ``limit`` reservations and the newest ``limit`` sessions are kept.
     """
 
     __slots__ = ("reservations", "reservations_truncated", "sessions", "sessions_truncated")

@@ -1,7 +1,7 @@
-"""The gossip publisher: sends birth, death, digests and the changes of points, and until when these hold.
+"""The gossip publisher: sends birth, death, digests, the changes of points, and the validity of published states.
 
-Changes are coalesced per point and sent at a fixed cadence, so that the cost of gossip depends on points and time,
-not on requests. Only durable changes are sent. While the broker is unreachable, a bounded amount per point is kept.
+Changes are coalesced per point and sent at a fixed cadence, so that the cost of gossip depends on points and time, not
+on requests. Only durable changes are sent. While the broker is unreachable, a bounded amount per point is kept.
 """
 
 import asyncio
@@ -25,10 +25,9 @@ from nodes.util.tasks import end
 
 
 class Clearing:
-    """Topics whose retained message is to be deleted, until the broker has confirmed each deletion by an empty
-    message.
+    """Tracks the deletion of retained messages, until the broker has confirmed each topic by an empty message.
 
-    MQTT 3.1.1 brokers acknowledge a publish that their access control forbids, and ignore it (section 3.3.5). A
+    MQTT 3.1.1 brokers acknowledge a publish forbidden by access control, and ignore the message (section 3.3.5). A
     deletion that is carried out is delivered to all subscribers, including the sender.
     """
 
@@ -49,17 +48,20 @@ class Clearing:
 
 
 _POINTS_PER_PUBLISH = 32
-"""Points whose messages are sent together, and repeated together if that fails. Encoding them takes about 1 ms."""
+"""Number of points whose messages are sent together, and repeated together after a failure.
+
+Encoding takes about 1 ms.
+"""
 _POINTS_PER_FLUSH = 256
-"""Points per flush. The rest follow in the next one, so that requests are handled in between."""
+"""Maximum number of points per flush. The rest follow in the next flush, so that requests are handled in between."""
 _ROUNDING_S = 0.001
-"""Margin against rounding, with which a point is due when the clock says so."""
+"""Margin added to a point's due time, so that rounding can't wake the publisher too early."""
 _BUSY_POINTS_MAX = 32
-"""Points that one flush sends to nodes only. They usually fit one message of about 25 kB."""
+"""Maximum number of points that a flush sends to nodes only. These usually fit a message of about 25 kB."""
 
 
 class GossipPublisher:
-    """Publishes birth, death, digests and point changes. ``start`` creates the task, ``stop`` ends it."""
+    """Publishes birth, death, digests and point changes. ``start`` creates the tasks, ``stop`` ends the tasks."""
 
     def __init__(
         self,
@@ -72,14 +74,19 @@ class GossipPublisher:
         buggify: Buggify | None = None,
         sample: Callable[[], Sample] = lambda: Sample(0, ()),
     ) -> None:
-        """``node_actor`` has the points to publish; ``url`` is where other nodes reach this one. ``sample`` returns the places
-        that the birth message shows; by default none.
+        """Create the publisher for the points of ``node_actor``.
+
+        ``url`` is where other nodes reach this node. ``sample`` returns the locations shown in the birth message; by
+        default none.
         """
         self.connected = False
         self.published = 0
         self.failed = 0
         self.sends_busy_points = True
-        """False in a large network, whose nodes have feeds instead."""
+        """Whether points changed again are sent to nodes between public messages.
+
+        False in a large network, whose nodes have feeds instead.
+        """
         self._node_actor = node_actor
         self._sample = sample
         self._node_id = node_actor.config.node_id
@@ -102,13 +109,13 @@ class GossipPublisher:
         self._wake = asyncio.Event()
         """Set while there is something to send."""
         self._waking: Timer | None = None
-        """Sets ``_wake`` when the rest may be sent."""
+        """Timer that sets ``_wake`` when the remaining changes may be sent."""
         self._task: asyncio.Task[None] | None = None
         self._renewing: asyncio.Task[None] | None = None
 
     @property
     def life(self) -> int | None:
-        """The number of the present connection to the broker; None without one."""
+        """The number of the present connection to the broker; None while disconnected."""
         return self._life if self.connected else None
 
     @property
@@ -133,7 +140,10 @@ class GossipPublisher:
         self._wake.set()
 
     async def stop(self, *, says_farewell: bool = True) -> None:
-        """Send what is left, if the broker accepts it in time, then the farewell if allowed, and end the tasks."""
+        """Send the remaining changes, as far as the broker accepts in time, then the farewell, and end the tasks.
+
+        Without ``says_farewell``, nothing more is sent.
+        """
         if self._task is None or self._renewing is None:
             return
         await end(self._renewing)
@@ -156,7 +166,7 @@ class GossipPublisher:
         return self._node_message(Kind.DEATH, {"life": self._life, "reason": "connection lost"})
 
     def on_connected(self) -> None:
-        """See ``BusListener.on_connected``. The broker may have lost what it retained."""
+        """See ``BusListener.on_connected``. The broker may have lost the retained messages."""
         self.connected = True
         self.republish()
 
@@ -176,12 +186,12 @@ class GossipPublisher:
         self._wake.set()
 
     def repeat_digest(self) -> None:
-        """Publish the digest again, also if no point has changed."""
+        """Publish the digest again, even if no point has changed."""
         self._digest_sent = ""
         self._wake.set()
 
     async def feed(self, messages: Sequence[tuple[str, Json]]) -> None:
-        """Publish messages, each for one holder, if the broker is connected. Raises ``BusError``."""
+        """Publish feed messages, each for a single holder, if the broker is connected. Raises ``BusError``."""
         if self.connected and not self._is_silent:
             await self._publish(*(self._node_message(Kind.FEED, data, holder) for holder, data in messages))
 
@@ -223,7 +233,7 @@ class GossipPublisher:
         self._wake.set()
 
     def on_time(self, point_id: str) -> None:
-        """Add a point that has changed by time alone."""
+        """Add a point changed by the passing of time alone."""
         self._dirty.setdefault(point_id, PendingPointChanges())
         self._wake.set()
 
@@ -265,7 +275,7 @@ class GossipPublisher:
             self._waking = None
 
     def _next_due_s(self) -> float | None:
-        """Return when something that is left may be sent, in process time; None if nothing is left."""
+        """Return when the next unsent message is due, in process time; None if nothing is left."""
         now_s = self._clock.monotonic_s()
         times_s = []
         if self._birth_sent_on != self._life:
@@ -289,7 +299,7 @@ class GossipPublisher:
                     self.failed += 1
 
     async def _publish_unknown(self) -> None:
-        """Replace the retained states of all points, for subscribers that read nothing else."""
+        """Publish all points with the status ``UNKNOWN``, for subscribers that read only the retained states."""
         points = self._node_actor.points()
         for start in range(0, len(points), _POINTS_PER_FLUSH):
             now_ms = self._clock.now_ms()
@@ -308,14 +318,14 @@ class GossipPublisher:
             self._dirty.setdefault(point.id, PendingPointChanges())
 
     def _due(self) -> list[str]:
-        """Return the changed points that have not been sent within ``point_gossip_ms``."""
+        """Return the changed points not sent within ``point_gossip_ms``."""
         earliest_s = self._clock.monotonic_s() - self._limits.point_gossip_ms / 1000
         while self._sent_s and next(iter(self._sent_s.values())) <= earliest_s:
             del self._sent_s[next(iter(self._sent_s))]
         return list(islice((point_id for point_id in self._dirty if point_id not in self._sent_s), _POINTS_PER_FLUSH))
 
     async def _flush(self, due: Sequence[str]) -> None:
-        """Publish changed points in their present state, once that is durable. What fails stays pending."""
+        """Publish the present state of changed points, once durable. Changes that fail to be sent stay pending."""
         for start in range(0, len(due) or 1, _POINTS_PER_PUBLISH):
             taken = {point_id: self._dirty.pop(point_id) for point_id in due[start : start + _POINTS_PER_PUBLISH]}
             try:
@@ -328,8 +338,9 @@ class GossipPublisher:
                     self._dirty[point_id] = changes
 
     async def _send_changes(self, changes: Mapping[str, PendingPointChanges], *, is_last: bool) -> None:
-        """Send the public messages of some points. After the last ones follows what is for nodes only: the busy points, and
-        the digest if one is due.
+        """Send the public messages of some points.
+
+        With ``is_last``, the messages for nodes only follow: the busy points, and the digest if due.
         """
         points = [point for point_id in changes if (point := self._node_actor.point(point_id)) is not None]
         busy = self._busy_points() if is_last else []
@@ -351,14 +362,14 @@ class GossipPublisher:
         self._sent_s.update(dict.fromkeys(changes, self._clock.monotonic_s()))
 
     def _busy_points(self) -> list[Point]:
-        """Return points that have changed again before their next public message is due."""
+        """Return the busy points: points changed again before the next public message is due."""
         busy = list(islice(self._busy_news(), _BUSY_POINTS_MAX))
         for point in busy:  # the others come first next time
             self._dirty[point.id] = self._dirty.pop(point.id)
         return busy
 
     def _busy_news(self) -> Iterator[Point]:
-        """Yield those of which the other nodes don't have the present version."""
+        """Yield the recently sent points whose present version the other nodes don't have."""
         for point_id in self._dirty if self.sends_busy_points else ():
             point = self._node_actor.point(point_id) if point_id in self._sent_s else None
             if point is not None and self._hash.version(point_id) != (point.epoch, point.seq):
@@ -377,7 +388,10 @@ class GossipPublisher:
         return messages
 
     def _digest(self) -> list[Message]:
-        """Return the digest if it has changed and is due. If it gets lost, the connection has ended and all is sent again."""
+        """Return the digest if changed and due.
+
+        A digest is lost only with the connection, and then all is sent again.
+        """
         now_s = self._clock.monotonic_s()
         hash_now = self._hash.text
         if self._digest_sent == hash_now or now_s < self._digest_due_s or self._misbehaves("gossip.no_digest"):

@@ -1,6 +1,6 @@
 """The replication endpoint: pages of this node's journal and points for other nodes.
 
-Responses contain durable state only, and no drivers. Each also holds the journal's head and the hash over all
+Responses contain durable state only, and no drivers. Each response also holds the journal's head and the hash over all
 points, so that the caller knows whether something is still missing.
 """
 
@@ -40,11 +40,11 @@ class ReplicationEndpoint:
         limits: Limits,
     ) -> None:
         self.removed_ver: Hook[[], int] = Hook(lambda: 0)
-        """Returns the last event that this process has archived and removed."""
+        """Returns the ``ver`` of the last event archived and removed by this process."""
         self.subscribe: Hook[[str, Area], PointsHash | None] = Hook(lambda _holder, _area: None)
-        """Feeds a holder an area, and returns the hash of its points; None: all."""
+        """Starts a holder's feed of an area, and returns the hash of the points in the area; None: all points."""
         self.repeat_feed: Hook[[str], None] = Hook(lambda _holder: None)
-        """Sends a holder a message of its feed."""
+        """Sends a holder a feed message, even without changes."""
         self._node_actor = node_actor
         self._store = store
         self._view = view
@@ -53,11 +53,11 @@ class ReplicationEndpoint:
         self._limits = limits
         self._hash = PointsHash()
         self._hashed_ver = 0
-        """The hash has the points as of this event, except for ``_changed``."""
+        """The ``ver`` up to which the hash is current, except for the points in ``_changed``."""
         self._changed: dict[str, None] = {}
         self._first_ver: int | None = None
         self._named: defaultdict[str, set[str]] | None = None
-        """The ids of the points that have had each name; None until somebody asks."""
+        """The ids of the points that have had each name; None until the first search by name."""
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
         """Note which points have changed, so that the next response hashes only these."""
@@ -75,7 +75,7 @@ class ReplicationEndpoint:
         return self._node_actor.epoch, self._node_actor.journal.ver
 
     async def find(self, query: FindPoints) -> Answer:
-        """Return the points with that name, without retired ones."""
+        """Return the points with the requested name, except retired points."""
         if self._named is None:
             self._named = defaultdict(set)
             for point in self._node_actor.points():
@@ -87,9 +87,9 @@ class ReplicationEndpoint:
         return Answer(200, orjson.dumps({"items": found, "next_cursor": None}))
 
     async def journal(self, query: ReadJournal, holder: str | None = None) -> Answer:
-        """Return events in order, and the present state of the points that they changed.
+        """Return events in order, and the present state of the points changed by the events.
 
-        If that part of the journal has been trimmed, the response is the problem ``journal-trimmed``, and the
+        If the requested part of the journal has been trimmed, the response is the problem ``journal-trimmed``, and the
         caller reads a snapshot instead.
         """
         await self._hash_first()
@@ -115,7 +115,7 @@ class ReplicationEndpoint:
         return Answer(200, orjson.dumps(page))
 
     async def snapshot(self, query: ReadSnapshot, holder: str | None = None) -> Answer:
-        """Return points in their present state, sorted by id. For another node, only those in its area."""
+        """Return a page of points in the present state, sorted by id. A holder gets only the points in its area."""
         limit = min(query.limit, self._limits.page_size_max)
         await self._hash_first()
         held = self._held(holder, query.area)
@@ -129,8 +129,9 @@ class ReplicationEndpoint:
         return Answer(200, orjson.dumps(page))
 
     def attested(self, query: ReadConfirmedPosition) -> Answer:
-        """Return the position that another node has confirmed to this one. ``vouched``: at an address that this
-        node's operator configured.
+        """Return the position that another node has confirmed to this node.
+
+        ``vouched`` in the response says that this node's operator configured the other node's address.
         """
         known = self._view.nodes.get(query.of)
         epoch, ver = (0, 0) if known is None else known.attested
@@ -141,14 +142,14 @@ class ReplicationEndpoint:
         return None if holder is None or area is None else self.subscribe(holder, area)
 
     def _repeat_hash(self, holder: str, *, has_feed: bool) -> None:
-        """Send the points hash through the broker as well, so that the node that has asked learns whether gossip reaches it."""
+        """Send the points hash through the broker as well, so that the asking node learns whether gossip arrives."""
         if has_feed:
             self.repeat_feed(holder)
         elif self._publisher is not None:
             self._publisher.repeat_digest()
 
     async def _hash_first(self) -> None:
-        """Hash all points in steps, once. Afterwards only the changed ones are hashed."""
+        """Hash all points in steps, once. Afterwards only changed points are hashed."""
         async for point in paced(() if self._hash else self._node_actor.points()):
             self._hash.set(point.id, (point.epoch, point.seq))
 

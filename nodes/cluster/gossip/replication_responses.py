@@ -1,4 +1,4 @@
-"""Reads other nodes' replication responses; and the hash over the versions of a node's points."""
+"""Parses other nodes' replication responses, and defines the hash over the versions of a node's points."""
 
 from collections.abc import Iterator
 from functools import lru_cache
@@ -19,25 +19,27 @@ class ReplicationResponse(Strict):
     node: NodeId
     epoch: Count
     life: Count | None
-    """The number of its connection to the broker; None without one: then it publishes no gossip."""
+    """The number of the node's connection to the broker; None while the node is disconnected and publishes no
+    gossip.
+    """
     head_ver: Count
     points_hash: Annotated[str, Field(max_length=64)]
     count: Count
     sample: SampleOfPoints | None = None
-    """None: the node is of a version without feeds, and its response is about all its points."""
+    """A sample of the node's points. None for a version without feeds, whose response covers all the node's points."""
     repeats_hash: bool = False
-    """Whether the node sends its points hash through the broker when it is asked for its position. Version 0.5.0 doesn't."""
+    """Whether the node sends the points hash through the broker when asked for its position. Version 0.5.0 doesn't."""
 
 
 class JournalPage(ReplicationResponse):
-    """A range of a node's journal, read as the points that it changed. The view doesn't need the events."""
+    """A range of a node's journal, read as the changed points. The view doesn't need the events."""
 
     points: Annotated[list[ReplicatedPoint], Field(fail_fast=True)]
     next_after: Count | None
 
 
 class SnapshotPage(ReplicationResponse):
-    """Some of a node's points, sorted by id."""
+    """A page of a node's points, sorted by id."""
 
     items: Annotated[list[ReplicatedPoint], Field(fail_fast=True)]
     next_after: PointId | None
@@ -53,7 +55,7 @@ class ConfirmedPosition(Strict):
 
 
 def read_journal_page(node_id: str, body: bytes) -> JournalPage:
-    """Parse a response. Raises ``InvalidReplicationResponse`` if it is invalid or another node's."""
+    """Parse a journal page. Raises ``InvalidReplicationResponse`` for an invalid page or another node's page."""
     try:
         page = read_strictly(JournalPage, body)
     except ValueError as error:
@@ -63,7 +65,7 @@ def read_journal_page(node_id: str, body: bytes) -> JournalPage:
 
 
 def read_snapshot_page(node_id: str, body: bytes) -> SnapshotPage:
-    """Parse a response. Raises ``InvalidReplicationResponse`` if it is invalid or another node's."""
+    """Parse a snapshot page. Raises ``InvalidReplicationResponse`` for an invalid page or another node's page."""
     try:
         page = read_strictly(SnapshotPage, body)
     except ValueError as error:
@@ -73,14 +75,13 @@ def read_snapshot_page(node_id: str, body: bytes) -> SnapshotPage:
 
 
 def _check(node_id: str, response: ReplicationResponse, points: list[ReplicatedPoint]) -> None:
-    """Check that a response is about its sender and the sender's points."""
+    """Check that a response is about the sender and the sender's points."""
     if response.node != node_id or any(owner_of(point.id) != node_id for point in points):
         raise InvalidReplicationResponse(f"{node_id} returned data of another node")
 
 
 class PointsHash:
-    """A hash over the versions of a set of points: the exclusive or of one hash per point, so that a change costs
-    two hashes.
+    """A hash over the versions of a set of points: the exclusive or of a hash per point, so a change costs two hashes.
 
     Equal sets have equal hashes in any order. A version is ``(epoch, seq)``, so a restart of the owner changes the
     hash.
@@ -101,7 +102,7 @@ class PointsHash:
         return iter(self._witnesses)
 
     def version(self, point_id: str) -> Witness | None:
-        """Return the version of a point that is in the hash."""
+        """Return a point's version as included in the hash; None for an unknown point."""
         return self._witnesses.get(point_id)
 
     @property

@@ -1,12 +1,12 @@
-"""Rollback detection: asks peers whether they have seen a longer history of this node than its database holds.
+"""Rollback detection: asks peers for evidence of a longer history of this node than the database holds.
 
-A database that was restored from a backup lacks the events acknowledged since; so does the old copy that stays behind
-when a node moves to another host. If a node served with it, there would be two histories. Its peers know better: each has
-stored the last position that this node confirmed to it over HTTP (``NodeView.attested``). The node asks them before it
-serves, and whenever gossip claims a longer history of it.
+A database restored from a backup lacks the events acknowledged since; so does the old copy left behind when a node
+moves to another host. If a node served with such a database, there would be two histories. The peers can tell: each has
+stored the last position confirmed by this node over HTTP (``NodeView.attested``). The node asks the peers before
+serving, and whenever gossip claims a longer history of the node.
 
-Gossip alone has no other effect, because it can be forged. Peers' statements are weighted, because their addresses may come
-from forged gossip, too: see ``weight``. Those of other companies have no weight.
+Gossip can be forged, and so has no other effect. Peers' statements are weighted, because the peers' addresses may come
+from forged gossip, too: see ``weight``. Statements of other companies have no weight.
 """
 
 import asyncio
@@ -24,23 +24,28 @@ from nodes.responses.answer import Witness
 from nodes.util.tasks import end
 
 WEIGHT_NEEDED = 2
-"""Sum of the weights at which statements are accepted: one peer whose address is configured on both sides, or any two."""
+"""Sum of the weights at which statements are accepted: a peer whose address is configured on both sides, or any two."""
 
 
 def weight(peer: NodeView, vouched: bool) -> int:
-    """Return the weight of a peer's statement about this node. ``vouched``: it met this node at an address that its
-    operator configured.
+    """Return the weight of a peer's statement about this node.
+
+    ``vouched`` says that the peer met this node at an address configured by the peer's operator.
     """
     return WEIGHT_NEEDED if peer.is_configured and vouched else 1
 
 
 _ASKED_MAX = 16
-"""Peers asked at once: the company's own first, and of them those with configured addresses."""
+"""Maximum number of peers asked.
+
+The company's own nodes come first, and among these the nodes with configured addresses.
+"""
 
 
 class RollbackDetector:
-    """Asks peers for this node's last confirmed position. ``on_forked`` is called once, with the reason, if it is
-    beyond the present one.
+    """Asks peers for this node's last confirmed position.
+
+    ``on_forked`` is called once, with the reason, if the confirmed position is beyond the present position.
     """
 
     def __init__(
@@ -57,7 +62,7 @@ class RollbackDetector:
         self._rivals = rivals or Rivals(node_id, None, lambda _peer: False)
         self.checks = 0
         self.forked: str | None = None
-        """The evidence that this node's database is an outdated copy, so that it must not serve; None: there is none."""
+        """The evidence that this node's database is an outdated copy, so that the node must not serve; else None."""
         self._node_id = node_id
         self._clock = clock
         self._peers = peers

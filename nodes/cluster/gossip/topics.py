@@ -1,4 +1,4 @@
-"""The MQTT topics. Those below ``pontos/`` are the public feed."""
+"""The MQTT topics. The topics below ``pontos/`` are the public feed."""
 
 from enum import StrEnum
 from functools import lru_cache
@@ -25,7 +25,10 @@ WATCHED_KINDS = (Kind.RESERVATION, Kind.CHARGING)
 """Topics of the public feed whose messages the view doesn't use."""
 POINT_KINDS = (Kind.AVAILABILITY, Kind.RESERVATION, Kind.CHARGING)
 NODE_KINDS = (Kind.BIRTH, Kind.DEATH, Kind.DIGEST, Kind.POINTS)
-"""Nodes subscribe to these and to ``POINT_KINDS``. ``VALIDITY`` is for others: nodes have the membership."""
+"""The topics about a node.
+
+Nodes subscribe to these and to ``POINT_KINDS``. ``VALIDITY`` is for other subscribers, since nodes have the membership.
+"""
 
 
 @statically_frozen
@@ -60,7 +63,7 @@ def validity_topic(node_id: str) -> str:
 
 
 def check_topics(cluster: str, node_id: str) -> tuple[str, str]:
-    """Return the two topics on which a node tests its broker: one without a dot, and one with a dot, as a point's id has."""
+    """Return the two topics on which a node tests the broker: without a dot, and with a dot as in a point's id."""
     plain = f"recarga/{cluster}/{node_id}/check"
     return plain, f"{plain}.dot"
 
@@ -74,7 +77,7 @@ def with_split_ids(topic_filter: str) -> str:
 
 
 def with_joined_id(topic: str) -> str:
-    """Return the topic under which a message was published, if the broker has split the point's id at its dot."""
+    """Return the topic under which a message was published, if the broker has split the point's id at the dot."""
     match topic.split("/"):
         case ["pontos", node_id, slug, kind]:
             return f"pontos/{node_id}.{slug}/{kind}"
@@ -82,7 +85,7 @@ def with_joined_id(topic: str) -> str:
 
 
 def for_all_points(topic_filter: str) -> str:
-    """Return the filter of one point's topic, widened to that topic of all points. Other filters stay as they are."""
+    """Widen the filter of a single point's topic to the same topic of all points. Other filters stay unchanged."""
     match topic_filter.split("/"):
         case ["pontos", _, kind]:
             return f"pontos/+/{kind}"
@@ -96,22 +99,25 @@ def subscriptions(cluster: str, *, has_watchers: bool = True) -> list[str]:
 
 
 def is_watched(topic: str) -> bool:
-    """Whether a topic is one of ``WATCHED_KINDS``: a node needs its messages only while its event stream has readers."""
+    """Whether a topic is in ``WATCHED_KINDS``, whose messages a node needs only while the event stream has readers."""
     return topic.endswith(_WATCHED_ENDS)
 
 
 def parse_topic(text: str, cluster: str) -> Topic | None:
-    """Parse a topic; None if it is not one of this cluster's."""
+    """Parse a topic; None if the topic doesn't belong to this cluster."""
     return _parse(text, cluster) if len(text) <= _REST_CHARS_MAX + len(cluster) else None
 
 
 _REST_CHARS_MAX = 200
-"""Above the length of any topic without its cluster. Keeps foreign topics, which may have 64 kB, out of the cache."""
+"""Upper bound on the length of a topic without the cluster's name.
+
+Keeps foreign topics, which may have 64 kB, out of the cache.
+"""
 
 
 @lru_cache(maxsize=4_096)
 def _parse(text: str, cluster: str) -> Topic | None:
-    """Cached, because most topics come again and again."""
+    """Parse a topic. Cached, because most topics come again and again."""
     match text.split("/"):
         case ["pontos", point_id, kind] if kind in POINT_KINDS and is_point_id(point_id):
             return Topic(Kind(kind), point_id)

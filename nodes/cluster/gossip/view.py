@@ -1,8 +1,8 @@
-"""The view: what this node knows about other nodes and their points. Information for people and vehicles, never a
-basis for decisions.
+"""The view: this node's knowledge about other nodes and their points.
 
-Only newer versions of a point are accepted, so repeated, reordered or old messages don't take the view back. In a large
-network it has only the points in this node's area (``nodes.cells``), and all of nodes that are too old to feed it.
+The view informs people and vehicles, and is never a basis for decisions. Only newer versions of a point are accepted,
+so repeated, reordered or old messages don't take the view back. In a large network the view has only the points in this
+node's area (``nodes.cells``), and all points of nodes too old to send a feed.
 """
 
 from bisect import bisect_left
@@ -37,80 +37,88 @@ from nodes.util.hooks import Observers
 
 _NEVER_MET = Reason(ReasonCode.NEVER_MET)
 _SPARSE = [member.name for member in members(PointSpec) if member.layout.is_sparse]
-"""Members that are left out while they have no value, as the point's owner does."""
+"""Members omitted from a point's JSON while unset, as at the point's owner."""
 _RIVAL_SHARE = 0.25
-"""Of the view, for the points of one node of another company."""
+"""Largest share of the view's capacity for the points of a single node of another company."""
 _POINT_WEIGHT = 20
-"""A point takes about as much memory as so many of its windows."""
+"""Memory of a point, as a multiple of the memory of a reserved window."""
 _WITNESSES = 3
-"""Nodes that follow the length of a node's journal in a large network. Rollback detection needs two."""
+"""Number of nodes that follow the length of a node's journal in a large network. Rollback detection needs two."""
 
 
 @dataclass(slots=True)
 class NodeView:
-    """What is known about another node."""
+    """This node's knowledge about another node."""
 
     node_id: str
     state: NodeState = NodeState.UNKNOWN
     epoch: int = 0
     incarnation: int = 0
-    """Its incarnation: how often it has refuted a suspicion within the epoch."""
+    """How often the node has refuted a suspicion within the epoch."""
     born_epoch: int = 0
-    """The epoch of its last birth or death message. Gossip can be forged."""
+    """The epoch of the node's last birth or death message. Gossip can be forged."""
     life: int = 0
-    """The number of the connection that this message was about, within that epoch."""
+    """The number, within ``born_epoch``, of the broker connection named in the last birth or death message."""
     is_over: bool = False
-    """Whether that connection has ended."""
+    """Whether the broker connection ``life`` has ended."""
     url: str | None = None
     is_configured: bool = False
-    """Whether the operator configured the URL. Then gossip, which can be forged, does not change it."""
+    """Whether the operator configured the URL. Gossip, which can be forged, does not change a configured URL."""
     points: int = 0
     since_ms: int = 0
     """Civil time of the last change of state, by this node's clock."""
     ver: int = 0
-    """The last known head of its journal."""
+    """The last known head of the node's journal."""
     ver_epoch: int = 0
-    """The epoch of that head. A digest may arrive before the birth message."""
+    """The epoch of ``ver``. A digest may arrive before the birth message."""
     digest: str | None = None
-    """The points hash of its last digest."""
+    """The points hash of the node's last digest."""
     behind_ms: int = 0
-    """Civil time since which the view of its points is outdated; 0: it is not."""
+    """Civil time since which the view of the node's points is outdated; 0 if the view is current."""
     heard_ms: int = 0
     reason: Reason = _NEVER_MET
     forked: str | None = None
-    """The evidence that it is *forked*: its database is an outdated copy, so its data is not used. None: there is none."""
+    """The evidence that the node is *forked*, running on an outdated copy of the database; else None.
+
+    A forked node's data is not used.
+    """
     met_epoch: int = 0
-    """The highest epoch at which it contacted this node or responded to it."""
+    """The highest epoch at which the other node contacted this node or responded to a request."""
     met_as_given: bool = False
-    """Whether that was at the configured address."""
+    """Whether the contact at ``met_epoch`` was at the configured address."""
     attested: Witness = (0, 0)
-    """The highest position (epoch and ``ver``) that it confirmed in a response."""
+    """The highest position (epoch and ``ver``) confirmed by the node in a response."""
     synced: Witness | None = None
-    """The position up to which the view of its points is complete; None: unknown."""
+    """The position up to which the view of the node's points is complete; None: unknown."""
     is_missing: bool = False
-    """Whether its last digest differed from the view, and none has agreed since."""
+    """Whether the node's last digest differed from the view, and no digest has agreed since."""
     doubted: int = 0
-    """When its messages contradicted each other, as ``View.serial``; 0: they don't."""
+    """The ``View.serial`` at which the node's messages contradicted each other; 0: no contradiction."""
     heard: int = 0
-    """When its last message arrived, as ``View.serial``."""
+    """The ``View.serial`` at which the node's last message arrived."""
     stated_url: str | None = None
-    """The URL in its own last ping, which its token proves. ``url`` may be what any other node says of it."""
+    """The URL in the node's own last ping, proven by the node's token. ``url`` may come from any other node."""
     sample: Sample | None = None
-    """None: not known, or it is of a version without feeds."""
+    """A sample of the locations of the node's points; None if unknown, or if the node's version has no feeds."""
     is_sample_doubted: bool = False
     area: Area = WORLD
-    """Its points in this area are kept. Unless that is the world, they come by its feed."""
+    """The area in which the node's points are kept.
+
+    Unless the area is the world, the points come by the node's feed.
+    """
     loaded: Area = WORLD
-    """All its points in this area have arrived once."""
+    """The area in which all the node's points have arrived once."""
     is_witnessed: bool = True
-    """Whether this node has it confirm its position as its journal grows."""
+    """Whether this node asks the other node to confirm the position as the journal grows."""
     is_unheard: bool = False
-    """Whether the view had to be repaired, and no points hash of the node has come through the broker since. The node's gossip
-    may then not reach this one, so that the next change would go unnoticed."""
+    """Whether the view had to be repaired, and no points hash of the node has come through the broker since.
+
+    The other node's gossip may then not be arriving, so that the next change would go unnoticed.
+    """
 
     @property
     def shown(self) -> tuple[NodeState, Reason]:
-        """The state and reason that users see."""
+        """The state and reason shown to users."""
         if self.forked is not None and self.state in (NodeState.UNKNOWN, NodeState.ALIVE, NodeState.SUSPECT):
             return NodeState.FORKED, Reason(ReasonCode.OLD_HISTORY, detail=self.forked)
         return self.state, self.reason
@@ -118,22 +126,25 @@ class NodeView:
 
 @dataclass(slots=True)
 class PointView:
-    """What is known about a point."""
+    """This node's knowledge about another node's point."""
 
     witness: Witness
     data: Availability
     heard: int = 0
-    """When it arrived, as ``View.serial``."""
+    """The ``View.serial`` at which the state arrived."""
     _description: Json | None = field(default=None, init=False, repr=False, compare=False)
     busy: list[tuple[int, int]] | None = field(init=False, repr=False, compare=False)
-    """The point's windows; None if it is out of service. Searches read this of many points, and a model's members are slow."""
+    """The point's windows; None if the point is out of service.
+
+    Copied from ``data``, because searches read the windows of many points, and a model's members are slow.
+    """
 
     def __post_init__(self) -> None:
         self.busy = None if self.data.maintenance or self.data.fault is not None else self.data.busy
 
     @property
     def description(self) -> Json:
-        """``data`` without its windows, as JSON data. Cached, because every search reads it: do not change it."""
+        """``data`` without the windows, as JSON data. Cached for searches, so callers must not change the result."""
         if self._description is None:
             unset = [name for name in _SPARSE if getattr(self.data, name) is None]
             self._description = self.data.model_dump(exclude={"busy", "known_until_ms", *unset})
@@ -141,7 +152,7 @@ class PointView:
 
 
 class View:
-    """The view, with counters of accepted and dropped messages."""
+    """The known nodes and points, with counters of accepted and dropped messages."""
 
     def __init__(
         self,
@@ -154,34 +165,41 @@ class View:
         on_claim: Callable[[], None] = lambda: None,
         is_rival: Callable[[str], bool] = lambda _node_id: False,
     ) -> None:
-        """``hears_addresses``: whether nodes' addresses are taken from their birth messages (``NodeConfig``).
+        """Create an empty view.
 
-        ``on_sign`` is called with the id of a node whose points seem to be missing or wrong here, and whether it has just
-        started; ``on_claim`` when gossip claims a longer history of this node than it has. ``is_rival``: whether a node is
-        another company's.
+        ``hears_addresses`` says whether nodes' addresses are taken from birth messages (``NodeConfig``). ``on_sign`` is
+        called with the id of a node whose points seem to be missing or wrong here, and whether the node has just
+        started. ``on_claim`` is called when gossip claims a longer history of this node than the journal holds.
+        ``is_rival`` tells whether a node is another company's.
         """
         self.points: dict[str, PointView] = {}
         self.nodes: dict[str, NodeView] = {}
         self.counts: Counter[str] = Counter()
-        """By outcome: ``news``, ``repeated``, ``own``, ``stale``, ``cleared``, and why dropped: ``unknown-topic``, ``oversized``,
-        ``malformed``, ``forged``, ``contradicted``, ``over-limit``. ``refuted``: entries of the view that the owner corrected."""
+        """Number of messages by outcome: ``news``, ``repeated``, ``own``, ``stale``, ``cleared``, and the reasons for
+        dropping: ``unknown-topic``, ``oversized``, ``malformed``, ``forged``, ``contradicted``, ``over-limit``.
+
+        ``refuted`` counts entries of the view corrected by the owner.
+        """
         self.serial = 0
-        """Number of the last change. Compared with its value when an owner was asked, it separates older gossip from newer."""
+        """Serial number of the last change.
+
+        The value at the time of a question to an owner separates older gossip from newer.
+        """
         self.forgotten = 0
         """Number of removed points."""
         self.on_point: Observers[[str]] = Observers()
-        """Called with the id of a point that was stored or removed."""
+        """Called with the id of a stored or removed point."""
         self.on_sample: Observers[[]] = Observers()
-        """Called when there is a new node, or one has a new sample."""
+        """Called when there is a new node, or a node has a new sample."""
         self.area = WORLD
-        """What this node holds of the other nodes' points."""
+        """The area in which this node holds the other nodes' points."""
         self.is_connected = False
         """Whether this node is connected to a broker."""
         self.own_sample = Sample(0, ())
         self.node_id = node_id
         self.is_rival = is_rival
         self._weights: Counter[str] = Counter()
-        """By owner: the memory that its points take, counted in windows."""
+        """The memory taken by each owner's points, counted in windows."""
         self._cluster = cluster
         self._limits = limits
         self._hears_addresses = hears_addresses
@@ -191,10 +209,10 @@ class View:
         self._own_points_topic = node_topic(cluster, node_id, Kind.POINTS)
 
     def hear(self, message: Message, own: Witness, now_ms: int) -> "tuple[Topic, Event[Any]] | None":
-        """Process a message. Returns it if it is news about another node, else None.
+        """Process a message. Returns the topic and the event if the message is news about another node, else None.
 
-        ``own`` is this node's epoch and ``ver``: a message that claims more of this node is forged, or this node is
-        an old copy.
+        ``own`` is this node's epoch and ``ver``. If a message claims a later position of this node, the message is
+        forged, or this node is an old copy.
         """
         outcome, news = self._process(message, own, now_ms)
         self.counts[outcome] += 1
@@ -212,7 +230,7 @@ class View:
         return node.digest is not None and node.digest != self._hash_of(node_id).text
 
     def set_area(self, area: Area) -> None:
-        """Hold another area from now on. Each owner's points change to it when that is asked next."""
+        """Hold another area from now on. The change applies to an owner's points when the owner is next asked."""
         ring = sorted(node.node_id for node in self.nodes.values() if node.state is NodeState.ALIVE)
         at = bisect_left(ring, self.node_id)
         witnessed = (ring[at:] + ring[:at])[:_WITNESSES]
@@ -227,7 +245,7 @@ class View:
                 self._on_sign(node.node_id, False)
 
     def take_area(self, node: NodeView, area: Area) -> None:
-        """Keep only those of a node's points that are in the area that it has agreed to feed."""
+        """Record the area that a node has agreed to feed, and drop the node's points outside the area."""
         if area != node.area:
             node.area = area
             node.loaded = node.loaded & area
@@ -242,27 +260,32 @@ class View:
             self.on_sample()
 
     def compare_sample(self, node: NodeView, sample_hash: int | None) -> None:
-        """Ask a node for its sample if its ping shows that it has another, and the network is large enough to need it."""
+        """Ask a node for its sample if the hash shows a different sample, and the network is large enough to need
+        samples.
+        """
         if len(self.nodes) >= self._limits.small_network_nodes and sample_hash != (node.sample and node.sample.hash):
             node.is_sample_doubted = True
             self._on_sign(node.node_id, False)
 
     def doubt_points(self, node_id: str) -> None:
-        """Take the view of a node's points for stale, and ask the node unless its points hash arrives soon."""
+        """Mark the view of a node's points as stale, and ask the node unless a points hash arrives soon."""
         node = self.nodes[node_id]
         node.digest = None
         node.is_missing = True
         self._on_sign(node_id, False)
 
     def doubt_all(self) -> None:
-        """Doubt the points of all nodes, because messages may have been lost. Not every broker retains the last ones."""
+        """Doubt the points of all nodes, because messages may have been lost.
+
+        Not every broker retains the last messages.
+        """
         for node in self.nodes.values():
             is_up = node.state in (NodeState.ALIVE, NodeState.SUSPECT)
             if node.area is not WORLD or (is_up and node.met_epoch):
                 self.doubt_points(node.node_id)
 
     def has_hash(self, kind: Kind, node: NodeView) -> bool:
-        """Whether a node's messages of that kind have the points hash with which the view is compared."""
+        """Whether a node's messages of the given kind have the points hash with which the view is compared."""
         return kind in (Kind.DIGEST, Kind.POINTS) if self._reads_public(node) else kind is Kind.FEED
 
     def lacking(self, cells: Sequence[int]) -> list[str] | None:
@@ -278,13 +301,13 @@ class View:
         return [node_view.node_id for node_view in lacked if node_view.state is not NodeState.REMOVED]
 
     def needs_sync(self, node: NodeView) -> bool:
-        """Whether a node should be asked: the view is behind, or gossip can't be relied on to say when it is."""
+        """Whether a node should be asked: the view is behind, or gossip can't be relied on to report changes."""
         return self.is_behind(node) or (node.is_unheard and self.is_connected and node.state is NodeState.ALIVE)
 
     def is_behind(self, node: NodeView) -> bool:
-        """Whether a node must be asked for its points, its sample or its position.
+        """Whether a node must be asked for its points, sample or position.
 
-        That includes a position of an epoch that the node hasn't confirmed: a forged epoch makes its true digests look old.
+        A node is also asked about an unconfirmed epoch, because a forged epoch makes the node's true digests look old.
         """
         epoch, ver = node.attested
         return (
@@ -302,14 +325,15 @@ class View:
         return WORLD if node.sample is None else self.area
 
     def compare(self, node: NodeView) -> None:
-        """Compare the view of a node's points with its last digest."""
+        """Compare the view of a node's points with the node's last digest."""
         node.is_missing = node.digest is None or node.digest != self._hash_of(node.node_id).text
         if not node.is_missing:
             node.synced = (node.ver_epoch, node.ver)
 
     def put(self, point_id: str, witness: Witness, data: Availability) -> bool:
-        """Store a point's state, whatever was known before, or remove a point that has left the area. Returns False if
-        there is no room for it.
+        """Store a point's state regardless of the known version, or remove a point that has left the area.
+
+        Returns False if the view has no room for the point.
         """
         owner = self.nodes.get(owner_of(point_id))
         if owner is not None and not owner.area.has(data.location.lat, data.location.lon):
@@ -341,11 +365,11 @@ class View:
             self._on_sign(node_id, False)
 
     def know(self, node_id: str) -> NodeView | None:
-        """Return the entry of a node, new or known; None if there is no room for a new one."""
+        """Return the entry of a node, new or known; None if there is no room for a new entry."""
         return self._node(node_id)
 
     def note_digest(self, node_id: str, position: Witness, points_hash: str, now_ms: int) -> None:
-        """Store a node's position and its points hash."""
+        """Store a node's position and points hash."""
         node = self._node(node_id)
         if node is not None:
             self._take_digest(node, position, points_hash)
@@ -357,7 +381,7 @@ class View:
                 self._on_sign(node_id, False)
 
     def note_position(self, node_id: str, position: Witness) -> None:
-        """Process the position in a ping without a points hash, as a busy node of version 0.5.0 or older sends it."""
+        """Process the position in a ping without a points hash, as sent by a busy node of version 0.5.0 or older."""
         node = self.nodes[node_id]
         if position > (node.ver_epoch, node.ver):
             self.doubt_points(node_id)
@@ -377,7 +401,7 @@ class View:
             node.loaded = WORLD if self.area is WORLD else NOWHERE
 
     def configure(self, node_id: str, url: str) -> None:
-        """Set a node's address from the operator's configuration. Gossip doesn't change it."""
+        """Set a node's address from the operator's configuration. Gossip doesn't change a configured address."""
         node = self._node(node_id)
         if node is not None:
             node.url = url
@@ -455,7 +479,7 @@ class View:
         )
 
     def _reads_public(self, node: NodeView) -> bool:
-        """Whether the view of a node's points follows its public messages."""
+        """Whether the view of a node's points follows the node's public messages."""
         return node.area is WORLD and self.area_for(node) is WORLD
 
     def _apply_feed(self, event: Event[ChangedPoints], node: NodeView) -> str:
@@ -550,7 +574,10 @@ class View:
             node.behind_ms = now_ms
 
     def _add_weight(self, point_id: str, data: Availability) -> bool:
-        """Count a point's new state. Returns False if its owner is another company's node, and has used up its share."""
+        """Account for the memory of a point's new state.
+
+        Returns False if another company's node would exceed its share.
+        """
         owner = owner_of(point_id)
         former = self.points.get(point_id)
         growth = _weight_of(data) - (0 if former is None else _weight_of(former.data))

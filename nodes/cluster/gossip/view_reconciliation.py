@@ -1,8 +1,8 @@
-"""Corrects the view by what a node says about itself when asked.
+"""Corrects the view with a node's direct responses about itself.
 
-Gossip may be lost, late, repeated or forged; a response from the node's own address is not. So it overrides all
-gossip that arrived before the question; later gossip may be newer still. If a node's response takes back what it
-confirmed earlier, the node has lost part of its history.
+Gossip may be lost, late, repeated or forged; a response from the node's own address is not. So a response overrides all
+gossip received before the question; later gossip may be newer still. If a response is behind a position confirmed
+earlier, the node has lost part of its history.
 """
 
 from collections.abc import Sequence
@@ -29,8 +29,10 @@ def question(view: View, node: NodeView) -> Question:
 
 
 def reconcile_node(view: View, node: NodeView, response: ReplicationResponse, asked: Question, now_ms: int) -> bool:
-    """Store the position in a node's response. Returns False, and marks the node as forked, if it had confirmed a
-    later one. Whether another company's node serves on an old copy is that company's decision.
+    """Store the position in a node's response.
+
+    Returns False, and marks the node as forked, if the node had confirmed a later position. Whether another company's
+    node serves on an old copy is the other company's decision.
     """
     has_gone_back = response.epoch < asked.attested[0] or response.head_ver < asked.attested[1]
     if has_gone_back and view.is_rival(node.node_id):
@@ -65,7 +67,7 @@ def reconcile_node(view: View, node: NodeView, response: ReplicationResponse, as
 
 
 def reconcile_points(view: View, points: Sequence[ReplicatedPoint], asked: Question) -> None:
-    """Store the points in a node's response, except those of which a newer version has arrived since."""
+    """Store the points in a node's response, except points of which a newer version has arrived since."""
     for point in points:
         known = view.points.get(point.id)
         if known is not None and known.heard > asked.serial and known.witness >= point.witness:
@@ -79,7 +81,7 @@ def reconcile_points(view: View, points: Sequence[ReplicatedPoint], asked: Quest
 def forget_others(
     view: View, node_id: str, points: Sequence[ReplicatedPoint], after: str, last: str | None, asked: Question
 ) -> None:
-    """Remove those of a node's points with ids above ``after``, up to ``last``, that the response doesn't contain."""
+    """Remove a node's points that the response should contain but doesn't: ids above ``after``, up to ``last``."""
     returned = {point.id for point in points}
     for point_id in view.ids_of(node_id):
         is_asked = point_id > after and (last is None or point_id <= last)
@@ -89,7 +91,7 @@ def forget_others(
 
 
 def mark_forked(node: NodeView, reason: str, now_ms: int) -> None:
-    """Mark a node whose database is an outdated copy. Its points stay in the view."""
+    """Mark a node whose database is an outdated copy. The node's points stay in the view."""
     if node.forked is None:
         node.since_ms = now_ms
     node.forked = reason

@@ -1,4 +1,7 @@
-"""A node's subscriptions: only those that its view and its event stream need now. A message costs CPU time even unread."""
+"""Limits a node's subscriptions to the present needs of the view and the event stream.
+
+A message costs CPU time even unread.
+"""
 
 import asyncio
 from collections import Counter
@@ -17,22 +20,22 @@ _ALL = "+"
 
 
 class Watchers:
-    """A node's subscriptions. A bus that can't change them always has all."""
+    """Manages a node's subscriptions. A bus that can't change subscriptions is always subscribed to all topics."""
 
     def __init__(self, bus: Bus | None, cluster: str, view: View) -> None:
         self._bus = bus
         self._cluster = cluster
         self._view = view
         self._is_decided = False
-        """Until the size of the network is known, no points are read: the broker may retain a million."""
+        """Whether the size of the network is known. Until then no points are read: the broker may retain a million."""
         self._watched: Counter[str] = Counter()
-        """Readers of the event stream by point; ``_ALL``: those of all points."""
+        """Number of readers of the event stream by point; ``_ALL`` counts the readers of all points."""
         self._of_view: list[str] = []
         self._wanted: list[str] = []
         self._changes: set[asyncio.Task[None]] = set()
 
     async def start_bus(self, listener: BusListener) -> None:
-        """Start the bus with the subscriptions that are needed now."""
+        """Start the bus with the subscriptions needed now."""
         if self._bus is not None:
             own = feed_topic(self._cluster, _ALL, self._view.node_id)
             self._wanted = (
@@ -41,7 +44,7 @@ class Watchers:
             await self._bus.start(listener, self._wanted)
 
     def on_view(self) -> None:
-        """The view's area is decided, or it has other nodes or points."""
+        """Update the subscriptions after the view's area was decided, or the view's nodes or points have changed."""
         self._is_decided = True
         self._of_view = []
         view = self._view
@@ -69,12 +72,15 @@ class Watchers:
             self._update()
 
     async def subscribed(self) -> None:
-        """Wait until the broker sends what the present readers need."""
+        """Wait until the subscriptions for the present readers are in place, for ``_SUBSCRIBE_S`` at most."""
         if self._changes:
             await asyncio.wait(self._changes, timeout=_SUBSCRIBE_S)
 
     def _topics(self) -> list[str]:
-        """Return the topic filters. None overlap, because some brokers would deliver a message once for each."""
+        """Return the topic filters.
+
+        No filters overlap, because some brokers would deliver a message once per filter.
+        """
         cluster = self._cluster
         watches_all = _ALL in self._watched
         if self._is_decided and self._view.area is WORLD:

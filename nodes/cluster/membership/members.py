@@ -1,4 +1,4 @@
-"""The membership state machine: the state of every node. It has no clock, task or messages of its own.
+"""The membership state machine: the state of every node, without a clock, task or messages of its own.
 
 ::
 
@@ -6,8 +6,8 @@
                   any -> LEFT                   it sent a farewell
            DEAD, LEFT -> REMOVED                an operator removed it
 
-Of two claims about a node the highest wins (``nodes.requests.request``). Only direct contact with a node introduces its epoch and
-incarnation. Gossip can be forged, so it can only cause a probe or a suspicion.
+Of two claims about a node the highest wins (``nodes.requests.request``). Only direct contact with a node introduces
+an epoch and incarnation. Gossip can be forged, and so can only cause a probe or a suspicion.
 """
 
 import math
@@ -35,13 +35,13 @@ def confirmations_wanted(nodes: int, limits: Limits) -> int:
 
 
 def suspicion_s(nodes: int, confirmations: int, limits: Limits) -> float:
-    """Return for how many seconds a node is suspected, in a network of ``nodes``, after so many others confirmed it.
+    """Return for how many seconds a node is suspected, in a network of ``nodes``, after so many confirmations.
 
-    memberlist documents ``SuspicionTimeout = SuspicionMult * log(N+1) * ProbeInterval`` for its setting ``SuspicionMult``,
-    so that a larger network, in which a refutation needs longer, gives it longer; it computes ``max(1, log10(N))``, and so
-    does this. The longest time is ``SuspicionMaxTimeoutMult`` times that. From there it falls to the shortest with the
-    logarithm of the confirmations (Lifeguard, Dadgar, Phillips and Currey 2017, section IV-B):
-    ``max - (max - min) * log(C + 1) / log(K + 1)``.
+    memberlist documents ``SuspicionTimeout = SuspicionMult * log(N+1) * ProbeInterval`` for the setting
+    ``SuspicionMult``, so that a larger network gives a refutation more time to spread; memberlist's code computes
+    ``max(1, log10(N))``, and so does this function. The longest timeout is ``SuspicionMaxTimeoutMult`` times this
+    shortest timeout. The timeout falls from the longest to the shortest with the logarithm of the confirmations
+    (Lifeguard, Dadgar, Phillips and Currey 2017, section IV-B): ``max - (max - min) * log(C + 1) / log(K + 1)``.
     """
     shortest_s = limits.suspicion_mult * max(1.0, math.log10(max(1, nodes))) * limits.probe_interval_ms / 1000
     wanted = confirmations_wanted(nodes, limits)
@@ -53,7 +53,7 @@ def suspicion_s(nodes: int, confirmations: int, limits: Limits) -> float:
 
 
 class MembershipDigest:
-    """The claims about all nodes, last changed at the end, with a hash over them."""
+    """The claims about all nodes, in the order of the last change, with a hash over all claims."""
 
     def __init__(self) -> None:
         self._claims: dict[str, Claim] = {}
@@ -61,7 +61,7 @@ class MembershipDigest:
         self._hash = 0
         self._turn = 0
         self.text = ""
-        """The hash as 16 hexadecimal digits. Equal claims have equal hashes, in whatever order they arrived."""
+        """The hash as 16 hexadecimal digits. Equal claims have equal hashes, in any order of arrival."""
 
     def put(self, claim: Claim) -> None:
         """Replace the claim about a node."""
@@ -73,7 +73,7 @@ class MembershipDigest:
         self.text = f"{self._hash:016x}"
 
     def news(self, first: Iterable[str], without: str, limit: int) -> tuple[Claim, ...]:
-        """Return up to ``limit`` claims, those about ``first`` before all others, none about ``without``.
+        """Return up to ``limit`` claims: the claims about ``first`` before all others, and no claim about ``without``.
 
         Half of the others are the latest changes; the rest take turns, so that every claim is sent in the end.
         """
@@ -94,28 +94,28 @@ class MembershipDigest:
 
 
 def _hash(claim: Claim) -> int:
-    """Hash a claim without its address, which operators may configure differently at each node."""
+    """Hash a claim without the address, which operators may configure differently at each node."""
     text = f"{claim.node} {claim.state} {claim.epoch} {claim.incarnation}"
     return int.from_bytes(blake2b(text.encode(), digest_size=8).digest())
 
 
 @dataclass(slots=True)
 class PeerStatus:
-    """Probe results of one peer. Seconds are process time."""
+    """Probe results of a peer. Seconds are process time."""
 
     heard_s: float = float("-inf")
     """When the peer last sent its points hash, in a ping or by gossip, or was reached through another node."""
     probes_failed: int = 0
-    """Failed probes since its last response."""
+    """Number of failed probes since the peer's last response."""
     indirect_failed: int = 0
-    """Other nodes that couldn't reach it either, since then."""
+    """Number of failed probes by other nodes since the peer's last response."""
     suspected_s: float = 0.0
     accusers: dict[str, None] = field(default_factory=dict)
-    """Other nodes that suspect it."""
+    """Other nodes that suspect the peer."""
     members_hash: str = ""
-    """The hash of its claims in its last message."""
+    """The hash of the membership claims in the peer's last message."""
     refuted_s: float = float("-inf")
-    """When it was last pinged to tell it of a refutation. Kept only for another company's node."""
+    """When the peer was last pinged to deliver a refutation. Kept only for another company's node."""
 
     def answered(self, now_s: float) -> None:
         """Note a response."""
@@ -131,8 +131,9 @@ class Now(NamedTuple):
 
 
 class Members:
-    """The membership state of one node. ``on_change`` is called for each node whose state changes, ``on_doubt`` for
-    each that should be probed at once.
+    """The states of all nodes, as seen by this node.
+
+    ``on_change`` is called for each node whose state changes, ``on_doubt`` for each node to be probed at once.
     """
 
     def __init__(
@@ -145,7 +146,10 @@ class Members:
         on_change: Callable[[NodeView], None],
         on_doubt: Callable[[str], None],
     ) -> None:
-        """``know`` returns the view's entry of a node, new or known; None if there is no room for a new one."""
+        """Begin with this node's own claim.
+
+        ``know`` returns the view's entry of a node, new or known; None if there is no room for a new entry.
+        """
         self.claim = self_claim
         """This node's claim about itself."""
         self.digest = MembershipDigest()
@@ -175,9 +179,9 @@ class Members:
         return 0 if node is None else node.met_epoch
 
     def check_sender(self, node_id: str, epoch: int, now: Now) -> None:
-        """Check a peer that forwards a request. Raises ``StaleEpoch`` if a later process of it is known.
+        """Check a peer that forwards a request. Raises ``StaleEpoch`` if a later process of the peer is known.
 
-        The request doesn't replace a ping, because it has no points hash.
+        A request has no points hash, and so doesn't replace a ping.
         """
         del now  # released programs pass it
         node = self._nodes.get(node_id)
@@ -189,11 +193,12 @@ class Members:
             self._on_doubt(node_id)
 
     def meet(self, claim: Claim, now: Now, *, answered: bool, as_given: bool = False) -> bool:
-        """Process a peer's claim about itself, received directly. Returns whether the peer is known at that epoch.
+        """Process a peer's claim about itself, received directly. Returns whether the peer is known at the claimed
+        epoch.
 
-        A new epoch or peer is accepted only if it ``answered`` at its own address, because anybody may send requests
-        in another's name. ``as_given``: that address is the configured one. Raises ``StaleEpoch`` if a later process
-        of it is known.
+        A new epoch or peer is accepted only if the peer ``answered`` at its own address, because anybody may send
+        requests in another's name. ``as_given`` says that the address is the configured address. Raises ``StaleEpoch``
+        if a later process of the peer is known.
         """
         # 1. A node can only claim to be alive, or to leave.
         if claim.node == self.claim.node or claim.state not in (NodeState.ALIVE, NodeState.LEFT):
@@ -219,7 +224,7 @@ class Members:
         return True
 
     def hear(self, claim: Claim, teller: str, now: Now) -> None:
-        """Process a peer's claim about another node, or about this one."""
+        """Process a peer's claim about another node, or about this node."""
         if claim.node == self.claim.node:
             # A suspicion or death of this very process: refute it. Claims about older epochs are true.
             if claim.state is not NodeState.ALIVE and claim.epoch == self.claim.epoch:
@@ -240,7 +245,10 @@ class Members:
             self._confirm(node, teller)
 
     def refute_rival(self, claim: Claim, rival: str, now: Now) -> None:
-        """Process another company's claim about this node. It can't choose the incarnation, nor cause a flood of pings."""
+        """Refute another company's claim about this node.
+
+        The sender can't choose the incarnation, nor cause a flood of pings.
+        """
         own = self.claim
         is_about_now = (claim.epoch, claim.incarnation) == (own.epoch, own.incarnation)
         if claim.state is NodeState.ALIVE or own.state is not NodeState.ALIVE or not is_about_now:
@@ -281,7 +289,7 @@ class Members:
             self._become(node, NodeState.LEFT, Reason(ReasonCode.FAREWELL), now)
 
     def remove(self, node_id: str, now: Now) -> bool:
-        """Remove a node that is down. Returns False if it may be up."""
+        """Remove a node that is down. Returns False if the node may be up."""
         node = self._nodes[node_id]
         if node.state in (NodeState.ALIVE, NodeState.SUSPECT):
             return False
@@ -289,7 +297,7 @@ class Members:
         return True
 
     def depart(self) -> None:
-        """Mark this node as leaving; claims about it are no longer refuted."""
+        """Mark this node as leaving; claims about this node are no longer refuted."""
         self._state_oneself(replace(self.claim, state=NodeState.LEFT))
 
     def declare_dead(self, now: Now) -> None:
@@ -302,12 +310,12 @@ class Members:
 
     @property
     def size(self) -> int:
-        """The number of nodes that may be up, this one included."""
+        """The number of nodes that may be up, including this node."""
         there = (NodeState.ALIVE, NodeState.SUSPECT)
         return 1 + sum(1 for node in self._nodes.values() if node.state in there)
 
     def _take(self, claim: Claim, reason: Reason, now: Now) -> bool:
-        """Accept a claim if it is higher than the present one. Returns whether it is."""
+        """Accept a claim that is higher than the present claim. Returns whether the claim was accepted."""
         node = self._nodes[claim.node]
         if claim.url is not None and not node.is_configured and claim.epoch >= node.epoch:
             node.url = claim.url
@@ -337,7 +345,7 @@ class Members:
             accusers[accuser] = None
 
     def _refute(self, incarnation: int, teller: str) -> None:
-        """Refute a claim about this node by raising its incarnation, and have the sender learn of it."""
+        """Refute a claim about this node by raising the incarnation, and ping the sender with the refutation."""
         if incarnation >= self.claim.incarnation and self.claim.state is NodeState.ALIVE:
             self._state_oneself(replace(self.claim, incarnation=incarnation + 1))
             self._on_doubt(teller)

@@ -32,7 +32,7 @@ _log = logging.getLogger(__name__)
 
 
 class Membership:
-    """The membership of this node's cluster. Works without a broker; with one, changes are detected sooner."""
+    """The membership of this node's cluster. Works without a broker, but a broker makes detection of changes faster."""
 
     def __init__(
         self,
@@ -50,12 +50,15 @@ class Membership:
         rivals: Rivals | None = None,
         has_broker: bool = False,
     ) -> None:
-        """``state_of_points`` returns the number of this node's points, the journal's head and the points hash, if
-        known. ``on_removed`` is called when an operator has removed this node, which is up; ``on_replaced`` with a peer
-        that has responded from a new process, though it never seemed down. The word of ``rivals`` never stops this node.
+        """Create the state machine and the prober.
+
+        ``state_of_points`` returns the number of this node's points, the journal's head and the points hash, if known.
+        ``on_removed`` is called when an operator has removed this node although the node is up. ``on_replaced`` is
+        called with a peer that has responded from a new process without ever seeming down. Statements of ``rivals``
+        (other companies' nodes) never stop this node.
         """
         self.hash_for: Hook[[str, str | None], str | None] = Hook(lambda _node_id, of_all: of_all)
-        """Returns the hash of those of this node's points that a peer holds."""
+        """Returns the hash of this node's points held by a peer."""
         self._view = view
         self._clock = clock
         self._limits = limits
@@ -66,11 +69,11 @@ class Membership:
         self._on_replaced = on_replaced
         self._rivals = rivals
         self._meeting_since_s: float | None = None if has_broker else clock.monotonic_s()
-        """Since when this process can hear of other nodes; None: it has not reached its broker yet."""
+        """Since when this process can hear of other nodes; None until the broker has been reached."""
         self._testimony: dict[str, int] = {}
-        """Peers that have met this node at a higher epoch, with the weight of their statements."""
+        """Peers that have met this node at a higher epoch, with the weight of each statement."""
         self.peers = FencedPeers(peers, lambda: self)
-        """``peers``, with the epochs of both sides in every request."""
+        """The ``Peers`` port, with the epochs of both sides in every request."""
         self.members = Members(claim, view.nodes, view.know, limits, on_change=self._changed, on_doubt=self._doubt)
         self.prober = Prober(
             self.members,
@@ -111,10 +114,10 @@ class Membership:
         return PingPayload(claim, points, ver, points_hash, digest, met, news, vouched=vouched, sample_hash=sample_hash)
 
     def read(self, payload: PingPayload, answered_at: str | None) -> None:
-        """Process the payload of a peer that sent a ping, or that responded at an address.
+        """Process the payload of a peer that sent a ping, or that responded at the address ``answered_at``.
 
-        Raises ``StaleEpoch`` if the peer is an old process, ``NotServing`` if the peer knows that this one is. A
-        sender may not be the node that it claims to be, so new claims about itself count only once it has responded.
+        Raises ``StaleEpoch`` if the peer is an old process, ``NotServing`` if the peer knows that this process is old.
+        A sender may be an impostor, so a peer's new claims about itself count only after the peer has responded.
         """
         members = self.members
         sender = payload.sender
@@ -136,7 +139,7 @@ class Membership:
         self._process_claims(payload, now)
 
     def _process_claims(self, payload: PingPayload, now: Now) -> None:
-        """Process a peer's claims about other nodes, and its points hash."""
+        """Process a peer's claims about other nodes, and the peer's points hash."""
         members = self.members
         sender = payload.sender
         members.status_of(sender.node).members_hash = payload.members_hash
@@ -158,7 +161,10 @@ class Membership:
             self._view.note_digest(sender.node, (sender.epoch, payload.ver), payload.points_hash, now.ms)
 
     def _hear_rival(self, claim: Claim, rival: str, now: Now) -> None:
-        """Process a claim of another company's node. Of most nodes, this node finds out the state by its own pings."""
+        """Process a claim of another company's node.
+
+        Most such claims are ignored: this node relies on its own pings.
+        """
         assert self._rivals is not None
         if claim.node == self.members.claim.node:
             self.members.refute_rival(claim, rival, now)
@@ -172,7 +178,7 @@ class Membership:
         return self._rivals is not None and node_id != self.members.claim.node and self._rivals.includes(node_id)
 
     def hear(self, topic: Topic, event: Event[Any]) -> None:
-        """Process a message that is news. A birth or a death causes a ping, and a points hash saves one."""
+        """Process a gossip message that is news. A birth or a death causes a ping, and a points hash saves a ping."""
         node = self._view.nodes.get(event.node)
         if node is None:
             return
@@ -188,8 +194,8 @@ class Membership:
     def check_sender(self, node_id: str, request: Request) -> None:
         """Check the sender of a forwarded request.
 
-        Raises ``StaleEpoch`` if a later process of the sender is known, ``Superseded`` if the sender knows a later
-        process of this node; peers are then asked for it.
+        Raises ``StaleEpoch`` if a later process of the sender is known. Raises ``Superseded`` if the sender knows a
+        later process of this node; the sender is then pinged to verify the claim.
         """
         claim = self.members.claim
         if request.from_epoch is not None:
@@ -204,9 +210,10 @@ class Membership:
             self._meeting_since_s = self._clock.monotonic_s()
 
     def unknown_node(self, node_id: str, detail: str) -> Answer:
-        """Return the response to a request that needs a node which this process doesn't know.
+        """Return the response to a request that needs a node unknown to this process.
 
-        Membership is kept in memory only. So a restarted node may have known that node before, and first has the client retry.
+        Membership is kept in memory only. So a restarted node may have known the other node before, and at first has
+        the client retry.
         """
         since_s = self._meeting_since_s
         is_meeting = since_s is None or self._clock.monotonic_s() < since_s + _MEETING_S
@@ -230,8 +237,10 @@ class Membership:
         return self.members.met(node_id)
 
     def supersede(self, peer: str, url: str, epoch: int, vouched: bool) -> NotServing:
-        """See ``Fence``. The node stops serving once the statements weigh enough (``rollback_detection.weight``). Until then,
-        it pings all other nodes, which may confirm this one.
+        """See ``Fence``.
+
+        The node stops serving once the statements weigh enough (``rollback_detection.weight``). Until then, the node
+        pings all other nodes, which may confirm the statement.
         """
         error = Superseded(self.members.claim.node, self.members.claim.epoch, epoch)
         node = self._view.nodes.get(peer)
@@ -246,7 +255,7 @@ class Membership:
         return error
 
     def remove(self, node_id: str) -> bool:
-        """Remove a node that is down. Returns whether it was removed. Peers learn of it with the next ping."""
+        """Remove a node that is down. Returns whether the node was removed. Peers are informed with the next ping."""
         return self.members.remove(node_id, self._now())
 
     def _doubt(self, node_id: str) -> None:

@@ -10,14 +10,17 @@ from nodes.responses.answer import Witness
 
 
 class PointsSummary:
-    """How many points this node owns, and a fingerprint of their durable versions."""
+    """The number of this node's points, and a fingerprint of the points' durable versions."""
 
     def __init__(self, node_actor: NodeActor, publisher: GossipPublisher | None = None) -> None:
         del publisher  # released programs pass it
         self._node_actor = node_actor
         self._hash = PointsHash()
         self._changed: dict[str, Witness] = {}
-        """New versions that are not in the hash yet. It is read every few seconds; points change many times a second."""
+        """New versions not yet in the hash.
+
+        The hash is read every few seconds, while points change many times a second.
+        """
         for point in node_actor.points():
             self._hash.set(point.id, (point.epoch, point.seq))
 
@@ -30,7 +33,8 @@ class PointsSummary:
     def read(self) -> tuple[int, int, str | None]:
         """Return the number of points, the journal's durable ``ver``, and the fingerprint.
 
-        The fingerprint may be a moment ahead of gossip. A peer that hears the gossip catches up before it would ask.
+        The fingerprint may be a moment ahead of gossip. A peer that hears the gossip catches up before asking for a
+        repair.
         """
         for point_id, version in self._changed.items():
             self._hash.set(point_id, version)

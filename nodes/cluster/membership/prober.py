@@ -1,4 +1,4 @@
-"""The failure detector: pings one peer after the other, and asks others to ping those that don't respond (SWIM)."""
+"""The failure detector: pings the peers in turn, and has other nodes ping a peer that doesn't respond (SWIM)."""
 
 import asyncio
 from collections.abc import Callable, Iterable, Mapping
@@ -19,8 +19,9 @@ from nodes.util.tasks import end
 
 
 class ProbeOrder:
-    """The order of pings, round by round, so that no node waits longer than a round (SWIM, section 4.3). It differs
-    between nodes, so that they don't all ping the same one.
+    """The order of pings, round by round, so that no node waits longer than a round (SWIM, section 4.3).
+
+    Each node has a different order, so that the nodes don't all ping the same peer.
     """
 
     def __init__(self, node_id: str) -> None:
@@ -28,9 +29,9 @@ class ProbeOrder:
         self._left: list[str] = []
 
     def next(self, everybody: Callable[[], Iterable[str]], is_due: Callable[[str], bool]) -> str | None:
-        """Return the next node to ping; None if none is due in this round and the next.
+        """Return the next node to ping; None if no node is due in this round and the next.
 
-        ``everybody`` is called at the start of a round to get its members.
+        ``everybody`` is called at the start of a round to get the round's members.
         """
         for is_new in (False, True):
             if is_new:
@@ -46,11 +47,11 @@ class ProbeOrder:
 
 
 _PINGED_STATES = (NodeState.UNKNOWN, NodeState.ALIVE, NodeState.SUSPECT, NodeState.DEAD)
-"""States in which a node is pinged. Dead ones are included: after a network partition, one side has to try first."""
+"""States in which a node is pinged. Dead nodes are included: after a network partition, one side has to try first."""
 
 
 class Prober:
-    """Pings one peer per interval, and those in doubt at once. ``start`` begins, ``stop`` ends all tasks."""
+    """Pings one peer per interval, and doubted peers at once. ``start`` begins, ``stop`` ends all tasks."""
 
     def __init__(
         self,
@@ -64,8 +65,10 @@ class Prober:
         read: Callable[[PingPayload, str | None], None],
         on_detour: Callable[[str], None] = lambda _node_id: None,
     ) -> None:
-        """``write`` returns the payload for a peer (and the node to ask about); ``read`` processes the response from
-        an address. ``on_detour`` is called with a node that has responded only to other nodes' pings.
+        """Create the prober.
+
+        ``write`` returns the payload for a peer (and the node to ask about); ``read`` processes the response from an
+        address. ``on_detour`` is called with a node that has responded only to other nodes' pings.
         """
         self.probes = 0
         self._members = members
@@ -115,14 +118,14 @@ class Prober:
             self._begin(node_id)
 
     def verify(self, claim: Claim) -> None:
-        """Ping a node at the address that a message claims; the response is processed like any other."""
+        """Ping a node at the address in a claim; the response is processed like any other."""
         is_full = len(self._verifying) >= self._limits.probes_at_once
         if self._is_running and claim.url is not None and claim.node not in self._verifying and not is_full:
             verifying = self._verify(claim.node, claim.url)
             self._verifying[claim.node] = asyncio.create_task(verifying)
 
     async def send_farewell(self) -> None:
-        """Send a farewell to nodes that are up. They pass it on to the others."""
+        """Send a farewell to nodes that are up, which inform the other nodes."""
         self._members.depart()
         there = [node.node_id for node in self._nodes.values() if node.state is NodeState.ALIVE]
         recipients = there[: self._limits.news_max]
@@ -130,7 +133,7 @@ class Prober:
         await asyncio.gather(*(self._ask(node_id, None, timeout_ms) for node_id in recipients))
 
     async def reach(self, node_id: str) -> bool:
-        """Ping a node for a peer. Returns whether it responded."""
+        """Ping a node directly, for this node or for a peer. Returns whether the node responded."""
         return await self._ask(node_id, None, self._limits.probe_timeout_ms) is not None
 
     def _arm(self) -> None:
@@ -169,7 +172,7 @@ class Prober:
         self._go_on()  # outside ``finally``: a cancelled probe must not start others
 
     async def _find_out(self, node_id: str) -> None:
-        """Ping a node; if it doesn't respond, ask other nodes to ping it."""
+        """Ping a node; without a response, ask other nodes to ping the node."""
         # 1. Directly.
         self.probes += 1
         if await self.reach(node_id):
@@ -202,7 +205,7 @@ class Prober:
                 self.doubt(node_id)
 
     def _others(self, node_id: str) -> list[str]:
-        """Return some nodes that may reach this one, others each time."""
+        """Return some other nodes to ping ``node_id`` indirectly, a different selection each time."""
         there = [node.node_id for node in self._nodes.values() if node.state is NodeState.ALIVE]
         others = sorted(other_id for other_id in there if other_id != node_id)
         start = self._ticks % len(others) if others else 0
@@ -237,18 +240,18 @@ class Prober:
 
 
 def _payload(answer: Answer, node_id: str) -> PingPayload | None:
-    """Return the payload of a response, if that node sent it."""
+    """Return the payload of a response; None unless the payload is valid and from ``node_id``."""
     payload = _read(answer.body) if answer.status == 200 and len(answer.body) <= _PAYLOAD_BYTES_MAX else None
     return payload if payload is not None and payload.sender.node == node_id else None
 
 
 _PAYLOAD_BYTES_MAX = 65_536
-"""As for the body of the ping, which is the same kind of payload."""
+"""Size limit of a response, the same as for the body of a ping, which is the same kind of payload."""
 
 
 @lru_cache(maxsize=64)
 def _read(body: bytes) -> PingPayload | None:
-    """Parse a payload. Cached, because an idle node repeats the same one."""
+    """Parse a payload. Cached, because an idle node repeats the same payload."""
     try:
         return PING_PAYLOAD.validate_json(body)
     except ValidationError:

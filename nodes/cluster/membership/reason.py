@@ -5,40 +5,40 @@ from enum import StrEnum
 
 
 class ReasonCode(StrEnum):
-    """Stable codes. Clients translate them; newer nodes may send more."""
+    """Stable codes for the reason of a node's state. Clients translate the codes; newer nodes may send more."""
 
     SELF = "SELF"
-    """The node itself: it responds to this request."""
+    """The node is the responding node itself."""
     NEVER_MET = "NEVER_MET"
     MET = "MET"
-    """Direct contact."""
+    """The node was in direct contact."""
     TOLD = "TOLD"
-    """A claim of another node."""
+    """Another node reported the state."""
     FAREWELL = "FAREWELL"
-    """It sent a farewell."""
+    """The node sent a farewell."""
     UNANSWERED = "UNANSWERED"
-    """It did not respond, and other nodes couldn't reach it."""
+    """The node did not respond, and other nodes couldn't reach the node either."""
     UNREACHED = "UNREACHED"
-    """Other nodes couldn't reach it."""
+    """Other nodes couldn't reach the node."""
     BROKER_LOST = "BROKER_LOST"
-    """Its connection to the broker ended."""
+    """The node's connection to the broker ended."""
     REMOVED = "REMOVED"
-    """An operator removed it."""
+    """An operator removed the node."""
     OLD_HISTORY = "OLD_HISTORY"
-    """It runs on an old copy of its history."""
+    """The node runs on an old copy of its history."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reason:
-    """A code and its values. Its text is a sentence in English."""
+    """The reason for a node's state: a code with values. ``str`` gives a sentence in English."""
 
     code: ReasonCode
     by: str | None = None
-    """The node that claimed it."""
+    """The node that reported the state."""
     probes: int | None = None
-    """Failed pings."""
+    """Number of failed pings."""
     indirect: int | None = None
-    """Failed pings of other nodes on this node's behalf."""
+    """Number of failed pings by other nodes on this node's behalf."""
     detail: str = ""
     """Details for an operator."""
 

@@ -1,4 +1,4 @@
-"""Circuit breakers (Nygard, *Release It!*, 2007), and the ``Peers`` port with one for each peer."""
+"""Circuit breakers (Nygard, *Release It!*, 2007), and the ``Peers`` port with a breaker for each peer."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -26,7 +26,7 @@ class BreakerState(StrEnum):
 
 @dataclass(slots=True)
 class Breaker:
-    """The circuit breaker of one peer. It has no clock, timer or task: callers pass the time.
+    """The circuit breaker of a peer, without a clock, timer or task: callers pass the time.
 
     ::
 
@@ -34,21 +34,23 @@ class Breaker:
                                              ^                               │
                                              └── no response: twice the pause ┘
 
-    Any response counts as success, also a refusal.
+    Any response counts as success, even a refusal.
 
     Only consecutive failures count, and only of requests sent after the last response: a peer that has just responded is
     up, however long other requests have been waiting.
     """
 
     failures_max: int
-    """Consecutive failures that open it."""
+    """Number of consecutive failures that open the breaker."""
     pause_s: float
-    """Pause until the first trial; it doubles after each failed trial."""
+    """Pause until the first trial, doubled after each failed trial."""
     pause_s_max: float
     opened: int = 0
-    """How often it has opened, for metrics."""
+    """How often the breaker has opened, for metrics."""
     _turn: int = 0
-    """Number of results so far, by which results of requests from before the last one are recognized."""
+    """Counter raised by each response and each opening, by which results of earlier requests are recognized and
+    ignored.
+    """
     _failures: int = 0
     """Consecutive failures since the last response."""
     _pauses: int = 0
@@ -63,16 +65,16 @@ class Breaker:
         return BreakerState.OPEN if now_s < self._try_at_s else BreakerState.HALF_OPEN
 
     def wait_s(self, now_s: float) -> float:
-        """Return how long the next request has to wait; 0 if it can be sent.
+        """Return how long the next request has to wait; 0 if a request can be sent.
 
-        While a trial is in flight, its result is unknown: the answer is the first pause.
+        While a trial is in flight, the result is unknown, and the first pause is returned.
         """
         if self._try_at_s is None:
             return 0.0
         return self.pause_s if self._is_tried else max(0.0, self._try_at_s - now_s)
 
     def begin(self) -> int:
-        """Note the start of a request, for which ``wait_s`` was 0. Return the number to pass when it ends."""
+        """Note the start of a request, for which ``wait_s`` was 0. Return the number to pass when the request ends."""
         self._is_tried = self._try_at_s is not None
         return self._turn
 
@@ -98,7 +100,10 @@ class Breaker:
             self._open(now_s)
 
     def abandoned(self, turn: int) -> None:
-        """Note a request that ended without a result about the peer; if it was the trial, another one may follow."""
+        """Note a request that ended without a result about the peer.
+
+        After an abandoned trial, another trial may follow.
+        """
         if turn == self._turn:
             self._is_tried = False
 
@@ -120,11 +125,10 @@ class _Guarded:
 
 
 class CircuitBreakerPeers:
-    """Sends requests to other nodes. Requests to a peer that doesn't respond fail at once, instead of making callers
-    wait.
+    """The ``Peers`` port with circuit breakers: requests to an unresponsive peer fail at once, so callers don't wait.
 
-    Failures are connections that fail and responses that don't arrive. Any response counts as success, whatever its
-    status. Requests that ended on this side (too many in flight, cancelled, too short a deadline) don't count.
+    Failed connections and missing responses count as failures. Any response counts as success, whatever the status.
+    Requests ended on this side (too many in flight, cancelled, too short a deadline) don't count.
     """
 
     def __init__(self, peers: Peers, clock: Clock, limits: Limits) -> None:
@@ -134,7 +138,10 @@ class CircuitBreakerPeers:
         self._guarded: dict[str, _Guarded] = {}
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``. While the peer's breaker is open it is unreachable at once, until the next trial."""
+        """See ``Peers.ask``.
+
+        While the peer's breaker is open, raises ``PeerUnreachable`` at once, until the next trial.
+        """
         guarded, breaker = self._take(node_id, url)
         wait_s = breaker.wait_s(self._clock.monotonic_s())
         if wait_s > 0:
@@ -169,7 +176,7 @@ class CircuitBreakerPeers:
         await self._peers.close()
 
     def states(self) -> Iterator[tuple[str, BreakerState, int, int]]:
-        """Yield each peer with its breaker's state, how often it has opened, and how many requests it rejected."""
+        """Yield each peer with the breaker's state, the number of openings, and the number of rejected requests."""
         now_s = self._clock.monotonic_s()
         for node_id, guarded in self._guarded.items():
             yield node_id, guarded.breaker.state(now_s), guarded.breaker.opened, guarded.refused

@@ -16,24 +16,30 @@ _log = logging.getLogger(__name__)
 
 
 class FencingState:
-    """Whether this process has been superseded and must not serve. Every request checks it; it never goes back."""
+    """Records whether this process has been superseded and must not serve.
+
+    Checked by every request, and never reset.
+    """
 
     def __init__(self, node_id: str, on_refused: Callable[[], None] = lambda: None, lease: Lease | None = None) -> None:
-        """``on_refused`` is called once, when the node stops serving. ``lease``: that of a process with standbys."""
+        """Begin in the serving state.
+
+        ``on_refused`` is called once, when the node stops serving. ``lease`` is given for a process with standbys.
+        """
         self.refusal: NotServing | None = None
         self._node_id = node_id
         self._on_refused = on_refused
         self._lease = lease
 
     def refuse(self, refusal: NotServing) -> None:
-        """Stop serving, for that reason. The first reason stays."""
+        """Stop serving, for the given reason. The first reason stays."""
         if self.refusal is None:
             self.refusal = refusal
             _log.critical("%s stops serving: %s", self._node_id, refusal)
             self._on_refused()
 
     def check(self) -> None:
-        """Raise the ``NotServing`` that was given to ``refuse``, if it was called; ``Draining`` while the lease isn't valid."""
+        """Raise the ``NotServing`` given to ``refuse``, if any; or ``Draining`` while the lease isn't valid."""
         if self.refusal is not None:
             raise self.refusal
         if self._lease is not None:
@@ -41,7 +47,7 @@ class FencingState:
 
 
 class Fence(Protocol):
-    """The epochs that fencing compares; ``nodes.cluster.membership.membership`` implements it."""
+    """The epochs that fencing compares. Implemented by ``nodes.cluster.membership.membership``."""
 
     @property
     def epoch(self) -> int:
@@ -53,7 +59,7 @@ class Fence(Protocol):
     def supersede(self, peer: str, url: str, epoch: int, vouched: bool) -> NotServing:
         """Process a peer's statement that it has met this node at a higher epoch. Returns the error to raise.
 
-        ``vouched``: it met that process at an address that its operator configured.
+        ``vouched`` says that the peer met the later process at an address configured by the peer's operator.
         """
 
 
@@ -61,13 +67,15 @@ class FencedPeers:
     """The ``Peers`` port with the epochs of both sides in every request and a check of the epoch in every response."""
 
     def __init__(self, peers: Peers, fence: Callable[[], Fence]) -> None:
-        """``fence`` returns the epochs; it is called for each request."""
+        """Wrap ``peers``. ``fence`` is called for each request, and returns the epochs."""
         self._peers = peers
         self._fence = fence
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``. Raises ``NotServing`` when the peer refuses because this process was superseded, and
-        ``PeerTimeout`` when the process that answers was.
+        """See ``Peers.ask``.
+
+        Raises ``NotServing`` when the peer refuses because this process was superseded, and ``PeerTimeout`` when the
+        responding process was superseded.
         """
         fence = self._fence()
         epoch = fence.epoch

@@ -1,4 +1,4 @@
-"""Converts requests between nodes to HTTP, as any client would send them, and responses back."""
+"""Converts requests between nodes to HTTP requests like any client's, and HTTP responses back to answers."""
 
 from collections.abc import Mapping
 from dataclasses import asdict, dataclass
@@ -68,28 +68,34 @@ KEY_HEADER = "Idempotency-Key"
 TIMEOUT_HEADER = "Recarga-Timeout-Ms"
 """The caller's deadline, in milliseconds from now."""
 FORWARDED_HEADER = "Recarga-Forwarded-By"
-"""The node that forwarded the request. It is not forwarded again."""
+"""Header naming the node that forwarded the request. Such a request is not forwarded again."""
 TIMING_HEADER = "Recarga-Timing"
-"""``?1``: the response shall contain ``Server-Timing``."""
+"""Header that asks, with the value ``?1``, for ``Server-Timing`` in the response."""
 EPOCH_HEADER = "Recarga-Epoch"
-"""In a request: the epoch of the node that forwards it; requests from an earlier epoch are refused. In the response: the epoch
-of the responding process."""
+"""Header with the sender's epoch.
+
+A request carries the epoch of the forwarding node, and requests from an earlier epoch are refused. A response carries
+the epoch of the responding process.
+"""
 MET_HEADER = "Recarga-Met-Epoch"
 """The highest epoch of the receiver that the sender has been in contact with. A process with a lower epoch refuses."""
 BEHALF_HEADER = "Recarga-On-Behalf-Of"
-"""The token of the caller whose request a node forwards. ``Authorization`` has the node's own. Both are verified."""
+"""Header with the token of the caller whose request a node forwards.
+
+``Authorization`` has the node's own token. Both are verified.
+"""
 _TIMING_NAMES = ("queue", "decide", "write", "forward")
 STALE = "-stale"
-"""Ends the ETag of what a node says of another one's point while it can't be sure that this is up to date."""
+"""Suffix of the ETag of another node's point while the view of the point may be outdated."""
 _SPARE_SHARE = 0.1
-"""Share of the deadline that is reserved for the transport of the response."""
+"""Share of the deadline reserved for the transport of the response."""
 
 
 def deadline_ms(timeout_ms: int) -> int:
-    """Return the deadline for the other node when this one waits for ``timeout_ms``.
+    """Return the deadline for the other node when this node waits for ``timeout_ms``.
 
-    It is a little shorter, so that this node still receives the response ``deadline-passed`` or ``deadline-exceeded``, which
-    says whether the command was started.
+    The deadline is a little shorter, so that this node still receives the response ``deadline-passed`` or
+    ``deadline-exceeded``, which says whether the command was started.
     """
     return max(1, int(timeout_ms * (1 - _SPARE_SHARE)))
 
@@ -150,7 +156,7 @@ def server_timing(timing: Timing) -> str:
 
 
 def timing_from(text: str) -> Timing | None:
-    """Parse a ``Server-Timing`` header; None if a node didn't write it."""
+    """Parse a ``Server-Timing`` header; None if the header wasn't written by a node."""
     if not text:
         return None
     parts = [part.strip().partition(";dur=") for part in text.split(",")]
@@ -168,7 +174,7 @@ def etag(witness: Witness) -> str:
 
 
 def witness_from(text: str) -> Witness | None:
-    """Return the version in an ETag, weak or strong; None if it is not a point's."""
+    """Return the version in an ETag, weak or strong; None if the text is not a point's ETag."""
     epoch, dash, seq = text.strip().removeprefix("W/").strip('"').removesuffix(STALE).partition("-")
     if not dash or not _is_count(epoch) or not _is_count(seq):
         return None

@@ -1,6 +1,7 @@
 """The ``Peers`` port over HTTP, with persistent connections and a limit of requests in flight.
 
-aiohttp is imported at the first request. Its import loads all trusted certificates, which a node without peers never needs.
+aiohttp is imported at the first request. The import loads all trusted certificates, which a node without peers never
+needs.
 """
 
 import re
@@ -25,11 +26,12 @@ if TYPE_CHECKING:
 
 
 def open_session(connections_max: int, **options: Any) -> "aiohttp.ClientSession":
-    """Return an HTTP session with up to ``connections_max`` connections to each host; 0: any number. The caller closes
-    it. ``options``: further arguments of ``ClientSession``.
+    """Return an HTTP session with up to ``connections_max`` connections to each host; 0: any number.
 
-    It has no automatic retries: aiohttp would repeat a DELETE whose connection broke, and if the peer is down by
-    then, the error would say that the request was never sent.
+    The caller closes the session. ``options`` are further arguments of ``ClientSession``.
+
+    The session has no automatic retries: aiohttp would repeat a DELETE whose connection broke, and if the peer is down
+    by then, the error would say that the request was never sent.
     """
     import aiohttp
 
@@ -40,7 +42,7 @@ def open_session(connections_max: int, **options: Any) -> "aiohttp.ClientSession
 
 
 def without_login(url: str) -> str:
-    """Return a valid URL without its user and password."""
+    """Return a valid URL without the user and password."""
     return _LOGIN.sub("://", url, count=1)
 
 
@@ -53,23 +55,30 @@ _LOGIN = re.compile(r"://[^/]*@")
 _CONNECT_S = 2.0
 """Time limit for connecting: far longer than any usable network needs."""
 _ANSWER_BYTES_MAX = 4_194_304
-"""Size limit of a response. The largest valid one, a full page of a calendar, is far smaller."""
+"""Size limit of a response. The largest valid response, a full page of a calendar, is far smaller."""
 _ANSWER_VALUES_MAX = _ANSWER_BYTES_MAX // 10
-"""JSON values of a response. Nodes write more than ten bytes per value, but ``{},`` has three, and takes 80 in memory."""
+"""Maximum number of JSON values in a response.
+
+Nodes write more than ten bytes per value, but ``{},`` has three, and takes 80 in memory.
+"""
 _DEPTH_SURELY_WRITTEN = 200
-"""orjson reads 1,024 levels, but writes only 255. A body with no more brackets than this needs no trial."""
+"""Number of brackets up to which a body can certainly be written again, without a trial.
+
+orjson reads 1,024 levels, but writes only 255.
+"""
 _PINGS_MAX = 4
-"""Connections per peer in addition to those for requests: pings, farewells and pings for others."""
+"""Connections per peer beyond the limit for requests, used for pings, farewells and pings on other nodes' behalf."""
 _CONTENT_TYPES = ("application/json", "application/problem+json")
-"""Content types of nodes' responses. Others come from a proxy, or another server at that address, and confirm nothing."""
+"""Content types of nodes' responses. Other types come from a proxy or another server, and confirm nothing."""
 
 
 class HttpPeers:
     """Sends requests to other nodes over HTTP, at most ``requests_max`` at a time to each.
 
-    ``own_token`` returns the token for a given node; None: none is sent. Each function of ``carry`` adds headers,
-    such as a trace id. Where a URL of ``configured`` has a user and password, for a proxy, they are sent unless there is a
-    token: the rest of the node knows it only ``without_login``, because it shows and passes on addresses.
+    ``own_token`` returns the token for a given node; without ``own_token`` no token is sent. Each function of ``carry``
+    adds headers, such as a trace id. If a URL in ``configured`` has a user and password, for a proxy, the login is sent
+    unless there is a token. The rest of the node shows and passes on addresses, and so knows the URL only
+    ``without_login``.
     """
 
     def __init__(
@@ -90,7 +99,10 @@ class HttpPeers:
         self._session: aiohttp.ClientSession | None = None
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``. Pings don't count against the limit: the failure detector needs them most when requests hang."""
+        """See ``Peers.ask``.
+
+        Pings don't count against the limit: the failure detector needs pings most when requests hang.
+        """
         if isinstance(request.action, Ping):
             return await self._ask(node_id, url, request, timeout_ms)
         with self._in_flight.one_to(node_id):
@@ -145,7 +157,7 @@ class HttpPeers:
 
 
 async def _read_body(node_id: str, response: "aiohttp.ClientResponse") -> bytes:
-    """Return a response's body. Raises ``PeerTimeout`` if it is too large, before or after decompression."""
+    """Return a response's body. Raises ``PeerTimeout`` if the body is too large, before or after decompression."""
     too_long = f"the response is longer than {_ANSWER_BYTES_MAX} bytes"
     received = bytearray()
     async for chunk in response.content.iter_any():
@@ -164,8 +176,9 @@ async def _read_body(node_id: str, response: "aiohttp.ClientResponse") -> bytes:
 
 
 def _is_a_nodes(status: int, body: bytes) -> bool:
-    """Whether a body is a JSON object as nodes write it: with a problem type if the status is an error. Readers rely
-    on that.
+    """Whether a body is a JSON object as written by nodes, with a problem type if the status is an error.
+
+    Readers rely on this shape.
     """
     try:
         content = orjson.loads(body)
@@ -178,7 +191,7 @@ def _is_a_nodes(status: int, body: bytes) -> bool:
 
 
 def _target(node_id: str, url: str, path: str) -> URL:
-    """Return the URL of a request. The address may come from gossip, so it is checked."""
+    """Return the URL of a request, after checking the address, which may come from gossip."""
     try:
         target = URL(url.rstrip("/") + path, encoded=True)
         host = target.host

@@ -1,4 +1,4 @@
-"""A limit of the requests to each peer, which every adapter of ``Peers`` keeps."""
+"""A limit on the requests in flight to each peer, enforced by every adapter of ``Peers``."""
 
 from contextlib import AbstractContextManager
 
@@ -13,7 +13,7 @@ class InFlightLimit:
         self._counts: dict[str, _Count] = {}
 
     def one_to(self, node_id: str) -> AbstractContextManager[None, None]:
-        """Count one request to that peer within the context. Raises ``NodeBusy`` at the limit."""
+        """Count a request to a peer for the duration of the context. Raises ``NodeBusy`` at the limit."""
         count = self._counts.get(node_id)
         if count is None:
             count = self._counts[node_id] = _Count(node_id, self._requests_max)
@@ -21,7 +21,7 @@ class InFlightLimit:
 
 
 class _Count:
-    """The requests in flight to one peer."""
+    """Counts the requests in flight to a single peer."""
 
     def __init__(self, node_id: str, requests_max: int) -> None:
         self._node_id = node_id
