@@ -1,7 +1,7 @@
-"""YAML 1.2 and JSON files written by people, read so that every error names line and column.
+"""Readers of YAML 1.2 and JSON files written by people. Every error names line and column.
 
-``document`` reads files, ``parsing`` their text (``quick_yaml`` most YAML), ``validation`` checks the data against a pydantic
-model, and ``problems`` has the errors and the wording of messages.
+``document`` reads files, ``parsing`` parses the text (``quick_yaml`` handles most YAML), ``validation`` checks the data
+against a pydantic model, and ``problems`` has the errors and the wording of messages.
 """
 
 from nodes.documents.document import MAX_BYTES, Document, parse_document, read_document

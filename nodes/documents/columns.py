@@ -1,4 +1,7 @@
-"""Recognises the columns of a table by the words of their names. Points files and session files bring their own rules."""
+"""Recognises the columns of a table by the words in the header.
+
+Points files and session files define separate rules.
+"""
 
 import re
 from dataclasses import dataclass
@@ -9,14 +12,15 @@ from nodes.documents.tables import Table, simplified
 
 CURRENCY_SYMBOLS = {"R$": "BRL", "€": "EUR", "£": "GBP", "US$": "USD", "$": "USD"}
 _JOINED_CHARS_MIN = 5
-"""Shorter names aren't read as several words without spaces: ``node`` is not ``no de``."""
+"""Shortest name that may be read as several words without spaces: ``node`` is not ``no de``."""
 
 
 @dataclass(frozen=True, slots=True)
 class ColumnRule:
-    """Fits a name that has one of ``keys``, one of ``needs`` if there are any, and no further words but ``others``.
+    """A rule that recognises a column by the words of the column's name.
 
-    Each is a text of words in lower case and without accents, separated by spaces.
+    A fitting name has a word of ``keys``, a word of ``needs`` unless ``needs`` is empty, and no further words except
+    from ``others``. Each field is a text of words in lower case and without accents, separated by spaces.
     """
 
     keys: str
@@ -24,21 +28,21 @@ class ColumnRule:
     needs: str = ""
 
     def fitting(self, header: list[str]) -> list[int]:
-        """Return the indices of the names that the rule fits."""
+        """Return the indices of the column names that fit the rule."""
         keys = set(self.keys.split())
         needs = set(self.needs.split())
         names = enumerate(map(self.words_of, header))
         return [index for index, words in names if words & keys and (words & needs or not needs)]
 
     def words_of(self, name: str) -> frozenset[str]:
-        """Return the words of a name, also of one like ``starttime``; none unless the rule knows all of them."""
+        """Return the words of a name, even of a name like ``starttime``; no words unless the rule knows every word."""
         known = f"{self.keys} {self.needs} {self.others}".split()
         words = _separate_words(name)
         return words if words.issubset(known) else _joined_words(simplified(name), known)
 
 
 def named_column(table: Table, name: str, option: str) -> int:
-    """Return the index of the column that the user has named in ``option``. Raises ``DocumentError`` if there is none."""
+    """Return the index of the column named by the user in ``option``. Raises ``DocumentError`` if there is none."""
     index = table.find(name)
     if index is None:
         names = ", ".join(filter(None, table.header))
@@ -49,7 +53,7 @@ def named_column(table: Table, name: str, option: str) -> int:
 
 @lru_cache(maxsize=1_024)
 def _separate_words(name: str) -> frozenset[str]:
-    """Return the words of a column's name: of ``maxPowerKW``, ``Preço (R$/kWh)`` and ``# of points``, too."""
+    """Return the words of a column's name, even of ``maxPowerKW``, ``Preço (R$/kWh)`` and ``# of points``."""
     text = name.replace("#", " no ")
     for sign, code in CURRENCY_SYMBOLS.items():
         text = text.replace(sign, f" {code} ")
@@ -58,7 +62,7 @@ def _separate_words(name: str) -> frozenset[str]:
 
 
 def _joined_words(text: str, known: list[str]) -> frozenset[str]:
-    """Return the known words that the text consists of; none if it can't be divided into them."""
+    """Split a text without spaces into known words; no words if the text can't be split so."""
     if len(text) < _JOINED_CHARS_MIN:
         return frozenset()
     words_before = {0: frozenset[str]()}

@@ -13,14 +13,16 @@ from nodes.documents.validation import Model, check
 MAX_BYTES = 32 * 1024 * 1024  # 20,000 OCPI locations with every optional field
 JSON_SUFFIXES = (".json", ".geojson")
 WORKBOOK_BEGINNINGS = (b"PK\x03\x04", b"\xd0\xcf\x11\xe0")
-"""A ZIP archive (.xlsx, .ods), and a compound file (.xls, and all workbooks with a password)."""
+"""First bytes of workbooks: a ZIP archive (.xlsx, .ods), and a compound file (.xls, and all workbooks with a
+password).
+"""
 _CHARS_TO_DETECT = 4  # UTF-16 without a byte-order mark is recognised by its zeros
 
 
 class Document:
-    """Plain data with the position of each value in its file.
+    """Plain data with the position of each value in the file.
 
-    ``positions`` may be a function that computes them; it is called when the first one is needed.
+    ``positions`` may be a function that computes the positions, called when the first position is needed.
     """
 
     def __init__(
@@ -43,16 +45,16 @@ class Document:
         return self._positions
 
     def with_data(self, data: Plain, base: "Document | None" = None) -> "Document":
-        """Return a document with changed data and the positions of this one, which stay valid for unchanged paths.
+        """Return a document with changed data and the same positions, which stay valid for unchanged paths.
 
-        ``base``: the document that this one extends. ``locate`` looks there for paths that this file doesn't have.
+        ``base`` is the document extended by this document. ``locate`` looks there for paths missing from this file.
         """
         return Document(self.path, data, self._positions, base or self.base)
 
     def locate(self, path: Path, *, on_key: bool = False) -> tuple[str, Mark]:
         """Return the file and position of the value at a path; with ``on_key``, of the path's last key.
 
-        For a path that doesn't exist, this is the position of the nearest mapping or list that would contain it.
+        For a path that doesn't exist, returns the position of the nearest enclosing mapping or list.
         """
         while True:
             document: Document | None = self
@@ -70,18 +72,22 @@ class Document:
         return Problem(file, mark.line, mark.column, dotted(path), one_line(message))
 
     def problems(self, at: Path, findings: Iterable[Any]) -> list[Problem]:
-        """Return the problems of findings about the value at a path. Each has ``path``, ``message`` and ``on_key``."""
+        """Convert findings about the value at a path to problems.
+
+        Each finding has ``path``, ``message`` and ``on_key``.
+        """
         return [self.problem((*at, *finding.path), finding.message, on_key=finding.on_key) for finding in findings]
 
     def error(self, path: Path, message: str, *, on_key: bool = False) -> DocumentError:
-        """Return an error with that single problem."""
+        """Return an error with a single problem at a path."""
         return DocumentError([self.problem(path, message, on_key=on_key)])
 
     def validate(self, model: type[Model]) -> Model:
         """Return the data as an instance of the model.
 
-        Raises ``DocumentError`` with every problem. An unknown key is located at the key, a missing one at the mapping that
-        lacks it. A ``ValueError`` of a validator whose text begins with ``field: `` is located at that field.
+        Raises ``DocumentError`` with every problem. An unknown key is located at the key, a missing key at the
+        enclosing mapping. A validator's ``ValueError`` whose text begins with ``field: `` is located at the named
+        field.
         """
         result = check(model, self.data)
         if isinstance(result, list):
@@ -110,7 +116,7 @@ def read_document(path: str | os.PathLike[str]) -> Document:
 def parse_document(content: bytes | str, name: str) -> Document:
     """Parse a file's content as ``read_document`` does.
 
-    ``name`` is the file's name for messages; its suffix tells whether the content has to be JSON.
+    ``name`` is the file's name for messages; the suffix tells whether the content has to be JSON.
     """
     if len(content) > MAX_BYTES:
         fail(name, f"expected at most {MAX_BYTES // 1024**2} MB")

@@ -1,12 +1,12 @@
-"""YAML 1.2 and JSON text to plain data and the line and column of every value.
+"""Parses YAML 1.2 and JSON text into plain data and the line and column of every value.
 
-A text becomes a stream of events (a value, the start of a mapping), from which ``_Builder`` makes data and positions. For
-YAML the events are those of ruamel.yaml's parser; what unquoted text means is decided here, by the core schema. JSON is read
-by the C parser of the standard library, and plain YAML by libyaml (``quick_yaml``). Their events are needed only when the text
-breaks a rule or a position is asked for.
+A text becomes a stream of events (a value, the start of a mapping), from which ``_Builder`` makes data and positions.
+For YAML the events come from ruamel.yaml's parser; the meaning of unquoted text is decided here, by the core schema.
+JSON is read by the C parser of the standard library, and plain YAML by libyaml (``quick_yaml``). For these two, events
+are needed only when the text breaks a rule or a position is asked for.
 
-Not supported in YAML: tags, merge keys (``<<``, which YAML 1.2 dropped), keys that are not strings, more than one document.
-Aliases are expanded into copies, and count against the bound on values.
+Not supported in YAML: tags, merge keys (``<<``, which YAML 1.2 dropped), keys that are not strings, more than one
+document. Aliases are expanded into copies, and count against the bound on values.
 """
 
 import copy
@@ -74,7 +74,7 @@ START = Mark(1, 1)
 
 @dataclass(slots=True)
 class Positions:
-    """Position of a mapping or list, of its keys, and of its values (for a scalar only a mark)."""
+    """The positions of a mapping or list, and of its keys and values. A scalar has only a mark."""
 
     mark: Mark
     keys: dict[str, Mark] = field(default_factory=dict)
@@ -106,7 +106,7 @@ class Lines:
         self._starts = [0, *(end.end() for end in _LINE_END.finditer(text))]
 
     def mark(self, offset: int) -> Mark:
-        """Return the position of the character at that offset."""
+        """Return the position of the character at an offset."""
         line = bisect_right(self._starts, offset)
         return Mark(line, offset - self._starts[line - 1] + 1)
 
@@ -118,7 +118,7 @@ class _Event(NamedTuple):
     kind: "Kind"
     mark: Mark
     text: str = ""
-    """The text of a scalar, the name of an alias."""
+    """The text of a scalar, or the name of an alias."""
     anchor: str | None = None
     tag: str | None = None
 
@@ -129,13 +129,14 @@ class _Built(NamedTuple):
     data: Plain
     positions: Positions | Mark
     size: int
-    """How many values it holds, itself included; long text counts as several."""
+    """Number of values contained, including the value itself; long text counts as several."""
 
 
 class _Builder:
     """Builds data and positions from the events of a text, within the bounds.
 
-    ``_problems`` collects what does not prevent reading on, such as a duplicate key. Anything else raises ``DocumentError``.
+    ``_problems`` collects problems after which reading can go on, such as a duplicate key. Any other problem raises
+    ``DocumentError``.
     """
 
     def __init__(self, file: str, events: Iterator[_Event], *, is_json: bool = False) -> None:
@@ -145,7 +146,7 @@ class _Builder:
         self._problems: list[Problem] = []
         self._size = 0
         self._anchors: dict[str, _Built | None] = {}
-        """None while the value is being built."""
+        """The anchored values by name; None while a value is being built."""
 
     def build(self) -> tuple[Plain, Positions]:
         """Return the data and positions of the whole text. Raises ``DocumentError``."""
@@ -277,7 +278,9 @@ class _Builder:
 
 
 def _is_decimal_comma(value: _Event, key: _Event) -> bool:
-    """Whether a value and the key behind it are one number: ``{lat: -12,97}`` has the keys ``lat`` and ``97``."""
+    """Whether a value and the next key are a number with a decimal comma: ``{lat: -12,97}`` has keys ``lat``,
+    ``97``.
+    """
     comma = value.mark.column + len(value.text)
     return (
         (value.kind, key.kind) == ("unquoted", "unquoted")
@@ -288,9 +291,10 @@ def _is_decimal_comma(value: _Event, key: _Event) -> bool:
 
 
 def _plain_value(text: str, *, is_json: bool) -> Plain:
-    """Return what unquoted text means by YAML 1.2's core schema: ``22:00`` and ``yes`` are text, ``010`` is ten.
+    """Interpret unquoted text by YAML 1.2's core schema: ``22:00`` and ``yes`` are text, ``010`` is ten.
 
-    Raises ``ValueError`` for a number that is not finite or has more than 64 bits. In JSON, so is whatever else is left.
+    Raises ``ValueError`` for a number that is not finite or has more than 64 bits. In JSON, unquoted text other than a
+    number, a boolean or null raises the same error.
     """
     if text in _WORDS:
         return _WORDS[text]
@@ -308,7 +312,7 @@ def _plain_value(text: str, *, is_json: bool) -> Plain:
 
 
 def _size_of(data: Plain) -> int | None:
-    """Return the number of values, or None if they are nested too deeply."""
+    """Return the number of values, or None if the nesting is too deep."""
     size = 1
     level = [data]
     for _ in range(MAX_DEPTH + 1):
@@ -325,7 +329,7 @@ def _size_of(data: Plain) -> int | None:
 
 
 def _is_within_bounds(data: Plain, text: str) -> bool:
-    """Whether data that was read without ``_Builder`` is surely within the bounds that it enforces."""
+    """Whether data read without ``_Builder`` is certainly within the builder's bounds."""
     size = _size_of(data)
     if size is None or size + len(text) // CHARS_PER_VALUE > MAX_VALUES:
         return False
@@ -340,7 +344,7 @@ def _is_within_bounds(data: Plain, text: str) -> bool:
 
 
 def parse_yaml(text: str, file: str) -> tuple[Plain, Positions | Callable[[], Positions]]:
-    """Return the data of a YAML text, and its positions or a function that computes them. Raises ``DocumentError``."""
+    """Return the data of a YAML text, and the positions or a function computing them. Raises ``DocumentError``."""
     if bad := _UNPRINTABLE.search(text):
         fail(file, f"unexpected character U+{ord(bad[0]):04X}; is this a text file?", Lines(text).mark(bad.start()))
 
@@ -399,7 +403,7 @@ def _yaml_events(text: str, file: str) -> Iterator[_Event]:
 
 
 def _yaml_flaw(error: "YAMLError", text: str) -> tuple[str, Mark]:
-    """Return the message for a syntax error, and its position."""
+    """Return the message and the position of a syntax error."""
     from ruamel.yaml.error import MarkedYAMLError
 
     if not isinstance(error, MarkedYAMLError):
@@ -417,7 +421,7 @@ def _yaml_flaw(error: "YAMLError", text: str) -> tuple[str, Mark]:
 
 
 def parse_json(text: str, file: str) -> tuple[Plain, Positions | Callable[[], Positions]]:
-    """Return the data of a JSON text, and its positions or a function that computes them.
+    """Return the data of a JSON text, and the positions or a function computing them.
 
     Raises ``DocumentError``, and ``json.JSONDecodeError`` when the syntax is not JSON's: the text may still be YAML.
     """
@@ -464,7 +468,7 @@ def _json_events(text: str) -> Iterator[_Event]:
 
 
 def json_flaw(error: json.JSONDecodeError, text: str) -> tuple[str, Mark]:
-    """Return the message for a syntax error, and its position: the same in every version of Python."""
+    """Return the message and the position of a syntax error, the same in every version of Python."""
     offset = error.pos
     message = (error.msg[:1].lower() + error.msg[1:]).removesuffix(" at")
     # For a trailing comma, Python 3.13 and later report the comma, older versions the bracket behind it.

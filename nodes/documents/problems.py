@@ -1,4 +1,4 @@
-"""Problems of a document with their positions, and the form of paths and values in messages."""
+"""Problems of a document with positions, and the formatting of paths and values in messages."""
 
 import difflib
 import json
@@ -13,7 +13,7 @@ Plain: TypeAlias = "bool | int | float | str | list[Plain] | dict[str, Plain] | 
 """The data of a document. Numbers are finite, whole numbers fit in 64 bits, text is valid Unicode."""
 
 Path: TypeAlias = tuple[str | int, ...]
-"""The keys and indices from the root to a value; the root's own is empty."""
+"""The keys and indices from the root to a value; empty for the root."""
 
 WHOLE_DOCUMENT = "(document)"
 """The path of the root in a message, so that every message has the same four parts."""
@@ -28,15 +28,15 @@ _PLAIN_KEY = re.compile(r"[A-Za-z_][A-Za-z0-9_-]*")
 
 @dataclass(frozen=True, slots=True, order=True)
 class Problem:
-    """One thing that is wrong. Its text is ``file:line:column: path: message``."""
+    """A problem at a position in a file. The text is ``file:line:column: path: message``."""
 
     file: str
     line: int
-    """From 1."""
+    """The line, counted from 1."""
     column: int
-    """From 1, in characters."""
+    """The column in characters, counted from 1."""
     path: str
-    """Such as ``points[3].location.lat``; ``(document)`` for the document as a whole."""
+    """The path of the value, such as ``points[3].location.lat``; ``(document)`` for the document as a whole."""
     message: str
 
     def __str__(self) -> str:
@@ -44,10 +44,10 @@ class Problem:
 
 
 class DocumentError(RecargaError):
-    """A document has problems.
+    """Raised for a document with problems.
 
-    ``problems`` holds all of them, without repeats, in the order of the text; there is at least one. The error's text is
-    one problem a line, the first 20 of them.
+    ``problems`` holds all problems, without repeats, in the order of the text, and is never empty. The error's text has
+    a line for each of the first 20 problems.
     """
 
     problems: tuple[Problem, ...]
@@ -70,7 +70,7 @@ class DocumentError(RecargaError):
 
 
 def dotted(path: Path) -> str:
-    """Return the path as text: ``points[3].location.lat``; a key of other characters is quoted."""
+    """Return the path as text, such as ``points[3].location.lat``. A key with unusual characters is quoted."""
     text = ""
     for step in path:
         if isinstance(step, int):
@@ -83,14 +83,14 @@ def dotted(path: Path) -> str:
 
 
 def quoted(text: str) -> str:
-    """Return the text in quotes, escaped, and cut when it is long."""
+    """Return the text in quotes, escaped, and cut if long."""
     if len(text) <= _MAX_VALUE_CHARS:
         return repr(text)
     return f"{text[:_MAX_VALUE_CHARS]!r}… ({len(text)} characters)"
 
 
 def found(value: object) -> str:
-    """Return a value as it is written in a message; of a list or mapping, only what it is."""
+    """Return a value as written in a message; for a list or mapping, only a description."""
     if value is None:
         return "nothing (null)"
     if isinstance(value, str):
@@ -103,7 +103,7 @@ def found(value: object) -> str:
 
 
 def suggestion(word: object, known: Iterable[str]) -> str:
-    """Return ``"; did you mean 'x'?"`` for the known word nearest to this one, or nothing when none is near."""
+    """Return ``"; did you mean 'x'?"`` for the known word nearest to ``word``, or nothing when no word is near."""
     if not isinstance(word, str) or len(word) > _MAX_VALUE_CHARS:
         return ""
     words = {candidate.lower(): candidate for candidate in known}
@@ -112,13 +112,13 @@ def suggestion(word: object, known: Iterable[str]) -> str:
 
 
 def one_line(message: str) -> str:
-    """Return the message without line breaks, cut when it is very long."""
+    """Return the message without line breaks, cut if very long."""
     flat = " ".join(message.split())
     return flat if len(flat) <= _MAX_MESSAGE_CHARS else flat[:_MAX_MESSAGE_CHARS] + "…"
 
 
 def without_comma(number: str) -> str:
-    """Return how to write a number that has a comma. ``120,000`` has two readings, and both are named."""
+    """Return the advised spelling of a number with a comma. ``120,000`` has two readings, and both are named."""
     point = number.replace(",", ".")
     if re.fullmatch(r"[-+]?[1-9][0-9]{0,2},[0-9]{3}", number):
         return f"{number.replace(',', '')} (if the comma separates thousands) or {point}"

@@ -1,4 +1,4 @@
-"""Reads the YAML that most files consist of with libyaml, thirty times as fast as ruamel.yaml reads it."""
+"""Reads the common subset of YAML with libyaml, thirty times as fast as ruamel.yaml."""
 
 import re
 from collections.abc import Callable, Iterator
@@ -20,7 +20,7 @@ _DIFFERENT = re.compile(
     r"|[|>][-+0-9]*(?: *#| *[\r\n]+ *[\r\n#])",  # a block of text that begins with a comment or an empty line
     re.MULTILINE,
 )
-"""What libyaml reads by other rules than ruamel.yaml, or may."""
+"""Pattern of text that libyaml reads, or may read, by other rules than ruamel.yaml."""
 
 
 _ODD_ANCHOR = re.compile(r"[&*][A-Za-z0-9_-]*[^A-Za-z0-9_\s,\[\]{}-]")
@@ -28,7 +28,7 @@ _ODD_ANCHOR = re.compile(r"[&*][A-Za-z0-9_-]*[^A-Za-z0-9_\s,\[\]{}-]")
 
 
 class NotPlainError(Exception):
-    """The text has something that is left to ruamel.yaml, such as an anchor or an error."""
+    """Raised for text that is left to ruamel.yaml, such as text with an anchor or an error."""
 
 
 def plain_events(text: str) -> Iterator[tuple[Kind, int, int, str, str | None]]:
@@ -69,15 +69,15 @@ def plain_events(text: str) -> Iterator[tuple[Kind, int, int, str, str | None]]:
 
 
 def read_plain_yaml(text: str, plain_value: Callable[[str], Plain], values_max: int) -> Plain:
-    """Return the data of a YAML text of at most that many values, the same as ruamel.yaml's.
+    """Return the data of a YAML text of at most ``values_max`` values, the same as ruamel.yaml's.
 
-    ``plain_value`` says what unquoted text means, or raises ``ValueError``. Raises ``NotPlainError`` for anything but one
-    document of mappings, lists and scalars, without anchors, tags and errors.
+    ``plain_value`` interprets unquoted text, or raises ``ValueError``. Raises ``NotPlainError`` for anything but a
+    single document of mappings, lists and scalars, without anchors, tags and errors.
     """
     if _DIFFERENT.search(text):
         raise NotPlainError
     inside: list[Any] = []
-    """The values of the list that is being read; of a mapping, keys and values by turns."""
+    """The values of the list being read; for a mapping, keys and values by turns."""
     outside: list[list[Any]] = []
     try:
         for number, event in enumerate(yaml.parse(text, Loader=yaml.CSafeLoader)):

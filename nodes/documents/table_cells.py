@@ -1,7 +1,7 @@
-"""Numbers and times as people and spreadsheets write them in the cells of tables.
+"""Parses numbers and times as written by people and spreadsheets in the cells of tables.
 
-Some texts have two meanings: ``1,234`` and ``3/2/2026``. A whole column mostly has one that shows which is meant;
-``decimal_mark`` and ``date_order`` look for it.
+Some texts have two meanings: ``1,234`` and ``3/2/2026``. A whole column mostly has a cell that reveals the convention;
+``decimal_mark`` and ``date_order`` look for such a cell.
 """
 
 import re
@@ -15,7 +15,7 @@ from nodes.util.iso_time import iso_time
 
 DecimalMark: TypeAlias = Literal[".", ","]
 DateOrder: TypeAlias = Literal["dmy", "mdy"]
-"""Which comes first in ``3/2/2026``, day or month."""
+"""The order of day and month in a date such as ``3/2/2026``."""
 
 _NUMBER = re.compile(r"[-+]?(?=[.,]?\d)(\d*)([.,]?)(\d*)(?:[eE][-+]?\d+)?")
 _GROUPED = re.compile(
@@ -29,7 +29,7 @@ _DATE = re.compile(r"(\d{1,4})([-/.])(\d{1,2})\2(\d{4}|\d{1,2})" + _CLOCK)
 _EPOCH = re.compile(r"(1\d{9})(\d{3})?(\.\d+)?")
 """Seconds or milliseconds since 1970, from 2001 to 2033."""
 _SERIAL = re.compile(r"([345]\d{4})(\.\d+)?" + _CLOCK)
-"""A date as spreadsheets count them, in days, from 1982 to 2064."""
+"""A spreadsheet's serial date, in days, from 1982 to 2064."""
 _SERIAL_START = datetime(1899, 12, 30)  # noqa: DTZ001 (a spreadsheet's dates have no zone)
 _WEEKDAY = r"(?:[^\W\d]{2,10}\.?,? )?"
 _MONTH_NAME = r"([^\W\d]{3,9})\.?"
@@ -63,22 +63,22 @@ _ABBREVIATIONS = {
     "Z": 0, "UTC": 0, "UT": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3,
     "EST": -5, "EDT": -4, "CST": -6, "CDT": -5, "MST": -7, "MDT": -6, "PST": -8, "PDT": -7,
 }  # fmt: skip
-"""Hours east of UTC: the zones of RFC 5322, and Europe's."""
+"""Offsets of time zone abbreviations in hours east of UTC: the zones of RFC 5322, and Europe's."""
 
 
 class DateOrderUnknownError(ValueError):
-    """A date such as 3/2/2026 may begin with the day or the month."""
+    """Raised for a date such as 3/2/2026, which may begin with the day or the month."""
 
 
 class TimeZoneUnknownError(ValueError):
-    """A time names no time zone, and none was given for it."""
+    """Raised for a time without a time zone if no default zone was given."""
 
 
 def number(text: str, decimal: DecimalMark | None = None) -> float:
-    """Return the number that a cell holds, written with a decimal point or comma and with or without thousands separators.
+    """Return the number in a cell, written with a decimal point or comma and with or without thousands separators.
 
-    ``decimal``: the column's mark, from ``decimal_mark``. Without it, ``1.234`` is a little more than one. Raises
-    ``ValueError`` for other texts, and for ``1,234``, which has two meanings.
+    ``decimal`` is the column's mark, from ``decimal_mark``. Without a mark, the point in ``1.234`` is a decimal point.
+    Raises ``ValueError`` for other texts, and for ``1,234``, which has two meanings.
     """
     plain = _NUMBER.fullmatch(text)
     if plain is not None and (plain[2] in ("", decimal) or (decimal is None and not _is_ambiguous(text, ","))):
@@ -99,7 +99,7 @@ def number(text: str, decimal: DecimalMark | None = None) -> float:
 
 
 def decimal_mark(texts: Iterable[str]) -> DecimalMark | None:
-    """Return the decimal mark that these numbers are written with; None if none of them shows it."""
+    """Return the decimal mark used in these numbers; None if no number reveals the mark."""
     for text in texts:
         plain = _NUMBER.fullmatch(text)
         if plain is not None:
@@ -122,21 +122,25 @@ def _is_ambiguous(text: str, mark: str) -> bool:
 
 
 def is_value(text: str) -> bool:
-    """Whether a cell holds a number, date or time; or several of them, if the separator was another one."""
+    """Whether a cell holds a number, date or time; or several such values, if the row was split at the wrong
+    separator.
+    """
     return _VALUE.fullmatch(text) is not None
 
 
 def is_total(text: str) -> bool:
-    """Whether a cell names a row that sums up others: ``Total``, ``Summe:``, ``Average``."""
+    """Whether a cell labels a summary row: ``Total``, ``Summe:``, ``Average``."""
     return _TOTAL.match(text) is not None
 
 
 def moment(text: str, zone: tzinfo | None = None, order: DateOrder | None = None) -> datetime:
-    """Return the time that a cell holds: ISO 8601, RFC 1123, ``3/2/2026 8:00 PM``, ``2.3.2026 20:00``, ``2 Mar 2026 20:00``,
-    a spreadsheet's number for a date, or seconds or milliseconds since 1970.
+    """Return the time in a cell.
 
-    ``zone`` is that of times which don't name their own; ``order`` the column's, from ``date_order``. Raises ``ValueError``
-    for other texts, for times without a zone, and for dates with two meanings.
+    Accepts ISO 8601, RFC 1123, ``3/2/2026 8:00 PM``, ``2.3.2026 20:00``, ``2 Mar 2026 20:00``, a spreadsheet's number
+    for a date, and seconds or milliseconds since 1970.
+
+    ``zone`` applies to times without a zone; ``order`` is the column's, from ``date_order``. Raises ``ValueError`` for
+    other texts, for times without any zone, and for dates with two meanings.
     """
     time = written_time(text, order)
     if time.tzinfo is not None:
@@ -147,7 +151,7 @@ def moment(text: str, zone: tzinfo | None = None, order: DateOrder | None = None
 
 
 def written_time(text: str, order: DateOrder | None = None) -> datetime:
-    """Return the time as ``moment`` reads it, but without a zone if the text has none."""
+    """Parse a time like ``moment``, but return a naive time if the text has no zone."""
     if epoch := _EPOCH.fullmatch(text):
         return datetime.fromtimestamp(float(text) / (1000 if epoch[2] else 1), UTC)
     try:
@@ -208,7 +212,7 @@ def _with_clock(text: str, parts: re.Match[str], year: int, month: int, day: int
 
 
 def date_order(texts: Iterable[str]) -> DateOrder | None:
-    """Return whether these dates begin with the day or the month; None if none of them shows it.
+    """Return whether these dates begin with the day or the month; None if no date reveals the order.
 
     Dates with dots begin with the day everywhere.
     """

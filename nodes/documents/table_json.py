@@ -16,7 +16,7 @@ from nodes.documents.workbooks import is_workbook, parse_workbook
 
 _LIST_KEYS = ("_items", "sessions", "data", "items", "results", "result", "cdrs", "transactions")
 _KEY_OF_SINGLE = "start_date_time"
-"""OCPI's CDRs and Sessions have it, which servers also send one at a time."""
+"""The key that identifies an OCPI CDR or Session, which servers also send singly, without a list."""
 _LOCATED_BYTES = 4 * 1024 * 1024  # finding the positions of all values takes about a second
 
 
@@ -25,12 +25,12 @@ class JsonTable(Table):
     """A table whose rows are objects in a JSON document. ``Row.line`` is the number of the object, from 1."""
 
     at: Path = ()
-    """Where the list of objects is."""
+    """The path of the list of objects in the document."""
     objects: list[dict[str, Any]] = field(default_factory=list)
     is_single: bool = False
     """Whether the only object is at ``at``, without a list."""
     nested: tuple[Path, ...] = ()
-    """Of the last columns: where their values are in an object."""
+    """The paths, within an object, of the values of the last columns, which ``with_nested`` adds."""
 
     def with_nested(self, names: Iterable[str]) -> "JsonTable":
         """Return the table with a column for each name such as ``location.evses.0.uid`` that leads to a value in some object."""
@@ -75,8 +75,10 @@ class JsonTable(Table):
 def read_records(
     path: str, sheet: str | None = None, fits: Callable[[Table], bool] = bool, sheet_key: str = "sheet"
 ) -> Table:
-    """Read a CSV or TSV file or a JSON list of objects, plain or gzip; or a sheet of a workbook, as ``parse_workbook``
-    chooses it. Raises ``DocumentError``.
+    """Read a table from a file. Raises ``DocumentError``.
+
+    The file is CSV, TSV or a JSON list of objects, plain or gzip; or a workbook, whose sheet ``parse_workbook``
+    chooses.
     """
     content = read_content(path)
     if is_workbook(content):
@@ -92,7 +94,7 @@ def is_json(content: bytes) -> bool:
 
 
 def parse_json(content: bytes, name: str) -> tuple[str, Any]:
-    """Return the text of a JSON file, and its data. Raises ``DocumentError``."""
+    """Return the text and the data of a JSON file. Raises ``DocumentError``."""
     encoding = encoding_of(content, name)
     if encoding == "cp1252":
         fail(name, "expected JSON in UTF-8; save the file as UTF-8")
@@ -106,7 +108,7 @@ def parse_json(content: bytes, name: str) -> tuple[str, Any]:
 
 
 def parse_json_table(content: bytes, name: str) -> Table:
-    """Parse a list of objects, or an object that holds one. Raises ``DocumentError``."""
+    """Parse a list of objects, or an object that holds such a list. Raises ``DocumentError``."""
     text, data = parse_json(content, name)
     at: Path = ()
     if isinstance(data, dict) and not _is_single(data):

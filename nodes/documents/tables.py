@@ -1,4 +1,4 @@
-"""CSV and TSV files as programs, spreadsheets and people save them."""
+"""Reads CSV and TSV files as saved by programs, spreadsheets and people."""
 
 import codecs
 import csv
@@ -62,7 +62,7 @@ _OTHER_CODE_PAGE = re.compile(
     rb"|[A-Za-z][\xa1-\xa9\xab-\xb4\xb8\xb9\xbb-\xbf][a-z\xe0-\xff]"  # a sign within a word: a letter of Central Europe
     rb"|[\xc3\xc5][\x80-\xbf][a-z]"  # a letter in UTF-8; another part of the file isn't
 )
-"""What is hardly ever text in Windows-1252."""
+"""Byte sequences that hardly ever occur in text in Windows-1252."""
 _NOT_TEXT = {
     b"PK\x03\x04": "an Excel workbook or a ZIP archive; save the sheet as CSV",
     b"\xd0\xcf\x11\xe0": "an old Excel workbook; save the sheet as CSV",
@@ -72,7 +72,7 @@ _NOT_TEXT = {
 
 
 class Row(NamedTuple):
-    """A row: the line where it begins, from 1, and as many trimmed cells as the header has."""
+    """A row: the first line, from 1, and as many trimmed cells as the header has."""
 
     line: int
     cells: list[str]
@@ -92,18 +92,21 @@ class Table:
     encoding: str
     _content: bytes
     warnings: tuple[str, ...] = field(default=(), kw_only=True)
-    """What of the file isn't in the table, such as other sheets."""
+    """Warnings about parts of the file that aren't in the table, such as other sheets."""
     titles: tuple[list[str], ...] = field(default=(), kw_only=True, compare=False)
     """The cells of the rows above the header."""
     broken: dict[int, Problem] | None = field(default=None, kw_only=True, compare=False)
     """See ``without_broken_rows``."""
 
     def without_broken_rows(self) -> Self:
-        """Return a table whose ``rows()`` leaves out what isn't valid CSV, and collects that in ``broken``, by line."""
+        """Return a table whose ``rows()`` skips invalid CSV, and collects the problems in ``broken``, by line."""
         return replace(self, broken={})
 
     def rows(self) -> Iterator[Row]:
-        """Yield the rows below the header, without empty ones and repeated headers or titles. Raises ``DocumentError``."""
+        """Yield the rows below the header, except empty rows and repeated headers or titles.
+
+        Raises ``DocumentError``.
+        """
         width = len(self.header)
         for line, cells in _parse(self.path, self._text(), self.separator, self.broken):
             if line <= self.header_line or cells == self.header or cells in self.titles or not any(cells):
@@ -117,13 +120,13 @@ class Table:
             yield Row(line, cells[:width] + [""] * (width - len(cells)))
 
     def column(self, index: int) -> Iterator[str]:
-        """Yield the cells of a column that aren't empty."""
+        """Yield the non-empty cells of a column."""
         return (row.cells[index] for row in self.rows() if row.cells[index])
 
     def find(self, *names: str) -> int | None:
-        """Return the index of the column with the first of these names that there is, or None.
+        """Return the index of the column with the first of ``names`` that occurs, or None.
 
-        Case, accents, spaces and punctuation don't matter. Raises ``DocumentError`` if two columns have that name.
+        Case, accents, spaces and punctuation don't matter. Raises ``DocumentError`` if two columns have the name.
         """
         header = [simplified(cell) for cell in self.header]
         for name in map(simplified, names):
@@ -135,8 +138,9 @@ class Table:
         return None
 
     def decimal_mark(self, index: int) -> DecimalMark | None:
-        """Return the decimal mark of a column, or else the one that the table's other columns agree on; None if nothing
-        shows it.
+        """Return the decimal mark of a column, or else the mark on which the table's other columns agree.
+
+        Returns None if no cell reveals the mark.
         """
         own = decimal_mark(self.column(index))
         if own is not None:
@@ -148,18 +152,18 @@ class Table:
         return marks.pop()
 
     def place(self, line: int) -> str:
-        """Return a row's place as warnings name it: ``line 3``."""
+        """Return a row's place as named in warnings: ``line 3``."""
         return f"line {line}"
 
     def problem(self, line: int, column: int | str | None, message: str) -> Problem:
-        """Return a problem with its place. ``column``: an index, or the name of a column that there isn't."""
+        """Return a problem located at a cell. ``column`` is an index, or the name of a missing column."""
         if isinstance(column, int):
             name = "".join(self.header[column : column + 1]) or f"column {column + 1}"
             return Problem(self.path, max(1, line), column + 1, column_name(name), one_line(message))
         return Problem(self.path, max(1, line), 1, column_name(column or WHOLE_DOCUMENT), one_line(message))
 
     def error(self, line: int, column: int | str | None, message: str) -> DocumentError:
-        """Return an error with that single problem."""
+        """Return an error with a single problem at a cell."""
         return DocumentError([self.problem(line, column, message)])
 
     def _text(self) -> io.TextIOWrapper:
@@ -167,7 +171,7 @@ class Table:
 
 
 def column_name(name: str) -> str:
-    """Return a column's name for a message: as it is written, but on one line, printable and short."""
+    """Return a column's name for a message: as written, but on one line, printable and short."""
     text = "".join(char if char.isprintable() else "?" for char in one_line(name))
     return text if len(text) <= _NAME_CHARS_MAX else f"{text[:_NAME_CHARS_MAX]}…"
 
@@ -204,7 +208,7 @@ def parse_table(content: bytes, name: str, find_header: _FindHeader = lambda _: 
 
 
 def read_content(name: str, max_bytes: int | None = None) -> bytes:
-    """Return the bytes of a file, unpacked if it is gzip; by default of at most 512 MB. Raises ``DocumentError``."""
+    """Return the bytes of a file, unpacked if gzip; by default at most 512 MB. Raises ``DocumentError``."""
     max_bytes = max_bytes or MAX_TABLE_BYTES
     try:
         with FilePath(name).open("rb") as file:
@@ -222,9 +226,9 @@ def read_content(name: str, max_bytes: int | None = None) -> bytes:
 
 
 def encoding_of(content: bytes, name: str) -> str:
-    """Return the encoding of a file: what its first bytes mark, or else UTF-8 if it is valid, or else Windows-1252.
+    """Return the encoding of a file: as marked by the first bytes, or else UTF-8 if valid, or else Windows-1252.
 
-    Raises ``DocumentError`` if it is none of them, or looks like another code page.
+    Raises ``DocumentError`` if no such encoding fits, or the text looks like another code page.
     """
     if content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE)):
         encoding = "utf-16"
@@ -245,7 +249,7 @@ def encoding_of(content: bytes, name: str) -> str:
 
 
 def _invalid_byte(content: bytes, encoding: str) -> int | None:
-    """Return the offset of the first byte that the encoding doesn't allow."""
+    """Return the offset of the first byte that is invalid in the encoding."""
     decoder = codecs.getincrementaldecoder(encoding)()
     for start in range(0, len(content), _CHUNK_BYTES):  # the whole text may take four times the memory
         pending = len(decoder.getstate()[0])
@@ -258,9 +262,9 @@ def _invalid_byte(content: bytes, encoding: str) -> int | None:
 
 
 def _layout(name: str, sample: str, find_header: _FindHeader) -> tuple[str, int, list[str], tuple[list[str], ...]]:
-    """Return the separator, the line and cells of the header, and the rows above it.
+    """Return the separator, the line and cells of the header, and the rows above the header.
 
-    The separator is the one that splits the header and most rows below it into the same number of cells, the more the better.
+    The best separator splits the header and most rows below into the same number of cells, the more the better.
     """
     if sample.lower().startswith("sep=") and sample[4:5] in _SEPARATORS:  # Excel's own line for that
         separators = sample[4:5]
@@ -287,7 +291,7 @@ def _layout(name: str, sample: str, find_header: _FindHeader) -> tuple[str, int,
 
 
 def _fits(row: Row, width: int) -> bool:
-    """Whether a row has that many cells. Further empty ones don't count."""
+    """Whether a row has ``width`` cells. Further empty cells don't count."""
     return len(row.cells) >= width and not any(row.cells[width:])
 
 
@@ -303,9 +307,10 @@ def _header(rows: list[Row]) -> Row | None:
 
 
 def _parse(name: str, text: Iterable[str], separator: str, broken: dict[int, Problem] | None = None) -> Iterator[Row]:
-    """Yield all rows, empty ones included.
+    """Yield all rows, including empty rows.
 
-    Raises ``DocumentError`` with the line where a broken row begins; or adds it to ``broken``, and goes on in the next line.
+    A broken row raises ``DocumentError`` with the row's first line. If ``broken`` is given, the problem is added there
+    instead, and parsing goes on in the next line.
     """
     lines = iter(text)
     of_row: list[str] = []

@@ -1,4 +1,4 @@
-"""Plain data checked against a pydantic model. Every error gets its path in the data and a message."""
+"""Checks plain data against a pydantic model. Every error gets a path in the data and a message."""
 
 import json
 import re
@@ -54,7 +54,7 @@ _LIMITS = {
 }
 _WHOLE_TYPES = ("int_type", "int_from_float")
 _MAX_EXACT = 2**53
-"""The greatest whole number up to which a float holds each one."""
+"""The limit up to which a float holds every whole number exactly."""
 _CHOICES = ("literal_error", "enum")
 _NUMBER_WITH_UNIT = re.compile(r"[-+]?[0-9][0-9.,_]*\s*[^\W\d_].*", re.DOTALL)
 _NUMBER_WITH_COMMA = re.compile(r"[-+]?[0-9]+,[0-9]+")
@@ -65,28 +65,28 @@ _STEP = re.compile(r"[a-z_][a-z0-9_]*|[0-9]+")
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """Something in the data that the model does not allow."""
+    """A violation of the model, with a path in the data."""
 
     path: Path
     message: str
     on_key: bool = False
-    """Whether the last key of the path is at fault, not its value."""
+    """Whether the last key of the path is at fault, and not the value."""
 
 
 @dataclass(frozen=True, slots=True)
 class _Location:
-    """What the ``loc`` of a pydantic error means."""
+    """The interpretation of a pydantic error's ``loc``."""
 
     path: Path
     unions: tuple[tuple[int, str], ...] = ()
-    """The unions on the way: the length of the path to each, and the member of it that pydantic tried."""
+    """The unions on the way: the length of the path to each union, and the member that pydantic tried."""
     on_key: bool = False
     known_keys: tuple[str, ...] = ()
-    """The keys of the model that the path, or an unknown last key of it, belongs to."""
+    """The keys of the model to which the path, or the path's unknown last key, belongs."""
 
 
 def check(model: type[Model], data: Plain) -> Model | list[Finding]:
-    """Return the model's instance for the data, or everything that is wrong with it.
+    """Return the model's instance for the data, or else all findings.
 
     The data is validated as JSON, so that a strict model still takes text for an enumeration and a list for a tuple.
     Whole numbers may be written as spreadsheets do: ``22000.0``.
@@ -112,7 +112,7 @@ def check(model: type[Model], data: Plain) -> Model | list[Finding]:
 
 
 def _first_errors(invalid: ValidationError) -> list[ErrorDetails]:
-    """Return the errors; if there are too many, one more than ``MAX_PROBLEMS``, without their inputs."""
+    """Return the errors; if there are too many, only ``MAX_PROBLEMS + 1`` errors, without inputs."""
     if invalid.error_count() <= MAX_PROBLEMS:
         return invalid.errors(include_url=False)
     # As objects, all of them would take ten times the memory.
@@ -132,7 +132,7 @@ def _is_whole(value: object) -> bool:
 
 
 def with_whole_numbers(data: Plain) -> Plain:
-    """Return the data with ``22000`` for ``22000.0``."""
+    """Return the data with whole floats converted to integers: ``22000`` for ``22000.0``."""
     if isinstance(data, dict):
         return {key: with_whole_numbers(value) for key, value in data.items()}
     if isinstance(data, list):
@@ -149,7 +149,7 @@ def split_field(message: str) -> tuple[Path, str]:
 
 
 def value_at(data: Plain, path: Path) -> Plain:
-    """Return what the data holds at the path; None when there is nothing."""
+    """Return the value at a path in the data; None if there is no such value."""
     for step in path:
         if isinstance(data, dict) and isinstance(step, str):
             data = data.get(step)
@@ -161,7 +161,7 @@ def value_at(data: Plain, path: Path) -> Plain:
 
 
 def mismatch(expectations: Iterable[str], value: Plain) -> str:
-    """Return the message that one of these was expected, and this value found."""
+    """Return the message that ``value`` meets none of the ``expectations``, with advice if possible."""
     wanted = list(dict.fromkeys(expectations))
     advice = ""
     if not isinstance(value, str):
@@ -182,9 +182,10 @@ def mismatch(expectations: Iterable[str], value: Plain) -> str:
 
 
 def _findings(errors: list[tuple[_Location, ErrorDetails]], data: Plain, level: int = 0) -> Iterator[Finding]:
-    """Yield the findings. Pydantic reports the errors of every member of a union; those of the likeliest one are kept.
+    """Yield the findings of pydantic's errors.
 
-    ``level`` counts the unions around these errors that have been resolved, from the outermost.
+    Pydantic reports the errors of every member of a union; only the errors of the likeliest member are kept. ``level``
+    counts the enclosing unions already resolved, from the outermost.
     """
     unions: dict[Path, dict[str, list[tuple[_Location, ErrorDetails]]]] = defaultdict(lambda: defaultdict(list))
     for location, error in errors:
@@ -241,12 +242,12 @@ def _finding(location: _Location, error: ErrorDetails, data: Plain) -> Finding:
 
 
 def _is_mismatch(error: ErrorDetails) -> bool:
-    """Whether the value is not of the type at all, rather than out of its range."""
+    """Whether an error says that the value has the wrong type, rather than being out of range."""
     return error["type"] in _TYPES or error["type"] in (*_CHOICES, "is_instance_of")
 
 
 def _expected(error: ErrorDetails) -> str | None:
-    """Return what was expected, such as ``a whole number``; None when the error is of another kind."""
+    """Return an error's expectation, such as ``a whole number``; None for an error of another kind."""
     kind = error["type"]
     details = error.get("ctx", {})
     if kind in _CHOICES:
@@ -260,10 +261,10 @@ def _expected(error: ErrorDetails) -> str | None:
 def _locations(
     kind: object, loc: Path, path: Path = (), unions: tuple[tuple[int, str], ...] = ()
 ) -> Iterator[_Location]:
-    """Yield the ways to understand a pydantic ``loc``, from a value of that type at that path, the likeliest first.
+    """Yield the interpretations of a pydantic ``loc``, from a value of type ``kind`` at ``path``, likeliest first.
 
-    Where a type is a union, pydantic adds a step to the ``loc`` that is in no data: the member that it tried (a class, a
-    discriminator's value). Following the types tells those steps from keys and indices.
+    For a union, pydantic adds a step to the ``loc`` that is not in the data: the member tried (a class, a
+    discriminator's value). Following the types tells such steps from keys and indices.
     """
     members = _members(kind)
     if len(members) > 1 and loc:
@@ -298,7 +299,7 @@ def _locations(
 
 
 def _members(kind: object) -> list[object]:
-    """Return the types that a value of this type may have, ``None`` left out; a single one unless it is a union."""
+    """Return the members of a union except ``None``; for any other type, only the type itself."""
     kind = _bare(kind)
     if get_origin(kind) not in (Union, types.UnionType):
         return [kind]
@@ -310,7 +311,7 @@ def _bare(kind: object) -> object:
 
 
 def _has_name(member: object, name: str) -> bool:
-    """Whether pydantic may use that name for the member of a union: its class, or the value of its discriminator."""
+    """Whether pydantic may use ``name`` for a member of a union: as the class name, or the discriminator's value."""
     if not (isinstance(member, type) and issubclass(member, BaseModel)):
         return False
     annotations = (_bare(info.annotation) for info in member.model_fields.values())

@@ -28,14 +28,14 @@ _DAY_ZERO = datetime(1899, 12, 31)  # noqa: DTZ001 (a spreadsheet's dates have n
 
 @dataclass(frozen=True, slots=True)
 class _Sheet(Table):
-    """A sheet of a workbook. ``Row.line`` is the row's number there."""
+    """A sheet of a workbook. ``Row.line`` is the row's number in the sheet."""
 
     name: str = ""
     cells: list[list[str]] = field(default_factory=list)
     is_alone: bool = True
 
     def rows(self) -> Iterator[Row]:
-        """Yield the rows below the header, without empty ones and repeated headers."""
+        """Yield the rows below the header, except empty rows and repeated headers."""
         for line, cells in enumerate(self.cells, 1):
             if line > self.header_line and cells != self.header and any(cells):
                 yield Row(line, cells)
@@ -45,7 +45,7 @@ class _Sheet(Table):
         return f"row {line}"
 
     def problem(self, line: int, column: int | str | None, message: str) -> Problem:
-        """Return a problem with its place, and with the sheet if there are several."""
+        """Return a problem located at a cell, naming the sheet if there are several."""
         problem = Table.problem(self, line, column, message)
         return problem if self.is_alone else replace(problem, file=f"{self.path}[{self.name}]")
 
@@ -56,10 +56,10 @@ def is_workbook(content: bytes) -> bool:
 
 
 def parse_workbook(content: bytes, name: str, sheet: str | None, fits: Callable[[Table], bool], key: str) -> Table:
-    """Return the table in the ``sheet`` of that name; without one, in the only visible sheet that ``fits``.
+    """Return the table in the named ``sheet``; without a name, in the only visible sheet that ``fits``.
 
-    If none fits, it is the largest, so that the caller can say what it lacks. ``key``: the setting that names a sheet, for
-    messages. Raises ``DocumentError``.
+    If no sheet fits, returns the largest table, so that the caller can report the missing columns. ``key`` is the
+    setting that names a sheet, for messages. Raises ``DocumentError``.
     """
     tables = _tables(content, name, sheet, key)
     if not tables:
@@ -85,7 +85,7 @@ def _names(tables: Sequence[_Sheet]) -> str:
 
 
 def _tables(content: bytes, name: str, sheet: str | None, key: str) -> list[_Sheet]:
-    """Return the table of the named sheet, or those of all visible sheets that have one."""
+    """Return the table of the named sheet, or else the tables of all visible sheets."""
     try:
         import python_calamine as calamine
     except ImportError:
@@ -114,7 +114,10 @@ def _tables(content: bytes, name: str, sheet: str | None, key: str) -> list[_She
 
 
 def _check_size(content: bytes, name: str) -> None:
-    """Refuse what would not fit in memory. The library reserves a rectangle around all values, and aborts if it can't."""
+    """Refuse a workbook too large for memory.
+
+    The library reserves a rectangle around all values, and aborts if the allocation fails.
+    """
     try:
         with zipfile.ZipFile(io.BytesIO(content)) as archive:
             if sum(part.file_size for part in archive.infolist()) > _UNPACKED_BYTES_MAX:
@@ -153,7 +156,7 @@ def _fail_to_read(name: str, error: Exception) -> NoReturn:
 
 
 def _table(sheet: "CalamineSheet", path: str) -> _Sheet | None:
-    """Return the table of a sheet. Its header is the fullest of the first rows that hold no numbers or dates."""
+    """Return the table of a sheet. The header is the fullest of the first rows without numbers or dates."""
     if sheet.end is None:
         return None
     _check_cells(sheet.end[0] + 1, sheet.end[1] + 1, path)
@@ -171,7 +174,7 @@ def _table(sheet: "CalamineSheet", path: str) -> _Sheet | None:
 
 
 def _texts(column: Sequence[object]) -> list[str]:
-    """Return the cells of a column as texts with one meaning. Numbers get the decimal mark of those that were typed as text."""
+    """Return the cells of a column as unambiguous texts. Numbers get the decimal mark of the numbers typed as text."""
     mark = decimal_mark(value.strip() for value in column if isinstance(value, str)) or "."
     has_times = any(isinstance(value, datetime) for value in column)
     return [_text(value, mark, has_times=has_times) for value in column]
@@ -196,6 +199,6 @@ def _text(value: object, mark: str, *, has_times: bool) -> str:
 
 
 def _clock(length: timedelta) -> str:
-    """Return ``26:30:00``."""
+    """Format a duration like ``26:30:00``."""
     minutes, seconds = divmod(round(abs(length).total_seconds()), 60)
     return f"{'-' if length < timedelta(0) else ''}{minutes // 60:02d}:{minutes % 60:02d}:{seconds:02d}"
