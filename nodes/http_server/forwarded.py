@@ -1,7 +1,7 @@
-"""Callers' addresses from ``X-Forwarded-For``, as far as trusted proxies have written it.
+"""Reads callers' addresses from ``X-Forwarded-For``, as far as trusted proxies have written the header.
 
-uvicorn's ``ProxyHeadersMiddleware`` takes any text for an address, doesn't recognise IPv4-mapped proxies, and changes the scheme.
-It also runs too late for the limit of connections.
+uvicorn's ``ProxyHeadersMiddleware`` takes any text for an address, doesn't recognise IPv4-mapped proxies, and changes
+the scheme. The middleware also runs too late for the limit of connections.
 """
 
 import re
@@ -41,7 +41,7 @@ def _network(text: str) -> Network:
 
 @lru_cache(maxsize=8_192)
 def _address(text: str) -> IPv4Address | IPv6Address | None:
-    """Return the address without its port and zone; None if the text isn't one."""
+    """Return the address without port and zone; None if the text isn't an address."""
     if match := _WITH_PORT.fullmatch(text):
         text = match[1] or match[2]
     try:
@@ -52,7 +52,7 @@ def _address(text: str) -> IPv4Address | IPv6Address | None:
 
 
 def is_trusted(host: str, proxies: Sequence[Network]) -> bool:
-    """Whether the address is that of a trusted proxy."""
+    """Whether the address belongs to a trusted proxy."""
     address = _address(host)
     return address is not None and any(address in network for network in proxies)
 
@@ -60,8 +60,8 @@ def is_trusted(host: str, proxies: Sequence[Network]) -> bool:
 def caller_of(peer: str, headers: Iterable[tuple[bytes, bytes]], proxies: Sequence[Network]) -> str:
     """Return the address of a request's caller, for a connection from ``peer``.
 
-    Each proxy appends the address that it sees. So the list is read from its end, up to the first address that isn't trusted:
-    what stands before it may be forged. A proxy that names no address, or its own machine's loopback, counts as the caller.
+    Each proxy appends the address of its own peer. So the list is read from the end, up to the first untrusted address:
+    earlier entries may be forged. A proxy that names no address, or its own machine's loopback, counts as the caller.
     """
     if (caller := _address(peer)) is None:
         return peer

@@ -16,11 +16,11 @@ from nodes.config import Limits
 from nodes.http_server.forwarded import caller_of, is_trusted
 
 _STATIONS = "stations"
-"""The name that accepted stations are counted under, instead of their address."""
+"""The name under which accepted stations are counted, instead of by address."""
 
 
 class ConnectionCounter:
-    """Counts the connections of a server by source address, from the moment they are accepted."""
+    """Counts the connections of a server by source address, from the moment of acceptance."""
 
     def __init__(self, limits: Limits) -> None:
         self._limits = limits
@@ -28,7 +28,7 @@ class ConnectionCounter:
         self._all = 0
 
     def add(self, peer: tuple[Any, ...] | None) -> tuple[str, bool]:
-        """Count a connection. Returns the name that it is counted under, and whether it is within the limits."""
+        """Count a connection. Returns the name of the counter used, and whether the connection is within the limits."""
         address = address_name(peer[0]) if peer else "unknown"
         self._by_address[address] += 1
         self._all += 1
@@ -52,7 +52,10 @@ class ConnectionCounter:
 
 
 class _WebSocketCount:
-    """Counts a WebSocket for its address, except while it is an accepted station's: a node has few enough of those."""
+    """Counts a WebSocket for the source address, except while an accepted station uses the WebSocket.
+
+    A node has few enough accepted stations.
+    """
 
     def __init__(self, counter: ConnectionCounter, address: str) -> None:
         self._counter = counter
@@ -72,8 +75,9 @@ class _WebSocketCount:
 
 
 class CoalescingTransport(asyncio.Transport):
-    """A transport that joins successive writes: uvicorn writes head and body of a response separately, which would
-    be two system calls and two packets.
+    """A transport that joins successive writes.
+
+    uvicorn writes head and body of a response separately, which would be two system calls and two packets.
     """
 
     def __init__(self, transport: asyncio.Transport, loop: asyncio.AbstractEventLoop) -> None:
@@ -96,12 +100,12 @@ class CoalescingTransport(asyncio.Transport):
             self._transport.write(held + data)
 
     def unwrapped(self) -> asyncio.Transport:
-        """Return the transport itself, after sending what was written."""
+        """Send any held data, and return the underlying transport."""
         self._send()
         return self._transport
 
     def close(self) -> None:
-        """See ``asyncio.BaseTransport.close``: what was written is still sent."""
+        """See ``asyncio.BaseTransport.close``. Data already written is still sent."""
         self._send()
         self._transport.close()
 
@@ -137,9 +141,9 @@ def _refusal(status: str) -> bytes:
 
 
 _CHECK_INTERVAL_S = 1.0
-"""How often timeouts are checked; all of them are longer."""
+"""How often timeouts are checked; every timeout is longer."""
 _PIECE_BYTES = 8_192
-"""Bytes that are parsed between two checks of the limits. One read may bring 256 kB, such as 60,000 headers."""
+"""Number of bytes parsed between two checks of the limits. A single read may bring 256 kB, such as 60,000 headers."""
 _TOO_LARGE = _refusal("431 Request Header Fields Too Large")
 _TOO_LONG = _refusal("414 URI Too Long")
 _TOO_SLOW = _refusal("408 Request Timeout")
@@ -148,8 +152,10 @@ _NO_TUNNELS = _refusal("400 Bad Request")
 
 
 class LimitedHttpProtocol(HttpToolsProtocol):
-    """uvicorn's protocol with limits. Without them it accepts heads and trailers of any length and any number of
-    pipelined requests, and never times out. It also ignores offers of other protocols than WebSocket (RFC 9110, 7.8).
+    """uvicorn's protocol with limits.
+
+    Without limits, uvicorn accepts heads and trailers of any length and any number of pipelined requests, and never
+    times out. This class also ignores offers of other protocols than WebSocket (RFC 9110, 7.8).
 
     Methods that run for every request name the base class: ``super()`` is slow before Python 3.12.
     """
@@ -157,27 +163,27 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     limits = Limits()
     connection_counter: ConnectionCounter
     address: str | None = None
-    """The name that this connection is counted under; None: not counted yet."""
+    """The name under which this connection is counted; None: not counted yet."""
 
     _proxy: str | None = None
-    """The peer's address, if it is a trusted proxy."""
+    """The peer's address, if the peer is a trusted proxy."""
     _framing_bytes = 0
-    """Bytes of the present request outside its body: head, chunk sizes and trailers."""
+    """Bytes of the present request outside the body: head, chunk sizes and trailers."""
     _trailers = 0
     _awaited_s: float | None = None
-    """Since when the rest of a head or body is awaited; None: none is."""
+    """Since when the rest of a head or body is awaited; None if nothing is awaited."""
     _idle_s: float | None = None
     """When the last response was complete, if nothing has arrived since."""
     _in_head = False
     _in_body = False
     _declines_upgrade = False
-    """Whether the present request's head has to be parsed again, without its ``Upgrade``."""
+    """Whether the present request's head has to be parsed again, without the ``Upgrade`` header."""
     _unread: tuple[int, float] | None = None
-    """Unsent bytes, and since when the client has read none of them."""
+    """The number of unsent bytes, and since when the client has read nothing."""
 
     @classmethod
     def with_limits(cls, limits: Limits) -> type["LimitedHttpProtocol"]:
-        """Return the protocol class of one server."""
+        """Return a protocol class for a single server, with the server's limits and connection counter."""
         return type("BoundedHttp", (cls,), {"limits": limits, "connection_counter": ConnectionCounter(limits)})
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
@@ -203,8 +209,8 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     def data_received(self, data: bytes) -> None:
         """See ``asyncio.Protocol``.
 
-        Bytes count towards ``head_bytes_max`` only if the request is still incomplete after them; ``on_body`` subtracts
-        those of the body.
+        Bytes count towards ``head_bytes_max`` only if the request is still incomplete afterwards; ``on_body`` subtracts
+        the bytes of the body.
         """
         self._idle_s = None
         self._unset_keepalive_if_required()
@@ -220,7 +226,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
     def _parse(self, data: bytes) -> bool:
         """Pass bytes to the parser. Returns False if the connection is closed, or isn't HTTP any more.
 
-        Unlike uvicorn, it doesn't log invalid requests: anybody could fill the log.
+        Unlike in uvicorn, invalid requests aren't logged: anybody could fill the log.
         """
         while not self.transport.is_closing():
             try:
@@ -238,9 +244,9 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         return False
 
     def _restart_without_upgrade(self) -> bytes:
-        """Replace the parser, and return the present request's head without its ``Upgrade``.
+        """Replace the parser, and return the present request's head without the ``Upgrade`` header.
 
-        httptools takes all that follows such a head for the other protocol, also the body.
+        httptools takes all bytes after such a head for the other protocol, including the body.
         """
         parser = self.parser
         self.parser = httptools.HttpRequestParser(self)
@@ -270,7 +276,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         super().handle_websocket_upgrade()
 
     def send_400_response(self, msg: str) -> None:
-        """See ``HttpToolsProtocol``. Without the response if the client would take it for that to an earlier request."""
+        """See ``HttpToolsProtocol``. Only closes if the client would take the 400 for an earlier request's response."""
         if self._may_answer():
             super().send_400_response(msg)
         else:
@@ -288,7 +294,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         """See ``httptools.HttpRequestParser``.
 
         Trailers, which follow the body, are dropped: authentication has already read the headers, so a trailer must not
-        change them.
+        change the headers.
         """
         if self._in_head:
             HttpToolsProtocol.on_header(self, name, value)
@@ -319,7 +325,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             HttpToolsProtocol.on_headers_complete(self)
 
     def _count_for_caller(self, caller: str) -> None:
-        """Treat the request, and the proxy's connection until the next one, as coming from that address."""
+        """Attribute the request, and the proxy's connection until the next request, to the address ``caller``."""
         self.scope["client"] = caller, 0
         if self.address is not None and self.address != address_name(caller):
             self.connection_counter.remove(self.address)
@@ -341,7 +347,10 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             HttpToolsProtocol.on_message_complete(self)
 
     def on_response_complete(self) -> None:
-        """See ``HttpToolsProtocol``. In the usual case that only sets a timer for keep-alive, which ``check_timeouts`` replaces."""
+        """See ``HttpToolsProtocol``.
+
+        In the usual case the base method only sets a timer for keep-alive, which ``check_timeouts`` replaces.
+        """
         self._send_held()  # the head alone, after HEAD; and the next response is joined again
         if self.pipeline or self.flow.read_paused:
             super().on_response_complete()
@@ -369,14 +378,14 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             self.transport.abort()
 
     def _close(self, answer: bytes) -> None:
-        """Close the connection, after sending ``answer`` unless the client would take it for the response to another request."""
+        """Close the connection, after sending ``answer`` unless the client would match it to another request."""
         if not self.transport.is_closing():
             if self._may_answer():
                 self.transport.write(answer)
             self.transport.close()
 
     def _may_answer(self) -> bool:
-        """Whether a response written now would be read as that to the present request."""
+        """Whether the client would take a response written now for the response to the present request."""
         cycle: Any = self.cycle  # uvicorn has none before the first request
         if cycle is None:
             return True

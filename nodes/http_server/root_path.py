@@ -1,4 +1,4 @@
-"""Serves an application below a path, such as ``/charging``, behind a proxy that doesn't remove that path."""
+"""Serves an application below a path, such as ``/charging``, behind a proxy that doesn't remove the path."""
 
 import re
 
@@ -15,7 +15,7 @@ _PATH = re.compile(r"(?:/[A-Za-z0-9._~-]+)+")
 class RootPath:
     """ASGI middleware: removes ``root_path`` from paths, and says so in ``X-Forwarded-Prefix``, as a proxy would.
 
-    Requests without it are served, too: those of health checks and other nodes don't come through the proxy.
+    Requests without the prefix are served, too: health checks and other nodes don't come through the proxy.
     """
 
     def __init__(self, app: ASGIApp, root_path: str) -> None:
@@ -39,7 +39,7 @@ class RootPath:
 
 
 def parse_root_path(text: str) -> str:
-    """Return the path without a slash at its end; empty: none. Raises ``ConfigError``."""
+    """Return the path without a trailing slash; empty for no root path. Raises ``ConfigError``."""
     root_path = text.rstrip("/")
     if root_path and not is_path(root_path):
         raise ConfigError(f"--root-path: expected a path such as /charging, got {text[:100]!r}")
@@ -47,5 +47,5 @@ def parse_root_path(text: str) -> str:
 
 
 def is_path(text: str) -> bool:
-    """Whether the text is a path that can stand in headers and URLs as it is."""
+    """Whether the text is a path that needs no escaping in headers and URLs."""
     return _PATH.fullmatch(text) is not None

@@ -1,6 +1,6 @@
-"""Accepts TLS connections and counts them from the start.
+"""Accepts TLS connections, and counts each connection before the handshake.
 
-asyncio calls a protocol only after the handshake, so a client that never completes it would not be counted.
+asyncio calls a protocol only after the handshake, so a client that never completes the handshake would not be counted.
 """
 
 import asyncio
@@ -19,7 +19,7 @@ _log = logging.getLogger(__name__)
 
 
 def mutual_tls_context(tls: tuple[Path, Path], authorities: Path, password: str | None = None) -> ssl.SSLContext:
-    """Return a server's context that demands a client certificate of one of these authorities. Raises ``OSError``."""
+    """Return a server's context that demands a client certificate signed by the ``authorities``. Raises ``OSError``."""
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
     context.minimum_version = ssl.TLSVersion.TLSv1_2
     context.load_cert_chain(*tls, password=password)
@@ -30,8 +30,9 @@ def mutual_tls_context(tls: tuple[Path, Path], authorities: Path, password: str 
 
 
 class TlsListener:
-    """Performs the handshake within ``head_timeout_s`` and then starts the HTTP protocol. Closes connections over
-    the limit before that.
+    """Accepts connections, performs the handshake within ``head_timeout_s`` and then starts the HTTP protocol.
+
+    Connections over the limit are closed before the handshake.
     """
 
     def __init__(
@@ -44,7 +45,7 @@ class TlsListener:
         """Begin to accept. The caller keeps the socket."""
         self._listener = listener
         self.context = context
-        """That of new connections; it may be replaced."""
+        """The TLS context for new connections, which may be replaced."""
         self._make_http = make_http
         self._loop = asyncio.get_running_loop()
         self._tasks: set[asyncio.Task[None]] = set()

@@ -1,4 +1,4 @@
-"""uvicorn as a server that its caller starts and stops, with security headers."""
+"""uvicorn as a server started and stopped by the caller, with security headers."""
 
 import asyncio
 import contextlib
@@ -29,11 +29,11 @@ SECURITY_HEADERS = [
     ("X-Frame-Options", "DENY"),
     ("Referrer-Policy", "no-referrer"),
 ]
-"""No MIME sniffing, no framing, no referrer."""
+"""Headers of every response: no MIME sniffing, no framing, no referrer."""
 _HSTS = (b"strict-transport-security", b"max-age=31536000")
-"""For a year. Sent over TLS only."""
+"""The HSTS header, valid for a year. Sent over TLS only."""
 _NO_PASSWORD = "-"  # noqa: S105 - no secret
-"""Without any, OpenSSL would stop the event loop to ask for that of an encrypted key."""
+"""Dummy password. Without a password, OpenSSL would block the event loop to prompt for an encrypted key's password."""
 
 _log = logging.getLogger(__name__)
 
@@ -41,8 +41,8 @@ _log = logging.getLogger(__name__)
 class InsistsOnTls:
     """ASGI middleware that adds the HSTS header, except for ``localhost``.
 
-    HSTS applies to all ports of a name (RFC 6797), so on ``localhost`` it would lock the browser out of every
-    program without TLS. Browsers ignore it for IP addresses.
+    HSTS applies to all ports of a name (RFC 6797), so on ``localhost`` the header would lock the browser out of every
+    program without TLS. Browsers ignore the header for IP addresses.
     """
 
     def __init__(self, app: ASGIApp) -> None:
@@ -78,7 +78,7 @@ def uvicorn_config(
     *,
     has_websockets: bool = False,
 ) -> uvicorn.Config:
-    """Return uvicorn's configuration. ``has_websockets``: the application serves them, too."""
+    """Return uvicorn's configuration. ``has_websockets`` says that the application also serves WebSockets."""
     cert, key = tls or (None, None)
     return uvicorn.Config(
         app if tls is None else InsistsOnTls(app),
@@ -104,7 +104,7 @@ def uvicorn_config(
 
 
 class HttpServer(uvicorn.Server):
-    """uvicorn without its signal handlers: the caller decides when it stops."""
+    """uvicorn without signal handlers: the caller decides when the server stops."""
 
     def __init__(
         self,
@@ -112,8 +112,10 @@ class HttpServer(uvicorn.Server):
         contexts: Mapping[socket.socket, ssl.SSLContext] | None = None,
         authorities: Path | None = None,
     ) -> None:
-        """``contexts``: of sockets whose TLS differs from the configuration's. They are renewed only if their clients'
-        ``authorities`` are named.
+        """Create the server.
+
+        ``contexts`` has the TLS contexts of sockets whose TLS differs from the configuration's. These contexts are
+        renewed only if the ``authorities`` of the client certificates are named.
         """
         super().__init__(config)
         self._contexts = contexts or {}
@@ -135,8 +137,10 @@ class HttpServer(uvicorn.Server):
         yield
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
-        """See ``uvicorn.Server``. With TLS, connections are accepted by ``TlsListener``, which counts them before the
-        handshake: uvicorn's own listener would do so only after it, and allows a minute for it.
+        """See ``uvicorn.Server``.
+
+        With TLS, ``TlsListener`` accepts the connections and counts each before the handshake. uvicorn's own listener
+        would count only after the handshake, and allows the handshake a minute.
         """
         config = self.config
         loop = asyncio.get_running_loop()
@@ -167,7 +171,7 @@ class HttpServer(uvicorn.Server):
             ticking.result()  # raises its error
 
     async def on_tick(self, counter: int) -> bool:
-        """See ``uvicorn.Server``, which calls it ten times a second. Renews the certificate after a change or SIGHUP."""
+        """See ``uvicorn.Server``; called ten times a second. Renews the certificate after a change or SIGHUP."""
         if self._listeners and counter % 5 == 0 and (now := (Hangups.count, versions_of(self._files))) != self._loaded:
             self._loaded = now
             try:
@@ -181,7 +185,10 @@ class HttpServer(uvicorn.Server):
         return await super().on_tick(counter)
 
     def _renewed(self, listener: socket.socket) -> ssl.SSLContext:
-        """Return a new context: loading into the old one would break it if the key doesn't fit. Raises ``OSError``."""
+        """Return a new TLS context for a socket. Raises ``OSError``.
+
+        Loading into the old context would break that context if the key doesn't fit.
+        """
         config = self.config
         cert, key, *_ = self._files
         if listener not in self._contexts:
@@ -194,8 +201,9 @@ class HttpServer(uvicorn.Server):
 
 
 def listen(host: str, port: int) -> socket.socket:
-    """Return a listening socket. Raises ``ConfigError``. Port 0: any free one. ``::``: all addresses of IPv4, and of
-    IPv6 if the system has it.
+    """Return a listening socket. Raises ``ConfigError``.
+
+    Port 0 means any free port. The host ``::`` means all addresses of IPv4, and of IPv6 if available.
     """
     if host == "::" and not socket.has_dualstack_ipv6():
         host = "0.0.0.0"  # noqa: S104 - as asked
@@ -215,5 +223,5 @@ def listen(host: str, port: int) -> socket.socket:
 
 
 def url_of(host: str, port: int, *, is_tls: bool = False) -> str:
-    """Return the URL of a server at that address."""
+    """Return the URL of a server at the given address."""
     return f"{'https' if is_tls else 'http'}://{f'[{host}]' if ':' in host else host}:{port}"

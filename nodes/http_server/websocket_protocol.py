@@ -11,27 +11,35 @@ from websockets.protocol import State
 from nodes.ports import CLIENT_CERTIFICATE, TRUST
 
 MESSAGE_BYTES_MAX = 4 * 1024 * 1024
-"""Size of a message; then the connection is closed with code 1009. The largest real ones are the readings of a charge of
-several hours in one message: 1 MB."""
+"""Maximum size of a message; beyond, the connection is closed with code 1009.
+
+The largest real messages hold the readings of a charge of several hours: 1 MB.
+"""
 UNTRUSTED_BYTES_MAX = 64 * 1024
-"""The same for a client that the application doesn't trust. A boot has some hundred bytes."""
+"""Maximum size of a message from a client that the application doesn't trust. A boot has some hundred bytes."""
 PING_S = 30.0
-"""Interval of pings, and how long a station may take to answer one."""
+"""Interval of pings, and how long a station may take to answer a ping."""
 SILENT_S = 660.0
 """How long a station that has never answered a ping may send nothing: two heartbeats, and a minute."""
 _FRAMES_PER_S_MAX = 1_000
-"""Pings, pongs and tiny fragments, and all frames of an untrusted client; then the connection is closed with code 1008."""
+"""Maximum frames per second, beyond which the connection is closed with code 1008.
+
+Pings, pongs and tiny fragments count, and all frames of an untrusted client.
+"""
 _TINY_BYTES = 64
 _SLICE_BYTES = 16 * 1024
-"""Parsed at a time, so that a flood is noticed early."""
+"""Number of bytes parsed at a time, so that a flood is noticed early."""
 _LINGER_S = 2.0
 _QUIET_S = 0.25
-"""After a violation, data is discarded until the client is quiet, up to ``_LINGER_S``. A connection that is closed with unread
-data is reset, and the client might not learn why."""
+"""Silence after which a connection is closed following a violation.
+
+Until then data is discarded, for up to ``_LINGER_S``. A connection closed with unread data is reset, and the client
+might not learn the reason.
+"""
 
 
 class LimitedWebSocket(WebSocketsSansIOProtocol):
-    """A connection that began as an HTTP connection, and is counted as such until it ends."""
+    """A WebSocket with limits, which counts towards the limit of HTTP connections until closed."""
 
     def __init__(
         self,
@@ -42,7 +50,11 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         caller: tuple[str, int] | None = None,
         **options: Any,
     ) -> None:
-        """``exempt`` is told whether the limit of one address leaves it out. ``caller``: it may be behind a proxy."""
+        """Set up the connection.
+
+        ``exempt`` is told whether the connection is exempt from the limit per address. ``caller`` is the client's
+        address, which may be behind a proxy.
+        """
         super().__init__(*arguments, **options)
         self._leave = leave
         self._exempt = exempt
@@ -93,8 +105,8 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
     def handle_cont(self, event: Frame) -> None:
         """Collect a frame of a message, and pass a whole message on as bytes.
 
-        uvicorn would close the connection if a text isn't UTF-8, and a station would repeat that message for ever. Its own
-        collecting takes memory for every empty fragment or, in older versions, quadratic time.
+        uvicorn would close the connection if a text isn't UTF-8, and a station would repeat the message for ever.
+        uvicorn's own collecting takes memory for every empty fragment or, in older versions, quadratic time.
         """
         self._fragments += event.data
         if event.fin:
@@ -105,7 +117,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
     handle_text = handle_bytes = handle_cont
 
     def handle_parser_exception(self) -> None:
-        """End the connection after a violation. uvicorn would drop the complete messages that arrived together with it."""
+        """End the connection after a violation, but first deliver the complete messages, which uvicorn would drop."""
         if self._has_failed:
             return
         self._has_failed = True
@@ -151,8 +163,9 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._exempt(self._trust["is_exempt"]())
 
     def _read_rest(self) -> None:
-        """Take what has arrived and is still with the operating system. A transport stops reading when a write fails, as after a
-        reset. With TLS that data can't be decrypted here.
+        """Read data that has arrived but is still buffered by the operating system.
+
+        A transport stops reading when a write fails, as after a reset. With TLS such data can't be decrypted here.
         """
         is_open = self.conn.state is State.OPEN and self.handshake_complete
         if not is_open or self.scheme != "ws" or (socket := self.transport.get_extra_info("socket")) is None:
