@@ -1,1 +1,1 @@
-"""Search over the points of all nodes: ``index`` filters them, ``places`` by location, ``text_search`` by words."""
+"""Search over the points of all nodes: ``index`` by filters, ``places`` by location, ``text_search`` by words."""

@@ -29,7 +29,7 @@ class Filters:
     """Search criteria; None: any value."""
 
     available: bool | None = None
-    """The point is in service and free now."""
+    """Whether the point must be in service and free now."""
     maintenance: bool | None = None
     connector: Connector | None = None
     min_power_w: int | None = None
@@ -37,16 +37,16 @@ class Filters:
     name: str | None = None
     near: Near | None = None
     free: Window | None = None
-    """The window is free, as far as is known."""
+    """A window that must be free, as far as is known."""
     nodes: frozenset[str] | None = None
-    """The point belongs to one of these nodes."""
+    """The point must belong to a node of this set."""
     with_retired: bool = False
     text: Annotated[str, Field(max_length=TEXT_CHARS_MAX)] | None = None
-    """The point has all these words (``nodes.point_search.text_search``)."""
+    """Words that the point must all have (``nodes.point_search.text_search``)."""
 
 
 class PointIndex:
-    """All known points, sorted by id and by place: own ones in their present state, others in that of the view."""
+    """All known points, indexed by id and by place: own points in the present state, other points as in the view."""
 
     def __init__(self, node_actor: NodeActor, view: View, clock: Clock, bus: object = None) -> None:
         self.connected = False
@@ -59,7 +59,7 @@ class PointIndex:
         self._texts = PointTexts()
         self._known: dict[str, Point | PointView] = {}
         self._ids: list[str] = []
-        """The known ids that were added since one was last removed."""
+        """The ids added since the last removal of a point. ``_sorted_ids`` rebuilds an incomplete list."""
         self._is_sorted = True
         for point_id in (*node_actor.actors, *view.points):
             self._update(point_id)
@@ -71,8 +71,8 @@ class PointIndex:
     ) -> tuple[list[Json], str | None]:
         """Return up to ``limit`` points after the id ``after``, and the id to continue from (None: no more).
 
-        They are sorted by id, or by distance if ``near`` is given. Own points may not be durable yet: see
-        ``NodeActor.flushed``. ``after_at``: where the point ``after`` is.
+        The points are sorted by id, or by distance if ``near`` is given. Own points may not be durable yet: see
+        ``NodeActor.flushed``. ``after_at`` is the location of the point ``after``.
         """
         now_ms = self._clock.now_ms()
         found: list[Json] = []
@@ -117,7 +117,7 @@ class PointIndex:
         }
 
     def _free(self, point_ids: Iterator[str], window: Window, now_ms: int) -> Iterator[str]:
-        """Yield the points that are in service and free then. It is the first filter, because it rejects the most."""
+        """Yield the points in service and free in the window. This filter comes first, because it rejects the most."""
         start_ms = window.start_ms
         end_ms = window.end_ms
         is_soon = start_ms < now_ms + _STATION_STATE_HOLDS_MS
@@ -163,7 +163,7 @@ class PointIndex:
 
     @property
     def refusal(self) -> BrokerRefusal | None:
-        """What the broker refuses, if anything."""
+        """The broker's present refusal, if any."""
         return None if self._bus is None else self._bus.refusal
 
     @property
@@ -177,7 +177,7 @@ class PointIndex:
         return not self.receives_gossip or self._view.is_stale(node_id)
 
     def _by_id(self, filters: Filters, after: str) -> Iterator[str]:
-        """Yield the ids after ``after`` in order; only those of the nodes asked for."""
+        """Yield the ids after ``after`` in order, limited to the requested nodes."""
         ids = self._sorted_ids()
         wanted = filters.nodes if filters.node is None else {filters.node}
         prefixes = [""] if wanted is None else sorted(f"{node_id}." for node_id in wanted)
@@ -219,9 +219,9 @@ class PointIndex:
 
 
 _STATION_STATE_HOLDS_MS = 900_000
-"""A point whose station is offline, unavailable or occupied is not expected to be free within that time."""
+"""Time within which a point whose station is offline, unavailable or occupied is not expected to be free."""
 _LAST = "\x7f"
-"""Sorts after every character of an id."""
+"""A character that sorts after every character of an id."""
 _GONE = (NodeState.DEAD, NodeState.FORKED, NodeState.LEFT)
 """States of a node whose points have the status ``UNKNOWN``."""
 
@@ -262,10 +262,9 @@ class PointSearch:
         self._clock = clock
 
     async def page(self, filters: Filters, after: str, limit: int, *, is_timed: bool = False) -> Answer:
-        """Return a page of points. Own ones are durable; the wait for that is the ``write`` part of
-        ``Server-Timing``.
+        """Return a page of points. Raises ``StoreError``.
 
-        Raises ``StoreError``.
+        Waits until own points are durable; the wait is the ``write`` part of ``Server-Timing``.
         """
         asked_s = self._clock.stopwatch_s()
         items, following = self._point_index.page(filters, after, limit)

@@ -1,4 +1,4 @@
-"""Points by location: finds the nearest ones without looking at all."""
+"""A spatial index: finds the nearest points without looking at all points."""
 
 import math
 from bisect import bisect_left, bisect_right, insort
@@ -8,22 +8,22 @@ from typing import NamedTuple
 from nodes.domain.frozen import statically_frozen
 
 EARTH_RADIUS_M = 6_371_008.8
-"""Mean radius (IUGG)."""
+"""Mean radius of the earth (IUGG)."""
 HALF_CIRCLE_M = math.pi * EARTH_RADIUS_M
 Coordinates = tuple[float, float]
 """Latitude and longitude."""
 _ROW_DEGREES = 0.02
 """Height of a row: 2.2 km, about as far as drivers search."""
 _CIRCLE_POINTS = 128
-"""If more points than this may be in the circle, smaller ones are searched first."""
+"""If a circle may hold more points than this number, smaller circles are searched first."""
 _RECENT_MAX = 1_000
-"""Circles whose points are kept in memory."""
+"""Maximum number of circles whose points are cached."""
 _RECENT_POINTS = 512
-"""Most points of such a circle. All circles together take 4 MB at most."""
+"""Maximum number of points of a cached circle. All cached circles together take 4 MB at most."""
 _SMALLEST_M = 1.0
 """Radius of the smallest circle. Points with the same coordinates can't be divided further."""
 _ANY_LAT = 91.0
-"""More than any latitude."""
+"""A value above any latitude."""
 
 
 @statically_frozen
@@ -56,7 +56,7 @@ class _Place(NamedTuple):
 
 
 class Places:
-    """Locations of points, in rows of similar latitude that are sorted by longitude."""
+    """Locations of points, in rows of similar latitude, each sorted by longitude."""
 
     def __init__(self) -> None:
         self._places: dict[str, _Place] = {}
@@ -65,7 +65,7 @@ class Places:
         """The points in recently searched circles, until a point is added, moved or removed."""
 
     def put(self, point_id: str, lat: float, lon: float) -> None:
-        """Add a point, or move it."""
+        """Add or move a point."""
         known = self._places.get(point_id)
         if known is not None:
             if known.lat == lat and known.lon == lon:
@@ -76,7 +76,7 @@ class Places:
         insort(self._rows.setdefault(_row(lat), []), place)
 
     def discard(self, point_id: str) -> None:
-        """Remove a point, if it is there."""
+        """Remove a point, if present."""
         place = self._places.pop(point_id, None)
         if place is not None:
             self._recent.clear()
@@ -86,9 +86,11 @@ class Places:
                 del self._rows[_row(place.lat)]
 
     def nearest(self, near: Near, after: str = "", after_at: Coordinates | None = None) -> Iterator[str]:
-        """Return the points in the circle, nearest first: those that come after the point ``after``, or all if it isn't there.
+        """Return the points in the circle, nearest first, after the point ``after``; all if no such point is in the
+        circle.
 
-        ``after_at``: where that point is, which need not be here then. No point may be added or removed meanwhile.
+        ``after_at`` is the location of the point ``after``, which then need not be in this index. No point may be added
+        or removed during the iteration.
         """
         if after:
             known_place = self._places.get(after)
@@ -131,7 +133,10 @@ class Places:
                 done = max(done, found[-1])
 
     def _radii(self, near: Near, done_m: float) -> Iterator[float]:
-        """Yield the radii of growing circles. The first holds few points beyond ``done_m``, the last is that of ``near``."""
+        """Yield the radii of growing circles, up to the radius of ``near``.
+
+        The first has few points beyond ``done_m``.
+        """
         radius_m = near.radius_m
         if len(self._places) <= _CIRCLE_POINTS:
             yield radius_m
@@ -144,11 +149,11 @@ class Places:
         yield near.radius_m
 
     def _count(self, near: Near, radius_m: float) -> int:
-        """Return how many points may be in a circle of that radius."""
+        """Return an upper bound on the number of points in a circle of the given radius."""
         return sum(last - first for _, first, last in self._around(near, radius_m))
 
     def _around(self, near: Near, radius_m: float) -> Iterator[tuple[list[_Place], int, int]]:
-        """Yield rows, each with the range of its points that may be in a circle of that radius."""
+        """Yield rows, each with the range of points that may be in a circle of the given radius."""
         if len(self._places) <= _CIRCLE_POINTS:  # comparing all takes less time than looking for the range
             yield from ((row, 0, len(row)) for row in self._rows.values())
             return
@@ -177,14 +182,17 @@ class Places:
 
 
 def squared_chord(near: Near, lat: float, lon: float) -> float:
-    """Return what orders a place by its distance from the centre, exactly as a search computes it."""
+    """Return a place's sort key by distance from the centre, exactly as computed by a search."""
     x, y, z = on_sphere(near.lat, near.lon)
     px, py, pz = on_sphere(lat, lon)
     return (dx := px - x) * dx + (dy := py - y) * dy + (dz := pz - z) * dz
 
 
 def box_around(near: Near) -> tuple[float, float, float, float]:
-    """Return the southern, western, northern and eastern bound of a circle. Across a pole or 180°, it has all longitudes."""
+    """Return the southern, western, northern and eastern bound of a circle.
+
+    A circle across a pole or 180° spans all longitudes.
+    """
     height = _degrees(near.radius_m)
     width = _width(near, near.radius_m)
     west, east = (near.lon - width, near.lon + width) if abs(near.lon) + width <= 180 else (-180.0, 180.0)
@@ -192,14 +200,14 @@ def box_around(near: Near) -> tuple[float, float, float, float]:
 
 
 def _width(near: Near, radius_m: float) -> float:
-    """Return how many degrees a circle reaches to the east; infinity if it holds a pole."""
+    """Return how many degrees a circle reaches to the east; infinity if the circle contains a pole."""
     if abs(near.lat) + (height := _degrees(radius_m)) >= 90:
         return math.inf
     return math.degrees(math.asin(math.sin(math.radians(height)) / math.cos(math.radians(near.lat))))
 
 
 def _degrees(distance_m: float) -> float:
-    """Return that distance in degrees of latitude, and about a centimetre more, against rounding."""
+    """Return a distance in degrees of latitude, plus about a centimetre against rounding."""
     return math.degrees(distance_m / EARTH_RADIUS_M) + 1e-7
 
 
@@ -208,7 +216,7 @@ def _row(lat: float) -> int:
 
 
 def on_sphere(lat: float, lon: float) -> tuple[float, float, float]:
-    """Return a place on the unit sphere."""
+    """Return the Cartesian coordinates of a place on the unit sphere."""
     north = math.radians(lat)
     east = math.radians(lon)
     return math.cos(north) * math.cos(east), math.cos(north) * math.sin(east), math.sin(north)

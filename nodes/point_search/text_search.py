@@ -1,6 +1,6 @@
-"""Search by text: a point matches if each word is in its name, address, id, company or connector, regardless of case and accents.
+"""Search by text: a point matches if each word occurs in the name, address, id, company or connector.
 
-The web client has the same rule in ``matches`` (``js/core/point_text.js``).
+Case and accents don't count. The web client has the same rule in ``matches`` (``js/core/point_text.js``).
 """
 
 from nodes.domain.point import Connector, PointSpec
@@ -8,7 +8,7 @@ from nodes.responses.record_json import Json
 from nodes.util.names import folded
 
 TEXT_CHARS_MAX = 100
-"""Length of a search text."""
+"""Maximum length of a search text."""
 _CONNECTOR_NAMES: dict[str | None, str] = {
     Connector.IEC_62196_T2: "Type Tipo 2",
     Connector.IEC_62196_T2_COMBO: "CCS 2",
@@ -20,19 +20,22 @@ _CONNECTOR_NAMES: dict[str | None, str] = {
     Connector.SAE_J3400: "NACS",
     Connector.MCS: "MCS",
 }
-"""As the web client shows them, in both languages."""
+"""The names of connectors as shown by the web client, in both languages."""
 
 
 class PointTexts:
-    """The texts of points, folded beforehand: that takes a hundred times as long as a comparison."""
+    """The searchable texts of points, with case and accents removed beforehand.
+
+    This folding takes a hundred times as long as a comparison.
+    """
 
     def __init__(self) -> None:
         self._texts: dict[str, str] = {}
         self._hashes: dict[str, int] = {}
-        """Of the texts before folding, which most changes of a point leave as they are."""
+        """Hashes of the texts before folding. Most changes of a point leave the text unchanged."""
 
     def put(self, point_id: str, spec: PointSpec) -> None:
-        """Add a point, or note its change."""
+        """Add or update a point."""
         connector = _CONNECTOR_NAMES.get(spec.connector, spec.connector_label)
         parts = (point_id, spec.name, spec.location.address, spec.company, connector)
         if self._hashes.get(point_id) != hash(parts):
@@ -40,12 +43,12 @@ class PointTexts:
             self._texts[point_id] = _text_of(parts)
 
     def discard(self, point_id: str) -> None:
-        """Remove a point, if it is there."""
+        """Remove a point, if present."""
         self._texts.pop(point_id, None)
         self._hashes.pop(point_id, None)
 
     def matching(self, text: str) -> set[str]:
-        """Return the ids of the points that match."""
+        """Return the ids of the points matching the text."""
         found = self._texts
         for word in sorted(set(folded(text).split()), key=len, reverse=True):  # long words leave the fewest
             found = {point_id: known for point_id, known in found.items() if word in known}
@@ -53,7 +56,7 @@ class PointTexts:
 
 
 def matching_items(items: list[Json], text: str) -> list[Json]:
-    """Return those points of a response that match."""
+    """Return the points of a response that match the text."""
     words = folded(text).split()
 
     def matches(item: Json) -> bool:
