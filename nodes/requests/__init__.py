@@ -1,1 +1,1 @@
-"""What a node is asked, and by whom."""
+"""The requests to a node, and the callers sending the requests."""

@@ -7,7 +7,7 @@ from nodes.errors import TokenForOtherNodes
 
 
 class Role(StrEnum):
-    """The role of a principal. ``nodes.auth.permissions`` maps roles to operations."""
+    """The role of a principal. Each operation declares the allowed roles (``nodes.api.operations``)."""
 
     DRIVER = "driver"
     """Reserves and charges for themselves."""
@@ -16,11 +16,11 @@ class Role(StrEnum):
     NODE = "node"
     """Another node of the cluster."""
     READER = "reader"
-    """Reads everything that belongs to no driver, such as a display or a metrics collector."""
+    """A display or a metrics collector, for example: reads all data that belongs to no driver."""
     CHARGER = "charger"
     """Reports meter readings and stops sessions: a charger, or the system that connects chargers."""
     GUEST = "guest"
-    """Has not signed in. No token has this role."""
+    """A caller without a valid token. No token has this role."""
 
 
 SIGNED_IN = (Role.DRIVER, Role.OPERATOR, Role.NODE, Role.READER, Role.CHARGER)
@@ -34,20 +34,20 @@ class Principal:
     role: Role
     sub: str = ""
     expires_ms: int | None = None
-    """When their token expires; None: there is none."""
+    """When the principal's token expires; None without a token."""
     nodes: frozenset[str] | None = None
-    """The only nodes that their token is for; None: all. At others it reads what every role may read."""
+    """The only nodes for which the token is valid; None: all. At other nodes the principal reads only public data."""
     device: str | None = field(default=None, compare=False)
-    """The id of their token's grant, by which an operator signs an invited device out."""
+    """The id of the token's grant, by which an operator signs an invited device out."""
     issued_ms: int = field(default=0, compare=False)
-    """When their token was made."""
+    """When the token was issued."""
 
     def is_for(self, node_id: str) -> bool:
-        """Whether their token is for that node."""
+        """Whether the principal's token is valid for the given node."""
         return self.nodes is None or node_id in self.nodes
 
     def check_node(self, node_id: str) -> None:
-        """Raise ``TokenForOtherNodes`` unless their token is for that node."""
+        """Raise ``TokenForOtherNodes`` unless the principal's token is valid for the given node."""
         if self.nodes is not None and node_id not in self.nodes:
             raise TokenForOtherNodes(self.nodes, node_id)
 

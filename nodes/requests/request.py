@@ -23,9 +23,9 @@ from nodes.requests.principal import Caller
 from nodes.responses.answer import Answer, Witness
 
 CLAIMS_MAX = 64
-"""Most claims read from one message."""
+"""Maximum number of claims read from a message."""
 MARKS_MAX = 1_000
-"""Most marks of drivers in one message."""
+"""Maximum number of drivers' marks in a message to or from a directory node."""
 _Count = Annotated[int, Field(ge=0, le=2**53 - 1, strict=True)]
 _NodeId = Annotated[str, Field(pattern=NODE_ID_PATTERN)]
 _Url = Annotated[str, Field(max_length=300, pattern=r"^https?://[!-~]+$")]
@@ -36,11 +36,11 @@ _RANKS = {state: rank for rank, state in enumerate(NodeState)}
 
 @statically_frozen
 class Claim:
-    """A claim about a node: its state at an epoch and incarnation.
+    """A claim about a node: the node's state at an epoch and incarnation.
 
-    Of two claims the one with the higher ``order`` is accepted, in whatever order they arrive. A node refutes a
-    claim about itself with a higher incarnation, which only itself may raise (SWIM, Das, Gupta and Motivala 2002,
-    section 4.2).
+    Of two claims, the claim with the higher ``order`` is accepted, in any order of arrival. A node refutes a claim
+    about itself with a higher incarnation, which no other node may raise (SWIM, Das, Gupta and Motivala 2002, section
+    4.2).
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="ignore")
@@ -50,11 +50,11 @@ class Claim:
     epoch: _Count
     incarnation: _Count
     url: _Url | None = None
-    """Its URL."""
+    """The node's URL."""
 
     @property
     def order(self) -> tuple[int, int, int]:
-        """The precedence of this claim among all claims about its node."""
+        """The precedence of this claim among all claims about the same node."""
         return claim_order(self.state, self.epoch, self.incarnation)
 
 
@@ -65,8 +65,9 @@ def claim_order(state: NodeState, epoch: int, incarnation: int) -> tuple[int, in
 
 @statically_frozen
 class PingPayload:
-    """The payload of a ping and its response: the sender's claim about itself, and claims about others if the two
-    differ.
+    """The payload of a ping or of a ping's response.
+
+    Holds the sender's claim about itself, and claims about other nodes if sender and receiver disagree.
     """
 
     __pydantic_config__: ClassVar[ConfigDict] = ConfigDict(extra="ignore", defer_build=True)  # for HTTP only
@@ -75,20 +76,22 @@ class PingPayload:
     points: _Count
     """Number of the sender's points."""
     ver: _Count
-    """The durable head of its journal."""
+    """The durable head of the sender's journal."""
     points_hash: Annotated[str, Field(max_length=64)] | None
-    """The hash of its points' versions; None while gossip is still publishing changes."""
+    """The hash of the versions of the sender's points; None from a node of version 0.5.0 or older that is still
+    publishing changes.
+    """
     members_hash: Annotated[str, Field(max_length=64)]
-    """The hash of its claims about all nodes. If the receiver has the same, no claims need to be sent."""
+    """The hash of the sender's claims about all nodes. If the receiver has the same hash, no claims need to be sent."""
     met: _Count
-    """The highest epoch at which it was in direct contact with the receiver; 0: never."""
+    """The receiver's highest epoch with which the sender was in direct contact; 0: never."""
     news: Annotated[tuple[Claim, ...], Field(max_length=CLAIMS_MAX, fail_fast=True)] = ()
     reached: bool | None = None
-    """In a response: whether the requested node could be reached."""
+    """Whether the node named in ``Ping.reach`` could be reached. Set only in a response."""
     vouched: bool = False
-    """Whether that contact was at the receiver's configured address."""
+    """Whether the contact in ``met`` was at the receiver's configured address."""
     sample_hash: _Count | None = None
-    """The hash of where the sender's points are, by which large networks divide the map."""
+    """The hash of the sample of the locations of the sender's points, by which large networks divide the map."""
 
 
 PING_PAYLOAD: TypeAdapter[PingPayload] = TypeAdapter(PingPayload)
@@ -115,7 +118,7 @@ class ReadReservation:
 
     reservation_id: str
     driver_id: str | None = None
-    """If given, it must be this driver's. The same holds below."""
+    """If given, the reservation must be this driver's. ``driver_id`` means the same in the following queries."""
 
 
 @statically_frozen
@@ -128,7 +131,7 @@ class ReadSession:
 
 @statically_frozen
 class ReadEntry:
-    """Read a waiting entry, also one that is over. The request's ``point_id`` is its id."""
+    """Read a waiting entry, active or ended. The request's ``point_id`` is the entry's id."""
 
     entry_id: str
     driver_id: str | None = None
@@ -136,11 +139,11 @@ class ReadEntry:
 
 @statically_frozen
 class FollowPower:
-    """Read the power limit of a session, and say which one the client follows. It can be repeated, so it needs no key."""
+    """Read the power limit of a session, and acknowledge the limit applied by the client. Idempotent without a key."""
 
     session_id: str
     applied: int | None = None
-    """The ``version`` of the last limit that the client has applied."""
+    """The ``version`` of the last limit applied by the client."""
     driver_id: str | None = None
 
 
@@ -158,7 +161,7 @@ class ReadJournal:
     after_ver: int
     limit: int
     area: Area | None = None
-    """What the asking node holds from now on; None: it doesn't say, and the response is about all points."""
+    """The area that the asking node holds from now on; None: not stated, and the response is about all points."""
 
 
 @statically_frozen
@@ -172,14 +175,14 @@ class ReadSnapshot:
 
 @statically_frozen
 class SearchHeld:
-    """Search the points that a node owns or holds (``nodes.cells.results``). The request's ``point_id`` is its id."""
+    """Search the points that a node owns or holds (``nodes.cells.results``). ``point_id`` is the node's id."""
 
     search: dict[str, Any]
 
 
 @statically_frozen
 class ReadConfirmedPosition:
-    """Read the position that the node ``of`` has confirmed to the node that is asked."""
+    """Read the position that the node ``of`` has confirmed to the asked node."""
 
     of: str
 
@@ -189,9 +192,9 @@ class Ping:
     """Ping a node. The request's ``point_id`` is the node's id."""
 
     tidings: PingPayload
-    """The sender's payload, under its name in the protocol."""
+    """The sender's payload. The field is named as in the protocol."""
     reach: str | None = None
-    """Ping that node first, and return whether it responded."""
+    """A third node for the receiver to ping first. The response says whether the third node responded."""
 
 
 class BookingKind(StrEnum):
@@ -204,48 +207,50 @@ class BookingKind(StrEnum):
 
 @statically_frozen
 class ReadBookings:
-    """List bookings at a node, newest first: on its points, or the trips that it coordinates."""
+    """List bookings at a node, newest first: the bookings of the node's points, or the trips coordinated by the
+    node.
+    """
 
     kind: BookingKind
     limit: int
     driver_id: str | None = None
-    """The driver. Either this or the point is given."""
+    """The driver whose bookings are listed. Either the driver or the point is given."""
     point_id: str | None = None
-    """The point. Not for trips."""
+    """The point whose bookings are listed. Doesn't apply to trips."""
     is_active: bool | None = None
-    """Only those in force, or only ended ones. Not for trips."""
+    """True lists only bookings in force, False only ended bookings. Doesn't apply to trips."""
     before: tuple[int, str] | None = None
     """The position to continue from: creation time in ms since the Unix epoch, and id."""
 
 
 @statically_frozen
 class CallApi:
-    """An operation of another node's API about that node as a whole, such as a list of its stations. Its routes answer."""
+    """Call an API operation about another node as a whole, such as the list of stations. The node's routes answer."""
 
     method: str
     path: str
     """Path and query."""
     body: dict[str, Any] | None = None
     has_secret: bool = False
-    """Whether no third node may see the body."""
+    """Whether the body must be kept from any third node."""
 
 
 @statically_frozen
 class AskPartner:
-    """A message to a partner (``nodes.partners.messages``). The request's ``point_id`` is that node's id."""
+    """A message to a partner (``nodes.partners.messages``). The request's ``point_id`` is the partner's id."""
 
     kind: str
     message: dict[str, Any]
     has_secret: ClassVar[bool] = True
-    """As in ``CallApi``."""
+    """The message must be kept from any third node, as with ``CallApi.has_secret``."""
 
 
 @statically_frozen
 class AskDirectory:
     """A message to or from a directory node (``nodes.drivers.directory``). The request's ``point_id`` is the receiver.
 
-    A list asks a directory node to ``find`` the owners of ``marks``. An owner may ``register`` its ``marks``, or ``revoke``
-    its handover. A directory node may ``pull`` an owner's marks above ``after``.
+    A node building a list asks a directory node to ``find`` the owners of ``marks``. An owner may ``register`` the
+    owner's ``marks``, or ``revoke`` a handover. A directory node may ``pull`` an owner's marks above ``after``.
     """
 
     kind: Literal["find", "register", "revoke", "pull"]
@@ -301,18 +306,19 @@ class PlanTrip:
 
     driver_id: str
     stops: tuple[StopWish, ...]
-    """In order of time."""
+    """The stops, in order of time."""
 
 
 @statically_frozen
 class CancelTrip:
-    """Cancel a trip's stops, each by its terms. This and the following are sent to the coordinator, by the trip's
-    id.
+    """Cancel a trip's stops, each by the point's terms.
+
+    This request and the following requests are sent to the coordinator named in the trip's id.
     """
 
     trip_id: str
     driver_id: str | None = None
-    """If given, it must be this driver's trip."""
+    """If given, the trip must be this driver's."""
 
 
 @statically_frozen
@@ -333,8 +339,9 @@ class ReadDecision:
 
 @statically_frozen
 class ReadStop:
-    """Read what a participant knows about a trip at one of its points. Sent by another participant if the
-    coordinator is unreachable.
+    """Read a participant's knowledge about a trip at one of the participant's points.
+
+    Sent by another participant if the coordinator is unreachable.
     """
 
     point_id: str
@@ -350,10 +357,10 @@ class ReserveWeekly:
     point_id: str | None
     days: tuple[str, ...]
     start: str
-    """``HH:MM``, like ``end``."""
+    """Local start time as ``HH:MM``, the same form as ``end``."""
     end: str
     first_day: str
-    """``YYYY-MM-DD``, like ``last_day``."""
+    """First date as ``YYYY-MM-DD``, the same form as ``last_day``."""
     last_day: str
     connector: str | None = None
     wait: bool = False
@@ -361,7 +368,7 @@ class ReserveWeekly:
 
 @statically_frozen
 class LeaveLine:
-    """Cancel a waiting entry. The request's ``point_id`` is its id."""
+    """Cancel a waiting entry. The request's ``point_id`` is the entry's id."""
 
     entry_id: str
     driver_id: str | None = None
@@ -369,12 +376,15 @@ class LeaveLine:
 
 
 PublicQuery = ReadPoint | ReadCalendar | FindPoints
-"""What every role may read, at any node."""
+"""The queries open to every role, at any node."""
 TripQuery = ReadTrip | ReadDecision | ReadStop
 TripAction = PlanTrip | CancelTrip | TripQuery
 Action = Command | Query | TripAction | ReserveWeekly | LeaveLine
 OPTIONAL_KINDS: frozenset[type] = frozenset({AskPartner})
-"""Kinds that arrive only by the routes of the feature that answers them. All others need a handler in every node."""
+"""Kinds of requests that arrive only by the routes of the answering feature.
+
+All other kinds need a handler in every node.
+"""
 _COMMANDS = frozenset(get_args(Command))
 _QUERIES = frozenset(get_args(Query))
 _TRIP_ACTIONS = frozenset(get_args(TripAction))
@@ -384,7 +394,7 @@ _TRIP_ACTIONS = frozenset(get_args(TripAction))
 
 
 def is_command(action: Action) -> TypeIs[Command]:
-    """Whether the action is a command to a point, or a program's subclass of one."""
+    """Whether the action is a command to a point, including a program's subclass of a command."""
     return type(action) in _COMMANDS or isinstance(action, Command)
 
 
@@ -404,9 +414,9 @@ def reports_energy(action: Action) -> bool:
 
 
 def coordinator_of(stops: Sequence[StopWish]) -> str | None:
-    """Return the coordinator of a trip: the owner of the first point that the request names; None if it names none.
+    """Return the coordinator of a trip: the owner of the first point named in the request; None if no point is named.
 
-    It depends on the request alone, so that a retry reaches the same record through any node.
+    The choice depends on the request alone, so that a retry reaches the same record through any node.
     """
     return next((owner_of(point_id) for stop in stops for point_id in stop.points), None)
 
@@ -420,19 +430,26 @@ class Request:
     key: str | None = None
     """The idempotency key."""
     if_match: Witness | None = None
-    """Execute it only if the point has this version."""
+    """The version that the point must have for the request to be executed."""
     timeout_ms: int | None = None
     """The caller's timeout; None: the node's default."""
     from_epoch: int | None = None
-    """The epoch of the node that forwarded it; None: it wasn't forwarded."""
+    """The epoch of the forwarding node; None if the request wasn't forwarded."""
     met_epoch: int | None = None
-    """The highest epoch at which that node has met the receiver, whose older processes must reject it; None: never."""
+    """The receiver's highest epoch met by the forwarding node; None: never met.
+
+    Older processes of the receiver must reject the request.
+    """
     is_timed: bool = field(default=False, compare=False)
     """Whether the response shall contain ``Server-Timing``. Not part of the fingerprint."""
     caller: Caller | None = field(default=None, compare=False)
-    """On whose behalf a node sends it; None: its own, or there is no authentication."""
+    """The caller on whose behalf a node sends the request; None for the node's own request, or without
+    authentication.
+    """
     part_of: str | None = None
-    """The fingerprint of the request that a node carries out by this one, at a point or for a day that it has chosen."""
+    """The fingerprint of the parent request, if this request carries out the parent at a point or for a day chosen
+    by a node.
+    """
 
     @property
     def fingerprint(self) -> str:
@@ -447,15 +464,15 @@ class Request:
 
 
 _LIMITS = ("max_reservations", "max_reserved_s")
-"""Terms that older versions don't have."""
+"""Terms unknown to older versions."""
 _EXTENDED = (Cancel, CreatePoint, ChangePoint, PlugIn)
-"""Commands that later versions have added fields to, other than a driver's needs."""
+"""Commands to which later versions have added fields, other than a driver's needs."""
 
 
 def _as_dict(action: Any) -> dict[str, Any]:
-    """Return the fields of an action. orjson writes the same of a dataclass with slots, but takes twice as long.
+    """Return the fields of an action. orjson writes the same for a dataclass with slots, but takes twice as long.
 
-    Needs and a state that aren't given are left out, as in the fingerprints that older versions stored.
+    Unset needs and an unset state are left out, as in the fingerprints stored by older versions.
     """
     values = {name: getattr(action, name) for name in _field_names(action.__class__)}
     if "departure_ms" in values and values["departure_ms"] is None and values["wanted_wh"] is None:
@@ -471,7 +488,7 @@ def _field_names(kind: type) -> list[str]:
 
 
 def _as_released(command: Cancel | CreatePoint | ChangePoint | PlugIn) -> object:
-    """Return the command without the fields that were added later: stored responses have the fingerprints of older versions."""
+    """Return the command without the fields added later: stored responses have the fingerprints of older versions."""
     if isinstance(command, Cancel):
         return {"reservation_id": command.reservation_id, "driver_id": command.driver_id}
     if isinstance(command, CreatePoint):
@@ -481,4 +498,4 @@ def _as_released(command: Cancel | CreatePoint | ChangePoint | PlugIn) -> object
 
 
 Ask = Callable[[Request], Awaitable[Answer]]
-"""Sends a request to the node that it is for and returns the response, whatever its status."""
+"""Sends a request to the responsible node and returns the response, whatever the status."""
