@@ -1,1 +1,1 @@
-"""What a node answers: the response itself, problems, and the JSON of records."""
+"""A node's responses: the response type, problem details, and the JSON of records."""

@@ -1,4 +1,4 @@
-"""The response to a request, as actors make it, the journal keeps it and the API sends it."""
+"""The response to a request, as created by actors, stored by the journal and sent by the API."""
 
 from typing import Any, NamedTuple
 
@@ -11,16 +11,20 @@ Witness = tuple[int, int]
 
 
 class Timing(NamedTuple):
-    """The parts of a request's duration, in seconds. Of a trip, at its coordinator (``nodes.trips.timing``)."""
+    """The parts of a request's duration, in seconds.
+
+    For a trip, measured at the coordinator (``nodes.trips.timing``).
+    """
 
     queue_s: float
-    """At the point's owner, before the actor began: reads from the store, and waiting in the mailbox."""
+    """Time at the point's owner before the actor began: reads from the store, and waiting in the mailbox."""
     decide_s: float
     write_s: float
-    """Until the batch with its events was on disk."""
+    """Time until the batch with the request's events was on disk."""
     forward_s: float = 0.0
-    """Between the node that was asked and the owner: there, back, and whatever kept it there beside the above. Of a trip
-    also between its coordinator and the owners of its stops.
+    """Time between the asked node and the owner: both ways, and any delay at the owner outside the other parts.
+
+    For a trip, also the time between the coordinator and the owners of the stops.
     """
 
     def forwarded(self, taken_s: float) -> "Timing":
@@ -40,12 +44,12 @@ class Answer:
     """API path of the created resource."""
     retry_after_s: int | None = None
     timing: Timing | None = None
-    """The timing, if the request asks for it."""
+    """The parts of the request's duration, if requested."""
     epoch: int | None = None
     """The epoch of the responding process; only in responses to other nodes."""
 
     def json(self) -> Any:
-        """Return the data in its body."""
+        """Return the parsed JSON body."""
         return orjson.loads(self.body)
 
 
@@ -55,6 +59,6 @@ class CachedResponse:
 
     key: str
     fingerprint: str
-    """Digest of the request. The same key with another one is a client's error."""
+    """Digest of the request. Reusing the key with another digest is a client's error."""
     answer: Answer
     created_ms: int

@@ -1,7 +1,7 @@
-"""The problem types of the API (RFC 9457), as ``problem_types.json`` defines them.
+"""The problem types of the API (RFC 9457), as defined in ``problem_types.json``.
 
-Answers, both clients and the documentation derive from that file. ``title`` is the API's own, ``en`` and ``pt`` are what
-drivers and operators read; without ``en`` the title is used. The clients fill in these values:
+Answers, both clients and the documentation derive from this file. ``title`` is the API's own, ``en`` and ``pt`` are the
+texts for drivers and operators; without ``en`` the title is used. The clients fill in these values:
 
 ==============  ================================================================
 ``{when}``      the moment that the refusal names
@@ -22,7 +22,10 @@ TYPE_PREFIX = "urn:recarga:problem:"
 
 @dataclass(frozen=True, slots=True)
 class ProblemType:
-    """One problem type. ``outcome``: ``none`` (nothing was or will be done) or ``unknown`` (ask again with the same key)."""
+    """A problem type.
+
+    ``outcome`` is ``none`` (nothing was or will be done) or ``unknown`` (retry with the same key).
+    """
 
     slug: str
     status: int
@@ -43,4 +46,4 @@ def _read() -> dict[str, ProblemType]:
 
 
 PROBLEM_TYPES = _read()
-"""By slug, the last part of the type's URI; in the order of the documentation."""
+"""All problem types by slug, the last part of the type's URI, in the order of the documentation."""

@@ -1,6 +1,6 @@
-"""Problem details (RFC 9457): one problem type for each class of refusal or error.
+"""Problem details (RFC 9457): a problem type for each class of refusal or error.
 
-``python -m nodes.api_documents.problems_page`` prints ``docs/reference/errors.md``. The types and their texts are in
+``python -m nodes.api_documents.problems_page`` prints ``docs/reference/errors.md``. The types and texts are in
 ``nodes/responses/problem_types.json``.
 """
 
@@ -71,9 +71,7 @@ _BY_CLASS_NAME = {
 
 
 def type_of(kind: type[Refusal | errors.RecargaError]) -> ProblemType:
-    """Return the problem type of a refusal or error. It is named like the class: ``window-taken`` for
-    ``WindowTaken``.
-    """
+    """Return the problem type of a refusal or error, named like the class: ``window-taken`` for ``WindowTaken``."""
     return _BY_CLASS_NAME[kind.__name__]
 
 
@@ -85,7 +83,7 @@ def problem(
     retry_after_s: int | None = None,
     **members: Any,
 ) -> Answer:
-    """Return the response with that problem. ``members`` are added to the JSON object."""
+    """Return the response with a problem of the given type. ``members`` are added to the JSON object."""
     body: dict[str, Any] = {
         "type": kind.uri,
         "title": kind.title,
@@ -114,12 +112,12 @@ def _field_names(kind: type) -> tuple[str, ...]:
 
 
 def is_refusal(answer: Answer, *kinds: type[Refusal]) -> bool:
-    """Whether the response is a refusal of one of these kinds."""
+    """Whether the response is a refusal of any of these kinds."""
     return answer.status >= 400 and answer.json().get("type") in {type_of(kind).uri for kind in kinds}
 
 
 def is_problem(answer: Answer, kind: ProblemType) -> bool:
-    """Whether the response is a problem of this kind. Its body may come from any server, and so be no JSON."""
+    """Whether the response is a problem of this kind. The body may come from any server, and so may not be JSON."""
     if answer.status != kind.status:
         return False
     try:

@@ -22,20 +22,23 @@ Json = dict[str, Any]
 
 
 def version_of(content: object) -> int:
-    """Return the ``version`` of a record that has no counter: a checksum of what a form may replace, and never 0."""
+    """Return the ``version`` of a record without a counter: a checksum of the editable content, and never 0."""
     return crc32(orjson.dumps(content)) + 1
 
 
 def json_bytes(data: object) -> bytes:
-    """Return data as JSON text that uses no more memory than its length, for texts that are kept.
+    """Return data as JSON text without spare memory, for long-lived texts.
 
-    Text from orjson (3.13) keeps its write buffer of at least 4 KiB.
+    Text from orjson (3.13) keeps a write buffer of at least 4 KiB.
     """
     return bytes(memoryview(orjson.dumps(data)))
 
 
 def encode(subject: Subject, now_ms: int, point: Point | None = None) -> bytes:
-    """Return the JSON text of a point (at ``now_ms``), a reservation or a session. ``point`` is that of the latter two."""
+    """Return the JSON text of a point (at ``now_ms``), a reservation or a session.
+
+    ``point`` is the point of the reservation or session.
+    """
     if isinstance(subject, Reservation):
         return json_bytes(reservation_json(subject, point))
     if isinstance(subject, Session):
@@ -59,7 +62,7 @@ def record_json(record: Any) -> Json:
 
 @cache
 def _public_fields(kind: type) -> tuple[Json, list[str], list[str]]:
-    """Return their names as keys, the names of those that are records themselves, and of those that may be left out."""
+    """Return a record's public field names as keys, the names of nested records, and the names of omissible fields."""
     public = [member for member in members(kind) if member.layout.is_public]
     records = [member.name for member in public if is_dataclass(member.type)]
     sparse = [member.name for member in public if member.layout.is_sparse]
@@ -71,7 +74,7 @@ terms_json: Callable[[Terms], dict[str, int]] = record_json
 
 
 def needs_json(stated: Any) -> Json:
-    """Return those of ``departure_ms`` and ``wanted_wh`` that a record or command has a value for."""
+    """Return ``departure_ms`` and ``wanted_wh`` of a record or command, omitting unset values."""
     needs: Json = {} if stated.departure_ms is None else {"departure_ms": stated.departure_ms}
     if stated.wanted_wh is not None:
         needs["wanted_wh"] = stated.wanted_wh
@@ -88,7 +91,7 @@ def session_json(session: Session) -> Json:
 
 
 def reservation_json(reservation: Reservation, point: Point | None = None) -> Json:
-    """Return a reservation as JSON data. What it says about the time until the car is plugged in depends on the point."""
+    """Return a reservation as JSON data. The deadlines and the point's status before plugging in need the ``point``."""
     json = record_json(reservation)
     json |= needs_json(reservation)
     json["witness"] = (reservation.epoch, reservation.seq)
@@ -113,7 +116,7 @@ def affected_json(point: Point, limit: int) -> list[Json]:
 
 
 def _taken_json(point: Point, now_ms: int) -> Json | None:
-    """Return until when the point is taken at ``now_ms``; None if it isn't."""
+    """Return until when the point is taken at ``now_ms``; None if the point is free."""
     entry = point.calendar.conflict(now_ms, now_ms + 1)
     if entry is None:
         return None
@@ -131,7 +134,10 @@ _ERROR_CODES = frozenset(
 
 
 def public_fault(fault: str | None) -> str | None:
-    """Return what everybody may read of a point's fault. Of a station's that is the error code: its free text may quote a card."""
+    """Return the public text of a point's fault.
+
+    A station's fault is reduced to the error code, because the station's free text may quote a card.
+    """
     if fault is None or not fault.startswith(_STATION_FAULT):
         return fault
     code = fault.removeprefix(_STATION_FAULT).partition(",")[0]
@@ -140,7 +146,7 @@ def public_fault(fault: str | None) -> str | None:
 
 _SPECS_MAX = 256
 _recent_specs: dict[int, tuple[PointSpec, Json]] = {}
-"""By ``id`` of the description, which is immutable, and is kept here so that no other gets its id."""
+"""Cache of ``spec_json`` by the ``id`` of the immutable spec. The spec is kept, so that the id can't be reused."""
 
 
 def _cached_spec_json(spec: PointSpec) -> Json:
@@ -176,7 +182,7 @@ def point_json(point: Point, now_ms: int) -> Json:
 
 
 def availability_json(point: Point, now_ms: int, windows_max: int) -> Json:
-    """Return a point as JSON data for gossip: its state at ``now_ms`` and its next reserved windows."""
+    """Return a point as JSON data for gossip: the state at ``now_ms`` and the next reserved windows."""
     busy = windows_json(point, now_ms, None, windows_max)
     json = point_json(point, now_ms)
     json["busy"] = busy["busy"]
@@ -202,7 +208,7 @@ def windows_json(point: Point, from_ms: int, until_ms: int | None, limit: int) -
 
 
 def trip_json(trip: Trip) -> Json:
-    """Return a trip as JSON data. Its stops are as the decision left them; their points have the present state."""
+    """Return a trip as JSON data. The stops are as left by the decision; the present state is kept at the points."""
     stops = [_stop_json(trip, stop, _stop_status(trip, at)) for at, stop in enumerate(trip.stops)]
     first = {"id": trip.id, "status": trip.status, "driver_id": trip.driver_id, "coordinator": owner_of(trip.id)}
     return first | record_json(trip) | {"stops": stops}

@@ -1,12 +1,12 @@
 """Pydantic models whose members derive from a record (``nodes.domain.fields``).
 
-Each use has its own field rule: responses document ranges, request bodies have defaults, gossip accepts what newer nodes
-may send. So a model names its base, its records and its rule, and declares only what differs::
+Each use has a separate field rule: responses document ranges, request bodies have defaults, gossip accepts the values
+of newer nodes. So a model names a base, a record and a rule, and declares only the differences::
 
     class PointAnswer(ModelOf[AnswerModel, PointSpec, response_field]):
         status: PointStatus
 
-The models of clients derive from those of responses in turn (``ClientModelOf``).
+The models of clients derive from the models of responses in turn (``ClientModelOf``).
 """
 
 from collections.abc import Callable
@@ -23,7 +23,7 @@ from nodes.domain.fields import Member, Value, members
 __all__ = ["ClientModelOf", "FieldRule", "ModelOf", "TypedAs", "described", "field", "field_of", "or_none"]
 
 FieldRule = Callable[[Member], tuple[Any, Any] | None]
-"""Returns a member's type and default (``...``: required), as ``create_model`` takes them; None: the model is without it."""
+"""Returns a member's type and default (``...``: required) for ``create_model``; None leaves the member out."""
 
 if TYPE_CHECKING:
     from typing import Annotated as ClientModelOf
@@ -32,7 +32,9 @@ if TYPE_CHECKING:
 else:
 
     class ModelOf:
-        """``ModelOf[Base, Record, rule]``: a subclass of the base with the record's public members behind the base's own."""
+        """``ModelOf[Base, Record, rule]``: a subclass of the base with the record's public members after the base's
+        own.
+        """
 
         def __class_getitem__(cls, parameters: tuple[type[BaseModel], type, FieldRule]) -> type[BaseModel]:
             """Return the class."""
@@ -44,8 +46,8 @@ else:
     class ClientModelOf:
         """``ClientModelOf[Answer, "unread", …]``: a base class with the members of a response model of the API.
 
-        The named members are left out (``None``: there are none), so that they can't fail a read. Type checkers see the
-        API's model, with those members and with its enums.
+        The named members are left out (``None`` names no member), and so can't fail a read. Type checkers see the API's
+        model, with all members and with the enums.
         """
 
         def __class_getitem__(cls, parameters: tuple[Any, ...]) -> type[BaseModel]:
@@ -53,17 +55,17 @@ else:
             return _client_model(*parameters)
 
     class TypedAs:
-        """``TypedAs[Record, None]``, as a further base: tells type checkers that the record's members are there."""
+        """``TypedAs[Record, None]``, as a further base: tells type checkers that the model has the record's members."""
 
         __slots__ = ()
 
         def __class_getitem__(cls, _parameters: object) -> type:
-            """Return a class without anything."""
+            """Return an empty class."""
             return cls
 
 
 def described(member: Member, **more: Any) -> Any:
-    """Return a member's type with the ranges and patterns of its ``Value``."""
+    """Return a member's type with the ranges and patterns of the member's ``Value``."""
     return member.type if member.value == Value() else Annotated[member.type, field(member, **more)]
 
 
@@ -73,7 +75,7 @@ def field(member: Member, **more: Any) -> Any:
 
 
 def field_of(alias: Any, **more: Any) -> Any:
-    """Return pydantic's ``Field`` for one of the types of ``nodes.domain.fields``."""
+    """Return pydantic's ``Field`` for a type of ``nodes.domain.fields``."""
     return _field(alias.__origin__, alias.__metadata__[0], **more)
 
 
@@ -92,7 +94,7 @@ def _field(kind: type, value: Value, **more: Any) -> Any:
 
 @cache
 def _client_model(answer: type[BaseModel], *unread: str | None) -> type[BaseModel]:
-    """Return a model without ranges and patterns. A member that may be null may also be missing, as with older nodes."""
+    """Return a model without ranges and patterns. A nullable member may also be missing, as with older nodes."""
     fields: dict[str, Any] = {}
     for name, field in answer.model_fields.items():
         if name not in unread:
