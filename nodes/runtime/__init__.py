@@ -1,1 +1,1 @@
-"""A node as a process: assembly from its settings, start and stop, traces."""
+"""A node as a process: assembly from the settings, start and stop, traces."""

@@ -41,7 +41,7 @@ class Settings:
     config: NodeConfig
     host: str = "127.0.0.1"
     port: int = 9000
-    """0: any free port."""
+    """The port to listen on; 0: any free port."""
     data: Path = Path("data")
     database: URL | None = None
     """A PostgreSQL database, instead of SQLite in ``data``."""
@@ -54,13 +54,16 @@ class Settings:
     peers: dict[str, str] = field(default_factory=dict, repr=False)
     """Configured URLs of other nodes, by node id."""
     url: str | None = None
-    """The URL at which other nodes reach this one; by default the address that it listens on."""
+    """The URL at which other nodes reach this node; by default the listening address."""
     civil_time: Path | None = None
-    """A laboratory's civil time (``nodes.util.clocks``)."""
+    """The file that defines a laboratory's civil time (``nodes.util.clocks``)."""
     auth_keys: Path | None = None
-    """A JWK Set. Without keys there is no authentication, and the node listens on loopback only."""
+    """The file with the keys, a JWK Set.
+
+    Without keys there is no authentication, and the node listens on loopback only.
+    """
     auth_keys_json: str | None = field(default=None, repr=False)
-    """The same as text."""
+    """The JWK Set as text, instead of ``auth_keys``."""
     seed_contract: LegacyApi = LegacyApi.TOKEN
     web_broker: str | None = None
     """The broker's WebSocket URL for browsers (``nodes.web.files``)."""
@@ -69,30 +72,32 @@ class Settings:
     traces: bool = False
     """Whether each request is traced with OpenTelemetry."""
     root_path: str = ""
-    """The path below which a proxy publishes the node without removing it from requests, such as ``/charging``."""
+    """The path, such as ``/charging``, below which a proxy publishes the node without removing the path from
+    requests.
+    """
     station_ca: Path | None = None
     """The authorities of charging stations' client certificates (PEM)."""
     station_port: int | None = None
-    """A second port, which demands such a certificate."""
+    """A second port, which demands a client certificate signed by ``station_ca``."""
     webhooks: tuple[str, ...] = field(default=(), repr=False)
-    """The addresses that get alerts."""
+    """The addresses to which alerts are sent."""
     webhook_secret_file: Path | None = None
     webhook_secret: str | None = field(default=None, repr=False)
-    """Instead of that file."""
+    """The secret that signs webhooks, instead of ``webhook_secret_file``."""
     web_tiles: Tiles | None = OPENSTREETMAP
-    """The server of the map's streets; None: no streets."""
+    """The tile server for the map's streets; None: no streets."""
     standby: bool = False
-    """Whether this is one of several processes of the node, of which one serves."""
+    """Whether the node has several processes, of which one serves while the others wait to take over."""
     mailer: Mailer | None = None
-    """None: drivers get no mail."""
+    """The sender of mail to drivers; None: drivers get no mail."""
     public_url: str | None = None
-    """At which outside parties reach the node; None: ``url``."""
+    """The URL at which outside parties reach the node; None: ``url``."""
     broker_cert: Path | None = None
     """The certificate with which the node logs in at the broker (PEM)."""
     broker_key: Path | None = None
-    """The private key of that certificate, if it has a file of its own."""
+    """The private key of ``broker_cert``, if in a separate file."""
     broker_client_id: str | None = None
-    """The node's MQTT client id; by default a random one."""
+    """The node's MQTT client id; by default a random id."""
 
     @property
     def has_keys(self) -> bool:
@@ -108,7 +113,7 @@ def assemble(
     store: SqlStore | None = None,
     lease: Lease | None = None,
 ) -> tuple[Node, Authenticator | None]:
-    """Return the node, not started, and its authenticator. A standby brings its ``store``. Raises ``RecargaError``."""
+    """Return the node, not started, and the authenticator. A standby passes ``store``. Raises ``RecargaError``."""
     config = replace(settings.config, hears_addresses=not settings.has_keys)
     clock = clock_of(settings)
     authenticator = _authenticator(settings, clock)
@@ -149,7 +154,7 @@ def assemble(
 
 
 def clock_of(settings: Settings) -> LiveClock:
-    """Return the clock that the settings ask for."""
+    """Return the clock chosen by the settings."""
     return LiveClock(None if settings.civil_time is None else LaboratoryTime(settings.civil_time))
 
 
@@ -158,7 +163,7 @@ def _url_of(settings: Settings, port: int) -> str:
 
 
 def holder_of(settings: Settings, port: int) -> str:
-    """Return how this process describes itself to others that find the database taken."""
+    """Return the description of this process, shown to other processes that find the database locked."""
     return f"pid {os.getpid()}, node {settings.config.node_id} at {_url_of(settings, port)}"
 
 
@@ -172,7 +177,7 @@ def _mqtt_bus(address: BrokerAddress | Sequence[BrokerAddress], settings: Settin
 
 
 def traces_of(settings: Settings) -> "Traces | None":
-    """Return the node's traces if they are enabled. Raises ``ConfigError`` if OpenTelemetry isn't installed."""
+    """Return the node's traces if enabled. Raises ``ConfigError`` if OpenTelemetry isn't installed."""
     if not settings.traces:
         return None
     try:

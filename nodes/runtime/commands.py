@@ -253,7 +253,7 @@ def node(
     broker_key: BrokerKey = None,
     broker_client_id: BrokerClientId = None,
 ) -> None:
-    """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
+    """Run a node until Ctrl-C or SIGTERM, then finish running requests and write everything to disk."""
     survive_hangups()
     from nodes.history.archiver import archive_folder, parse_keep_history
     from nodes.http_server.root_path import parse_root_path
@@ -327,7 +327,10 @@ def node(
 
 
 def _broker_urls(given: list[str] | str | None) -> str | None:
-    """Return the values of ``--broker`` as one text. Programs that call ``node`` themselves may pass a single URL."""
+    """Return the values of ``--broker`` as a single text.
+
+    Programs that call ``node`` directly may pass a single URL.
+    """
     return " ".join(given) if isinstance(given, list) else given
 
 
@@ -353,7 +356,7 @@ def _peer(text: str) -> tuple[str, str]:
 
 
 def _schedulers(texts: list[str]) -> dict[str, str]:
-    """Return the values of ``--scheduler`` by name, after a check that they load."""
+    """Return the values of ``--scheduler`` by name, after checking that the schedulers load."""
     sources: dict[str, str] = {}
     for text in texts:
         name, equals, source = text.partition("=")
@@ -373,7 +376,7 @@ def _schedulers(texts: list[str]) -> dict[str, str]:
 
 
 def _own_url(text: str | None) -> str | None:
-    """Return ``--url`` as it is published: without a login."""
+    """Return ``--url`` as published: without a login."""
     from nodes.cluster.peers.http_peers import without_login
 
     if text is None or not any(sign in text for sign in "@?#"):

@@ -16,7 +16,7 @@ if TYPE_CHECKING:
     import aiohttp
 
 _KEEP_ALIVE_S = 2
-"""Shorter than that of common servers, so that no request meets a connection that is being closed."""
+"""Lifetime of an idle connection: shorter than at common servers, so that no request meets a closing connection."""
 _HEADERS: Mapping[str, str] = {"User-Agent": f"recarga/{VERSION}", "Accept-Encoding": "identity"}
 
 

@@ -37,14 +37,17 @@ if TYPE_CHECKING:
 _log = logging.getLogger(__name__)
 
 REPUBLISH_PAUSE_S = 2.0
-"""Longer than an update of the broker's access list takes (``nodes.broker_acl.sync``, about 1.5 s). Nodes that miss the
-second message too ask the owner after five seconds (``anti_entropy_ms``)."""
+"""Pause before a new point is published again: longer than an update of the broker's access list takes.
+
+The update takes about 1.5 s (``nodes.broker_acl.sync``). Nodes that miss the second message too ask the owner after
+five seconds (``anti_entropy_ms``).
+"""
 
 
 async def republish_new_points(node: Node) -> None:
     """Publish every new point a second time. Never returns.
 
-    A broker whose access list doesn't contain the point yet drops its first messages without an error.
+    A broker whose access list doesn't contain the point yet drops the point's first messages without an error.
     """
     assert node.publisher is not None
     known: set[str] = set()
@@ -60,24 +63,28 @@ async def republish_new_points(node: Node) -> None:
 
 
 _GC_THRESHOLDS = (3_000, 400, 100)
-"""The young generation is collected often, so that each pause is under a millisecond, but not for the objects of the requests
-in flight alone; the older ones seldom, because the many cached responses are never garbage."""
+"""Thresholds of the garbage collector.
+
+The young generation is collected often, so that each pause is under a millisecond, but not so often that the objects of
+the requests in flight alone trigger a collection. The older generations are collected seldom, because the many cached
+responses are never garbage.
+"""
 _FOLLOWER_ASKS_S = 0.1
-"""How long a standby that has taken over waits for its peers, if its database is known to be current."""
+"""How long a standby waits for the peers after a takeover, if the database is known to be current."""
 _UPTIME_SAVE_S = 5.0
-"""With standbys: how much of a killed process's last run may count as downtime."""
+"""Interval of saving the uptime with standbys, and so how much of a killed process's last run may count as downtime."""
 
 
 class _StoppedWaiting(Exception):
-    """A standby was told to stop before it took over."""
+    """Raised if a standby was told to stop before taking over."""
 
 
 async def serve(
     settings: Settings, ready: Callable[[Node], None], waiting: Callable[[str], None] = lambda _url: None
 ) -> int:
-    """Run a node until SIGTERM or SIGINT (returns 0) or until its store fails (returns 1). ``waiting``: see ``running``.
+    """Run a node until SIGTERM or SIGINT (returns 0) or until the store fails (returns 1).
 
-    Raises ``RecargaError`` if it cannot start; then nothing is left open.
+    For ``waiting``, see ``running``. Raises ``RecargaError`` if the node cannot start; then nothing is left open.
     """
 
     def on_waiting(url: str) -> None:
@@ -106,10 +113,10 @@ async def serve(
 async def running(  # noqa: PLR0915 - the steps of a start, in their order
     settings: Settings, waiting: Callable[[str], None] = lambda _url: None, stop_requested: asyncio.Event | None = None
 ) -> AsyncGenerator[Node, None]:
-    """Run a node within the context. Raises ``RecargaError`` if it cannot start.
+    """Run a node within the context. Raises ``RecargaError`` if the node cannot start.
 
-    A standby first calls ``waiting`` with the address that it listens on, and waits for its turn or for ``stop_requested``.
-    If it loses its lock afterwards, the process exits.
+    A standby first calls ``waiting`` with the listening address, and waits for the lock or for ``stop_requested``. If
+    the lock is lost afterwards, the process exits.
     """
     advice = "make keys ('recarga keys new FILE') and name them (--auth-keys FILE)"
     check_exposure(settings.host, advice, is_guarded=settings.has_keys)
@@ -227,9 +234,10 @@ async def _ask_peers(
     *,
     is_current: bool,
 ) -> None:
-    """Learn whether the database is an outdated copy, and who has been blocked meanwhile.
+    """Ask the peers whether the database is an outdated copy, and which drivers have been blocked meanwhile.
 
-    If it ``is_current``, because another process has served from it until now, slow peers are awaited in the background.
+    If the database ``is_current``, because another process has served from it until now, slow peers are awaited in the
+    background.
     """
     for peer_id, url in settings.peers.items():
         node.view.configure(peer_id, without_login(url))
@@ -257,7 +265,10 @@ async def _import(node: Node, file: PointsFile) -> None:
 
 
 async def _import_or_log(node: Node, file: PointsFile) -> None:
-    """For a takeover: a file that doesn't fit the database would end one standby after the other."""
+    """Import the points file at a takeover, and only log errors.
+
+    Otherwise a file that doesn't fit the database would end one standby after the other.
+    """
     try:
         await _import(node, file)
     except DocumentError as error:
@@ -274,10 +285,10 @@ def _webhook_receivers(settings: Settings) -> Sequence[Receiver]:
 
 
 def _listen_for_stations(settings: Settings) -> dict[socket.socket, ssl.SSLContext]:
-    """Return the socket for stations with client certificates, if one is wanted. Raises ``ConfigError``.
+    """Return the socket for stations with client certificates, if configured. Raises ``ConfigError``.
 
-    They get a port of their own, because TLS asks for a certificate before the path is known. On the main port, browsers would
-    offer their users' certificates, and the handshake would fail with them.
+    Such stations get a separate port, because TLS asks for a certificate before the path is known. On the main port,
+    browsers would offer users' certificates, and the handshake would fail.
     """
     if settings.station_ca is None and settings.station_port is None:
         return {}
@@ -296,7 +307,7 @@ def _listen_for_stations(settings: Settings) -> dict[socket.socket, ssl.SSLConte
 
 @contextlib.contextmanager
 def _no_collections() -> Generator[None, None, None]:
-    """Disable garbage collection while the database is read: none of that is garbage."""
+    """Disable garbage collection while the database is read: none of the loaded data is garbage."""
     was_enabled = gc.isenabled()
     gc.disable()
     try:

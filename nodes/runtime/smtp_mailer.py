@@ -21,9 +21,9 @@ from nodes.util.process import is_this_machine
 _PORTS = {"smtp": 587, "smtps": 465}
 _REPLY_CHARS_MAX = 200
 _OF_SESSION = (421, 530)
-"""Replies that may come at any step, and concern all mails: the server is closing, or demands a login or TLS."""
+"""Reply codes that may come at any step, and concern all mails: the server is closing, or demands a login or TLS."""
 _OF_SETTINGS = re.compile(r"(?i)\b5\.(1\.[78]|[357]\.\d+)\b|sender|relay(?! recipient)|helo|client host|authenticat")
-"""Matches a reply to RCPT that blames the node, and not the recipient. Postfix reports all its restrictions at that step."""
+"""Matches a reply to RCPT that blames the node, and not the recipient. Postfix reports all restrictions at RCPT."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -39,9 +39,12 @@ class SmtpMailer:
     sender_name: str
     sender_address: str
     timeout_s: float = 30.0
-    """For all steps before the content. Some servers delay their greeting by several seconds, against spam."""
+    """Timeout for all steps before the content. Some servers delay the greeting by several seconds, against spam."""
     content_timeout_s: float = 600.0
-    """For the content and its reply, as RFC 5321 asks. A server that scans a mail for long would else get it twice."""
+    """Timeout for the content and the reply, as RFC 5321 asks.
+
+    A server that scans for long would else get the mail twice.
+    """
     tls_context: ssl.SSLContext = field(default_factory=ssl.create_default_context)
 
     async def send(self, letter: Letter) -> MailFailure | None:

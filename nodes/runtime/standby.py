@@ -1,4 +1,4 @@
-"""A process with ``--standby``: what it answers while it waits, and how it takes over."""
+"""A process with ``--standby``: the responses while waiting, and the takeover."""
 
 import asyncio
 import logging
@@ -38,11 +38,14 @@ recarga_standby 1.0
 recarga_standby_able %.1f
 """
 _AVAILABLE = "/availablez"
-"""For the readiness probe of a rollout: 200 in a process that serves, or could take over."""
+"""Path for the readiness probe of a rollout: 200 in a process that serves, or could take over."""
 _ASKING = aiohttp.ClientTimeout(total=3)
 _POINTS_CHECK_S = 1.0
 _suspend_time_s = partial(time.clock_gettime, getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC))
-"""Linux's monotonic clock stands still while the machine is suspended; that of macOS doesn't."""
+"""A monotonic time that includes suspension.
+
+Linux's monotonic clock stands still while the machine is suspended; the monotonic clock of macOS doesn't.
+"""
 
 _log = logging.getLogger(__name__)
 
@@ -57,14 +60,17 @@ class _EmptyStore(SqlStore):
 
 
 class Standby:
-    """The ASGI application of the process: the node's while it has a valid lease, and otherwise that of a standby."""
+    """The ASGI application of a process with ``--standby``.
+
+    Passes requests to the node while the lease is valid, and otherwise answers as a standby.
+    """
 
     lease: Lease
-    """After ``wait``."""
+    """The lease, available after ``wait``."""
     _session: LockSession
 
     def __init__(self, settings: Settings, read_points: Callable[[], PointsFile]) -> None:
-        """Reads the points file. Raises ``RecargaError``."""
+        """Read the points file, and prepare the takeover. Raises ``RecargaError``."""
         assert settings.database is not None
         self._url = settings.database
         self._config = settings.config
@@ -77,7 +83,7 @@ class Standby:
         self._files = [] if self._points is None else files_of(self._points)
         self._versions = versions_of(self._files)
         self.file = read_points()
-        """The points file as it is now; empty if it has become invalid."""
+        """The present content of the points file; empty if the file has become invalid."""
         # Work that the takeover would do otherwise. At INFO, Alembic lists its plugins.
         configure_mappers()
         logging.getLogger("alembic").setLevel(logging.WARNING)
@@ -85,7 +91,7 @@ class Standby:
 
     @property
     def has_waited(self) -> bool:
-        """Whether another process served before this one took over."""
+        """Whether another process served before this process took over."""
         return self._election.has_waited
 
     @property
@@ -94,7 +100,9 @@ class Standby:
         return self._session.follows_serving
 
     def empty_store(self) -> SqlStore:
-        """Return the store of a node that is built only to check the settings, and so that the real one is built sooner."""
+        """Return an empty store for a trial assembly of the node, which checks the settings and speeds up the real
+        one.
+        """
         return _EmptyStore(self._url, self._config.node_id, answer_retention_s=0)
 
     async def wait(self, stop_requested: asyncio.Event) -> bool:
@@ -144,7 +152,7 @@ class Standby:
         self._session.is_serving = lambda: node.forked is None and node.fencing.refusal is None
 
     def leased(self, receivers: Sequence[Receiver]) -> list[Receiver]:
-        """Return receivers of webhooks that get nothing without the lease."""
+        """Wrap webhook receivers so that nothing is sent without the lease."""
         return [_LeasedReceiver(receiver, self.lease) for receiver in receivers]
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
@@ -170,7 +178,10 @@ class Standby:
         return respond(error_answer(Draining(f"this process of {node_id} is a standby; ask the one that serves")))
 
     async def _is_served_already(self) -> bool:
-        """Whether another process is ready at the node's address. It has a lock too, so it uses another database."""
+        """Whether another process is ready at the node's address.
+
+        Such a process holds a lock too, and so must be using another database.
+        """
         with suppress(aiohttp.ClientError, TimeoutError, ValueError):
             if self._public_url is not None:
                 async with aiohttp.request(
@@ -180,7 +191,7 @@ class Standby:
         return False
 
     async def _refresh_points(self) -> None:
-        """Read the points file again if it has changed: an outdated one would undo what another process has imported."""
+        """Read the points file again if changed: outdated content would undo another process's import."""
         if self._points is None or (versions := versions_of(self._files)) == self._versions:
             return
         self._versions = versions
@@ -207,12 +218,15 @@ class _LeasedReceiver:
 
 
 async def _send_frame(lease: Lease, send: Send, message: Message) -> None:
-    """Close a station's connection instead of sending what was queued before the process froze."""
+    """Send a WebSocket message, or close the connection if the lease is no longer valid.
+
+    A station must not get a message queued before the process froze.
+    """
     is_late = message["type"] == "websocket.send" and not lease.is_valid
     await send({"type": "websocket.close", "code": 1013, "reason": "try again later"} if is_late else message)
 
 
 def _exit(error: StoreError) -> None:
-    """End like a killed process. Nothing may be sent any more, and threads may wait for a server that hangs."""
+    """End like a killed process. Nothing may be sent any more, and threads may be waiting for a hung server."""
     _log.critical("this process has lost the node's lock, and stops: %s", error)
     os._exit(1)

@@ -19,12 +19,12 @@ from nodes.util.logs import logged_path, request_context
 from nodes.version import VERSION
 
 _UNWATCHED = ("/healthz", "/readyz", "/metrics", "/v1/ping")
-"""Routes without traces: monitoring calls them every few seconds."""
+"""Routes without traces, because monitoring calls these routes every few seconds."""
 _W3C = TraceContextTextMapPropagator()
 
 
 class Traces:
-    """The spans of one node. ``close`` sends those that are left."""
+    """Creates and exports the spans of a node. ``close`` sends the remaining spans."""
 
     def __init__(self, node_id: str) -> None:
         resource = Resource.create(
@@ -35,7 +35,7 @@ class Traces:
         self._tracer = self._provider.get_tracer("recarga", VERSION)
 
     def app(self, app: ASGIApp) -> ASGIApp:
-        """Return the ASGI application with a span for each request, in the trace of its caller."""
+        """Return the ASGI application with a span for each request, in the caller's trace."""
 
         async def traced(scope: Scope, receive: Receive, send: Send) -> None:
             if scope["type"] != "http" or scope["path"] in _UNWATCHED:
@@ -52,7 +52,7 @@ class Traces:
         return traced
 
     def peers(self, peers: Peers) -> Peers:
-        """Return the peers with a span for each request to one."""
+        """Return the ``Peers`` port with a span for each request to a peer."""
         return _TracedPeers(peers, self)
 
     async def ask(self, peers: Peers, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
@@ -71,12 +71,12 @@ class Traces:
         _W3C.inject(headers)
 
     def close(self) -> None:
-        """Send the remaining spans, if the collector accepts them. Blocks for some seconds at most."""
+        """Send the remaining spans, if the collector is available. Blocks for some seconds at most."""
         self._provider.shutdown()
 
 
 class _TracedPeers:
-    """See ``Peers``. Pings get no spans: they monitor nodes, and belong to no request."""
+    """See ``Peers``. Pings monitor nodes and belong to no request, and so get no spans."""
 
     def __init__(self, peers: Peers, traces: Traces) -> None:
         self._peers = peers
@@ -103,7 +103,7 @@ def _noting(send: Send, span: Span) -> Send:
 
 
 def _name_span(span: Span, scope: Scope) -> None:
-    """Name a span by its route, which is known only after routing, and add the ids that logs have."""
+    """Name a span by the route, which is known only after routing, and add the trip's id as in the logs."""
     route = getattr(scope.get("route"), "path", None)
     if route is not None:
         span.update_name(f"{scope['method']} {route}")

@@ -15,7 +15,7 @@ from nodes.ports import Outcome, WebRequest
 from nodes.runtime.http_web import HttpWeb, proxy_for
 
 _SECRET = re.compile(r"(?:whsec_)?((?:[A-Za-z0-9+/]{4}){8,}(?:[A-Za-z0-9+/]{2,3})?)={0,2}")
-"""At least 24 bytes in Base64."""
+"""Pattern of a webhook secret: at least 24 bytes in Base64."""
 _ADVICE = 'make one with: echo "whsec_$(openssl rand -base64 32)"'
 
 
@@ -71,7 +71,7 @@ def _address(text: str, number: int) -> URL:
 
 
 def _signers(file: Path | None, secret: str | None) -> list[Webhook]:
-    """Return one for each secret: during a change of the secret, messages are signed with both."""
+    """Return a signer for each secret: during a change of the secret, messages are signed with both secrets."""
     if (file is None) == (secret is None):
         raise ConfigError(f"--webhook needs either --webhook-secret-file or RECARGA_WEBHOOK_SECRET; {_ADVICE}")
     place = "RECARGA_WEBHOOK_SECRET" if file is None else "--webhook-secret-file"
