@@ -14,9 +14,9 @@ from nodes.errors import ConfigError
 from nodes.ports import Timer
 
 _TIMER_WAIT_MAX_S = 60.0
-"""Longest timer on the machine's time, so that a jump of that is noticed."""
+"""Longest timer on the machine's time, so that a jump of the clock is noticed."""
 _LAB_READ_S = 0.02
-"""While laboratory time stands still: how often the file is read, to see whether it has been started."""
+"""How often the file is read while laboratory time stands still, to see whether the time has been started."""
 _LAB_WAIT_MAX_S = 1.0
 """Longest timer on laboratory time, whose rate may change."""
 
@@ -28,7 +28,7 @@ class CivilTime(Protocol):
         """Return the civil time in milliseconds since the Unix epoch."""
 
     def seconds_until(self, when_ms: int) -> float:
-        """Return how long to wait before checking again whether it is ``when_ms``; 0 if it is."""
+        """Return how long to wait before checking again whether ``when_ms`` has come; 0 if the time has come."""
 
 
 class MachineTime:
@@ -44,10 +44,10 @@ class MachineTime:
 
 
 class ClockRate(BaseModel):
-    """The relation of laboratory time to the wall clock, one line of JSON in a file that all nodes of a run read.
+    """The relation of laboratory time to the wall clock, a line of JSON in a file read by all nodes of a run.
 
-    ``{"wall_ms": W, "civil_ms": C, "factor": F}``: at the wall-clock time W it is C, and time runs F times as fast from
-    there. Before W, and while F is 0, it stands still at C.
+    ``{"wall_ms": W, "civil_ms": C, "factor": F}``: at the wall-clock time W, laboratory time is C, and runs F times as
+    fast from there. Before W, and while F is 0, laboratory time stands still at C.
     """
 
     model_config = ConfigDict(extra="forbid", frozen=True, strict=True, defer_build=True)
@@ -57,14 +57,17 @@ class ClockRate(BaseModel):
     factor: float = Field(ge=0, le=1_000_000, allow_inf_nan=False)
 
     def write(self, path: Path) -> None:
-        """Write it to the file atomically."""
+        """Write the rate to the file atomically."""
         draft = path.with_suffix(".new")
         draft.write_bytes(orjson.dumps(self.model_dump()))
         draft.replace(path)
 
 
 class LaboratoryTime:
-    """A laboratory's civil time, as the file at ``path`` defines it (``ClockRate``). Raises ``ConfigError`` if it is invalid."""
+    """A laboratory's civil time, defined by the ``ClockRate`` at ``path``.
+
+    Raises ``ConfigError`` for an invalid file.
+    """
 
     def __init__(self, path: Path) -> None:
         self._path = path
@@ -87,7 +90,7 @@ class LaboratoryTime:
         return min(_LAB_WAIT_MAX_S, begins_s + left_ms / self._rate.factor / 1000) if left_ms else 0.0
 
     def _read_again(self) -> None:
-        """Read the file again. If it has been deleted, as with a run's folder, time stands still."""
+        """Read the file again. If the file has been deleted, as with a run's folder, time stands still."""
         with suppress(ConfigError):
             self._rate = self._read()
 

@@ -1,5 +1,7 @@
-"""Fault points, after FoundationDB's BUGGIFY: the laboratory makes events happen often that are allowed but rare, such as a
-full mailbox or a late timer, so that the code that handles them is tested.
+"""Fault points, after FoundationDB's BUGGIFY.
+
+The laboratory makes allowed but rare events happen often, such as a full mailbox or a late timer, so that the code
+handling such events is tested.
 """
 
 FAULT_POINTS = {

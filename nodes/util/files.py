@@ -40,8 +40,9 @@ _NO_SYNC = (errno.EACCES, errno.EBADF, errno.EINVAL, errno.ENOTSUP)
 
 
 def sync_folder(folder: Path) -> None:
-    """Make new and renamed files of a folder survive a power failure, where the file system offers that. Raises
-    ``OSError``.
+    """Make new and renamed files of a folder survive a power failure, where the file system supports this.
+
+    Raises ``OSError``.
     """
     try:
         descriptor = os.open(folder, os.O_RDONLY)
@@ -55,7 +56,7 @@ def sync_folder(folder: Path) -> None:
 
 
 def versions_of(files: Iterable[str | os.PathLike[str]]) -> list[tuple[int, int, int] | None]:
-    """Return something that differs after one of the files has been changed or replaced, also through a symbolic link."""
+    """Return a stamp for each file that differs after a change or replacement, also through a symbolic link."""
 
     def version(path: Path) -> tuple[int, int, int] | None:
         try:

@@ -1,4 +1,7 @@
-"""How a component reaches those above it without knowing them: it reports to ``Observers``, and asks a ``Hook``."""
+"""Callbacks by which a component reaches higher layers without depending on them.
+
+A component reports events to ``Observers``, and asks questions through a ``Hook``.
+"""
 
 from collections.abc import Callable
 from typing import Generic, ParamSpec, TypeVar
@@ -8,24 +11,24 @@ R = TypeVar("R")
 
 
 class Observers(list[Callable[P, object]]):
-    """The callbacks for one kind of event. Calling it calls them, in the order in which they were added."""
+    """The callbacks for a kind of event. Calling the list calls every callback, in the order of registration."""
 
     __slots__ = ()
 
     def add(self, callback: Callable[P, object]) -> None:
-        """Call this from now on."""
+        """Register a callback."""
         self.append(callback)
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> None:
-        """Report an event."""
+        """Call every callback with the event's arguments."""
         for callback in self:
             callback(*args, **kwargs)
 
 
 class Hook(Generic[P, R]):
-    """A question that one feature may answer. Calling it returns the answer.
+    """A function with a default implementation, which a single feature may replace.
 
-    The default must be the right answer in a node without that feature. A hook that decides about access therefore
+    The default must be the right answer in a node without the feature. A hook that decides about access therefore
     refuses by default.
     """
 
@@ -36,12 +39,12 @@ class Hook(Generic[P, R]):
         self._is_registered = False
 
     def register(self, answer: Callable[P, R]) -> None:
-        """Let this function answer in place of the default. Raises ``RuntimeError`` if another does so already."""
+        """Replace the default by ``answer``. Raises ``RuntimeError`` if a function is registered already."""
         if self._is_registered:
             raise RuntimeError(f"{answer!r} would replace {self._answer!r}")
         self._answer = answer
         self._is_registered = True
 
     def __call__(self, *args: P.args, **kwargs: P.kwargs) -> R:
-        """Ask."""
+        """Call the registered function, or else the default."""
         return self._answer(*args, **kwargs)

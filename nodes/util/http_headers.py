@@ -10,20 +10,21 @@ _REFUSES_GZIP = re.compile(r"gzip\s*;\s*q=0(?:\.0*)?\s*(?:,|$)")
 
 
 def accepts_gzip(accept_encoding: str) -> bool:
-    """Whether a client with that ``Accept-Encoding`` can read gzip."""
+    """Whether a client with the given ``Accept-Encoding`` can read gzip."""
     return "gzip" in accept_encoding and _REFUSES_GZIP.search(accept_encoding) is None
 
 
 def is_unmodified(etag: str, if_none_match: str) -> bool:
-    """Whether a client with that ``If-None-Match`` has the representation with that ETag (section 13.1.2)."""
+    """Whether a client with the given ``If-None-Match`` has the representation with the given ETag (section 13.1.2)."""
     known = [tag.strip().removeprefix("W/") for tag in if_none_match.split(",")]
     return etag.removeprefix("W/") in known or known == ["*"]
 
 
 def retry_after_s(headers: Mapping[str, str]) -> int | None:
-    """Return the seconds of a response's ``Retry-After``, which may be a date (section 10.2.3); None if it has no valid one.
+    """Return the seconds of a response's ``Retry-After``, which may be a date (section 10.2.3); None if absent or
+    invalid.
 
-    A date counts from the response's ``Date``, if there is one, because the two clocks may differ.
+    A date counts from the response's ``Date``, if present, because the two clocks may differ.
     """
     text = headers.get("Retry-After", "")
     if re.fullmatch("[0-9]{1,9}", text):

@@ -5,8 +5,11 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 GC_THRESHOLDS = (200_000, 50, 100)
-"""Thresholds of the garbage collector. Reference counting frees nearly everything. With Python's own thresholds, a command
-spends 5 % of its time on searching the modules that it imports, and the history that it reads; a node a fifth of its start."""
+"""Thresholds of the garbage collector.
+
+Reference counting frees nearly everything. With Python's own thresholds, a command spends 5 % of the time on searching
+imported modules and loaded history, and a node a fifth of the start.
+"""
 
 
 @contextmanager

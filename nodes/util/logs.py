@@ -19,7 +19,10 @@ class RequestContext:
 
 
 request_context: ContextVar[RequestContext | None] = ContextVar("request_context", default=None)
-"""Set while a request is executed, if requests have ids (``nodes.api.middleware.request_log``). Tasks inherit it."""
+"""The context of the running request, if requests have ids (``nodes.api.middleware.request_log``).
+
+Inherited by tasks.
+"""
 
 
 def note_trip(trip_id: str) -> None:
@@ -29,7 +32,7 @@ def note_trip(trip_id: str) -> None:
 
 
 def logged_path(path: str) -> str:
-    """Return a request's path for logs and traces, without the card in it: whoever knows a card's id can charge with it."""
+    """Return a request's path for logs and traces, with any card's id masked: the id is enough to charge."""
     before, cards, _ = path.partition("/tokens/" if "/ocpi/" in path else "/v1/cards/")
     return f"{before}{cards}{{id}}" if cards else path
 
@@ -40,7 +43,10 @@ _OWN = frozenset(vars(logging.makeLogRecord({}))) | {"message", "asctime", "task
 
 
 class OnceAMinute(logging.Filter):
-    """Lets each of a logger's messages through once a minute, whatever its arguments: for what every request may cause."""
+    """Lets each message of a logger through once a minute, whatever the arguments.
+
+    Meant for messages that every request may cause.
+    """
 
     def __init__(self) -> None:
         super().__init__()
@@ -69,7 +75,7 @@ def set_up(level: int, log_format: LogFormat = LogFormat.TEXT, **members: str) -
 
 
 class JsonLines(logging.Formatter):
-    """Formats a record as one line of JSON, with its ``extra`` and the ids of request and trip."""
+    """Formats a record as a line of JSON, with the record's ``extra`` and the ids of request and trip."""
 
     def __init__(self, members: dict[str, str]) -> None:
         super().__init__()

@@ -1,6 +1,6 @@
-"""Work that would hold the event loop for too long: scans in steps, and calculations in a thread.
+"""Helpers for work that would block the event loop for too long: scans in steps, and calculations in a thread.
 
-``python -m bench stalls`` shows what needs it.
+``python -m bench stalls`` shows which code needs these helpers.
 """
 
 import asyncio
@@ -13,13 +13,16 @@ from nodes.errors import NodeBusy
 T = TypeVar("T")
 Ts = TypeVarTuple("Ts")
 _WAITING_MAX = 8
-"""Calculations of up to two seconds each."""
+"""Maximum number of calculations waiting or running, each of up to two seconds."""
 _REST = 3
-"""A calculation holds the interpreter's lock, and slows all requests. So a pause follows that is this many times as long."""
+"""Pause after a calculation, as a multiple of the calculation's duration.
+
+A calculation holds the interpreter's lock, and slows all requests.
+"""
 
 
 async def paced(items: Iterable[T], at_once: int = 500) -> AsyncIterator[T]:
-    """Yield the items as they are now, and let other requests go on after each ``at_once``."""
+    """Yield the items of a snapshot of ``items``, and let other requests go on after each ``at_once`` items."""
     for number, item in enumerate(list(items), 1):
         yield item
         if number % at_once == 0:
@@ -35,7 +38,7 @@ class Calculations:
         self._rested_s = 0.0
 
     async def run(self, function: Callable[[*Ts], T], *arguments: *Ts) -> T:
-        """Return the function's result. Raises ``NodeBusy`` if too many wait."""
+        """Return the function's result. Raises ``NodeBusy`` if too many calculations are waiting."""
         if self._waiting >= _WAITING_MAX:
             raise NodeBusy("too many long calculations are waiting", retry_after_s=5)
         self._waiting += 1

@@ -4,9 +4,9 @@ import unicodedata
 from collections.abc import Iterable
 
 _STROKED = str.maketrans({"ø": "o", "ł": "l", "đ": "d", "ħ": "h", "\N{LATIN SMALL LETTER DOTLESS I}": "i"})
-"""Letters whose mark Unicode doesn't separate."""
+"""Plain replacements for letters whose mark Unicode doesn't separate."""
 _ACCENTS = dict.fromkeys(range(0x300, 0x370))
-"""Not the marks of Indic scripts or kana, which make other syllables."""
+"""The combining accents to remove. The marks of Indic scripts and kana make other syllables, and so are kept."""
 _NAMED_MAX = 5
 """How many names a message lists."""
 
@@ -23,7 +23,7 @@ def folded(name: str) -> str:
 
 
 def named(names: Iterable[str], count: int | None = None) -> str:
-    """Return the first names and the number of the others. ``count``: of all, if ``names`` are only some."""
+    """Return the first names and the number of the others. ``count`` is the total, if ``names`` is incomplete."""
     every = list(names)
     others = (count or len(every)) - _NAMED_MAX
     return ", ".join(every[:_NAMED_MAX]) + (f" and {others:,} more" if others > 0 else "")

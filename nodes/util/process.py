@@ -1,4 +1,4 @@
-"""Helpers for processes: stop signals, the limit of open files, CPU time, and a check of who can reach an address."""
+"""Helpers for processes: stop signals, the limit of open files, CPU time, and a check of an address's exposure."""
 
 import asyncio
 import contextlib
@@ -16,20 +16,20 @@ from nodes.errors import ConfigError
 
 _STARTED_S = time.monotonic()
 _OTHER_FILES = 1_024
-"""Open files beside clients' connections: those to other nodes, to the broker and to the database."""
+"""Allowance for open files beside clients' connections: connections to other nodes, the broker and the database."""
 
 
 class CpuTimes(NamedTuple):
-    """Seconds since a process began. Two readings tell how busy it was in between."""
+    """The times of a process since the start, in seconds. Two readings tell how busy the process was in between."""
 
     cpu_s: float
     waiting_s: float
-    """Its main thread was ready to run, but had no core. 0 where the system doesn't tell."""
+    """Time in which the main thread was ready to run, but had no core. 0 where the system doesn't tell."""
     uptime_s: float
 
 
 def cpu_times() -> CpuTimes:
-    """Return those of this process."""
+    """Return the CPU times of this process."""
     try:
         waiting_s = int(Path("/proc/self/schedstat").read_bytes().split()[1]) / 1e9
     except (OSError, IndexError, ValueError):
@@ -38,7 +38,7 @@ def cpu_times() -> CpuTimes:
 
 
 def is_loopback(host: str) -> bool:
-    """Whether only this machine can reach that address. Raises ``ConfigError`` if it is invalid."""
+    """Whether only this machine can reach an address. Raises ``ConfigError`` for an invalid address."""
     if host == "localhost":
         return True
     try:
@@ -48,7 +48,7 @@ def is_loopback(host: str) -> bool:
 
 
 def is_this_machine(host: str) -> bool:
-    """As ``is_loopback``, for a host that may be any name."""
+    """Whether a host is a loopback address or ``localhost``. Unlike ``is_loopback``, accepts any name."""
     try:
         return is_loopback(host)
     except ConfigError:
@@ -56,9 +56,9 @@ def is_this_machine(host: str) -> bool:
 
 
 def check_exposure(host: str, advice: str, *, is_guarded: bool = False) -> None:
-    """Raise ``ConfigError`` for an invalid address, and for any but a loopback one unless ``is_guarded``.
+    """Raise ``ConfigError`` for an invalid address, and for any but a loopback address unless ``is_guarded``.
 
-    A server without authentication is for this machine only; ``advice`` says what to do instead.
+    A server without authentication is for this machine only; ``advice`` tells the user the alternative.
     """
     if not is_loopback(host) and not is_guarded:
         raise ConfigError(
@@ -89,13 +89,13 @@ def allow_connections(connections: int, files_each: int = 1) -> None:
 
 
 class Hangups:
-    """SIGHUP tells a server to load its certificate again. By default it would end the process."""
+    """Counts SIGHUP signals, which tell a server to reload the certificate. By default SIGHUP would end the process."""
 
     count = 0
 
     @classmethod
     def catch(cls) -> None:
-        """Count them from now on."""
+        """Count SIGHUP signals from now on."""
         with contextlib.suppress(ValueError):  # only the main thread may
             signal.signal(signal.SIGHUP, lambda *_: setattr(cls, "count", cls.count + 1))
 

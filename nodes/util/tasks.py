@@ -7,10 +7,11 @@ _AGAIN_S = 0.5
 
 
 async def end(task: asyncio.Task[Any] | None) -> None:
-    """Cancel a task, if there is one, until it has ended. Its result or exception stays in it.
+    """Cancel a task, if any, repeatedly until the task has ended. The result or exception stays in the task.
 
-    One cancellation may not be enough: before Python 3.12 ``asyncio.wait_for`` loses one that coincides with a
-    result (https://github.com/python/cpython/issues/86296), and a library may turn one into its own error.
+    A single cancellation may not be enough: before Python 3.12 ``asyncio.wait_for`` loses a cancellation that coincides
+    with a result (https://github.com/python/cpython/issues/86296), and a library may turn a cancellation into another
+    error.
     """
     while task is not None and not task.done():
         task.cancel()

@@ -12,7 +12,7 @@ def is_time_zone(name: str) -> bool:
 
 
 def checked_time_zone(name: str) -> str:
-    """Return the name. Raises ``ValueError`` if it isn't a time zone's."""
+    """Return the name. Raises ``ValueError`` unless the name is a time zone's."""
     if is_time_zone(name):
         return name
     raise ValueError(f"expected an IANA time zone such as America/Recife, found {name[:64]!r}")

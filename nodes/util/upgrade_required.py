@@ -14,6 +14,6 @@ _log.addFilter(OnceAMinute())
 
 
 def upgrade_required(scope: Scope) -> PlainTextResponse:
-    """Return 426, and log it: nobody reads what a station is answered."""
+    """Return 426, and log the hint as well, because nobody reads the responses to a station."""
     _log.warning("plain HTTP request for %r; %s", scope["path"][:100], _HINT)
     return PlainTextResponse(_HINT, 426, {"Upgrade": "websocket", "Connection": "Upgrade"})
