@@ -1,1 +1,1 @@
-"""The web client: its static files, the routes that serve them, and ``recarga web``, a reverse proxy in front of nodes."""
+"""The web client: the static files, the routes serving the files, and ``recarga web``, a reverse proxy for nodes."""

@@ -1,8 +1,8 @@
 """Routes that serve the web client's static files, with compression, cache headers and a Content Security Policy.
 
-Every path but the page's own has the site's version in it, so that browsers can cache the files forever. A first visit takes
-few requests, because each costs a round trip on a phone: scripts and styles are joined. All URLs are relative, so that a
-proxy may serve the page below any path.
+Every path but the page's own contains the site's version, so that browsers can cache the files forever. Scripts and
+styles are joined, so a first visit takes few requests, each of which costs a round trip on a phone. All URLs are
+relative, so that a proxy may serve the page below any path.
 """
 
 import asyncio
@@ -43,14 +43,16 @@ _POLICY = (
     "default-src 'self'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'; object-src 'none'; "
     "require-trusted-types-for 'script'; trusted-types 'none'"
 )
-"""Only this server's files and API; no inline scripts or styles, and no HTML made of text (trusted types)."""
+"""The Content Security Policy: only this server's files and API, no inline scripts or styles, and no HTML made of
+text (trusted types).
+"""
 
 
 def web_routes(prefix: str, broker: str | None = None, tiles: Tiles | None = OPENSTREETMAP) -> list[Route]:
     """Return the routes below ``prefix``: empty, or such as ``/ui``, which redirects to ``/ui/``.
 
-    ``broker``: WebSocket URL of the MQTT broker that pages subscribe to. ``tiles``: the server of the map's streets,
-    or None. The policy allows both. The routes are plain Starlette ones, so that they do not appear in the API's
+    ``broker`` is the WebSocket URL of the MQTT broker to which pages subscribe. ``tiles`` is the server of the map's
+    streets, or None. The policy allows both. The routes are plain Starlette routes, and so do not appear in the API's
     OpenAPI document.
     """
     policy = _POLICY if broker is None else f"{_POLICY}; connect-src 'self' {origin(broker)}"
@@ -77,16 +79,16 @@ class _Endpoints:
     headers: dict[str, str]
 
     async def redirect(self, request: Request) -> Response:
-        """Redirect to the page; relative, since a proxy may serve it under another path."""
+        """Redirect to the page by a relative URL, since a proxy may serve the page under another path."""
         return RedirectResponse(request.url.path.rpartition("/")[2] + "/", headers=self.headers)
 
     async def page(self, request: Request) -> Response:
-        """Return the page. Browsers revalidate it, so that they see a new version at the next visit."""
+        """Return the page. Browsers revalidate the page, and so see a new version at the next visit."""
         current = await asyncio.to_thread(site, self.broker, self.api, self.tiles)
         return self._respond(request, current.page, _REVALIDATE)
 
     async def file(self, request: Request) -> Response:
-        """Return a file. A page that was open during an upgrade asks for an old version and gets the present one."""
+        """Return a file. A page left open during an upgrade asks for an old version and gets the present version."""
         current = await asyncio.to_thread(site, self.broker, self.api, self.tiles)
         asset = current.files.get(request.path_params["path"])
         if asset is None:
@@ -118,15 +120,18 @@ _MEDIA_TYPES = {
 
 _CHARTS = "vendor/uplot.js"
 _CHARTS_SCRIPT = "vendor/uplot/uPlot.iife.min.js"
-"""uPlot as a module, made of the script that reports include: the policy lets no page add a script element."""
+"""uPlot's script as included in reports, served as a module because the policy lets no page add a script element."""
 
 _SCRIPT = "js/joined.js"
 _STYLE = "joined.css"
-"""The modules of a first visit, and its style sheets in the page's order. The single files are served, too."""
+"""Paths of the joined modules of a first visit, and of the style sheets joined in the page's order.
+
+The single files are served, too.
+"""
 
 # Parts of the page on disk that are replaced
 _SETTINGS = "<!-- settings -->"
-"""For the URLs of the API, the broker and the tile server."""
+"""Placeholder in the page for the URLs of the API, the broker and the tile server."""
 _LINK = '="static/'
 _STYLES = re.compile(r'(?:<link rel="stylesheet" href="static/[\w.]+">\n)+')
 _ENTRY = "js/main.js"
@@ -138,27 +143,27 @@ class Asset:
 
     body: bytes
     packed: bytes
-    """gzip."""
+    """The body, compressed with gzip."""
     media_type: str
     etag: str
-    """Weak, because it stands for both the plain and the compressed body."""
+    """The ETag, which is weak because it stands for both the plain and the compressed body."""
 
 
 @dataclass(frozen=True, slots=True)
 class Site:
-    """All files of the web client. ``version`` is a hash of their contents."""
+    """All files of the web client. ``version`` is a hash of the contents."""
 
     version: str
     page: Asset
     files: dict[str, Asset]
-    """By path, such as ``js/main.js``."""
+    """The files by path, such as ``js/main.js``."""
 
 
 @cache
 def site(broker: str | None = None, api: str = "./", tiles: Tiles | None = OPENSTREETMAP) -> Site:
-    """Return the site. The first call reads and compresses over a hundred files, so run it in a thread.
+    """Return the site. The first call reads and compresses over a hundred files, and so belongs in a thread.
 
-    ``broker``, ``tiles``: as in ``web_routes``; ``api``: URL of the API relative to the page.
+    ``broker`` and ``tiles`` are as in ``web_routes``; ``api`` is the URL of the API relative to the page.
     """
     paths = sorted(path for path in _FOLDER.rglob("*") if path.is_file())
     bodies = {path.relative_to(_FOLDER).as_posix(): path.read_bytes() for path in paths}

@@ -1,10 +1,10 @@
-"""Joins ES modules into one, so that a browser loads them with one request instead of one for each.
+"""Joins ES modules into a single module, so that a browser needs a single request instead of a request per module.
 
-Every module becomes a function that returns what it exports. Supported are the forms that the web client uses: named
-imports by relative paths, and ``export`` before a declaration. Comments on lines of their own are left out, so no
-template literal may have a line that looks like one.
+Every module becomes a function that returns the module's exports. Supported are the forms used by the web client: named
+imports by relative paths, and ``export`` before a declaration. Whole-line comments are left out, so no template literal
+may have a line that looks like a comment.
 
-A module that only ``import()`` reaches stays a file of its own, and takes what it needs from the joined one.
+A module reached only by ``import()`` stays a separate file, and imports from the joined module.
 """
 
 import posixpath
@@ -21,10 +21,10 @@ _OTHER_FORM = re.compile(r"^(?:import|export)\b(?! *\().*", re.MULTILINE)
 
 
 def join_modules(modules: Mapping[str, str], entry: str) -> str:
-    """Return the module ``entry`` with all that it imports as one module, to be served from the folder of ``entry``.
+    """Return the module ``entry`` joined with all its imports, to be served from the folder of ``entry``.
 
-    ``modules`` are the sources by path without ``.js``, such as ``core/dom``. Raises ``ValueError`` for a form that isn't
-    supported and for circular imports: functions could not see what is exported later.
+    ``modules`` are the sources by path without ``.js``, such as ``core/dom``. Raises ``ValueError`` for an unsupported
+    form and for circular imports: functions could not see later exports.
     """
     imports = _imports(modules, entry)
     try:
@@ -35,9 +35,9 @@ def join_modules(modules: Mapping[str, str], entry: str) -> str:
 
 
 def split_modules(modules: Mapping[str, str], entry: str, joined_name: str) -> dict[str, str]:
-    """Return the joined module under ``joined_name``, and all modules that are not in it, by name.
+    """Return the joined module under ``joined_name``, and all remaining modules, by name.
 
-    These import from the joined one: a second copy of a module would have a state of its own.
+    The remaining modules import from the joined module: a second copy of a module would have a separate state.
     """
     joined = _imports(modules, entry).keys() - {entry}
 
@@ -58,7 +58,7 @@ def split_modules(modules: Mapping[str, str], entry: str, joined_name: str) -> d
 
 
 def _imports(modules: Mapping[str, str], entry: str) -> dict[str, list[str]]:
-    """Return what each module imports, for ``entry`` and all that it needs at once."""
+    """Return the imports of each module, for ``entry`` and all modules that ``entry`` imports statically."""
     imports: dict[str, list[str]] = {}
     waiting = [entry]
     while waiting:
@@ -91,10 +91,10 @@ def _variable(name: str) -> str:
 
 
 def _resolve(importer: str, path: str) -> str:
-    """``driver/trip``, ``../core/dom`` -> ``core/dom``."""
+    """Resolve a relative import: ``../core/dom`` in ``driver/trip`` is ``core/dom``."""
     return posixpath.normpath(posixpath.join(posixpath.dirname(importer), path))
 
 
 def _relative(importer: str, name: str) -> str:
-    """``driver/trip``, ``core/dom`` -> ``../core/dom``."""
+    """Return the relative path for an import: ``core/dom`` from ``driver/trip`` is ``../core/dom``."""
     return ("../" * importer.count("/") or "./") + name

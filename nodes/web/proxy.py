@@ -1,4 +1,4 @@
-"""Reverse proxy of ``recarga web``: the web client's files at ``/``, and the API of the nodes behind it on the same origin.
+"""Reverse proxy of ``recarga web``: the web client's files at ``/``, and the nodes' API on the same origin.
 
 ``Proxy`` limits and streams requests; ``Upstream`` chooses a node and fails over to the others.
 """
@@ -28,20 +28,23 @@ from nodes.web.files import web_routes
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 REQUESTS_MAX = 1_024
-"""Concurrent requests, event streams included; above that, 503. As many as the event streams of four nodes."""
+"""Maximum concurrent requests, event streams included; further requests get 503.
+
+As many as four nodes' event streams.
+"""
 BODY_BYTES_MAX = 65_536
-"""The nodes' own limit."""
+"""Size limit of a request's body, the same as at the nodes."""
 CONNECT_TIMEOUT_S = 2.0
-"""For connecting to a node: one that is down refuses at once, one behind a failed link never answers."""
+"""Timeout for connecting to a node. A stopped node refuses at once, but a node behind a failed link never answers."""
 READ_TIMEOUT_S = 75.0
 """Silence after which a response is aborted: requests may wait for up to 60 s, and event streams send a comment every 15 s."""
 RESPONSE_TIMEOUT_S = 10.0
-"""For the beginning of a response, unless the client has asked for more; nodes themselves give up after 5 s."""
+"""Timeout for the beginning of a response, unless the client has asked for more; nodes give up after 5 s."""
 
 _METHODS = ["GET", "HEAD", "POST", "PUT", "PATCH", "DELETE"]
 _PROXIED_PATHS = ("/v1/{path:path}", "/healthz", "/readyz", "/docs", "/docs/{path:path}", "/openapi.json")
 _OTHER_NODE_PROBLEMS = ("draining", "superseded", "forked", "store-failed")
-"""Problems (503) that concern the node and not the request: another node may serve it."""
+"""Problems (503) that concern the node and not the request, so that another node may serve the request."""
 _SMALL_BYTES = 65_536
 
 _log = logging.getLogger(__name__)
@@ -76,7 +79,7 @@ class Proxy:
         self._upstream = upstream
         self._in_flight = 0
         self._responses: dict[int, aiohttp.ClientResponse] = {}
-        """Responses that are being streamed, by their ``id()``."""
+        """Responses being streamed, by ``id()``."""
         self._closed = False
 
     async def answer(self, request: Request) -> Response:
@@ -113,7 +116,7 @@ class Proxy:
         return Response(body, headers={"Cache-Control": "no-store"}, media_type="application/json")
 
     def close(self) -> None:
-        """End event streams and refuse new requests; others in flight continue."""
+        """End event streams and refuse new requests; other requests in flight continue."""
         self._closed = True
         for response in list(self._responses.values()):
             if response.content_type == "text/event-stream":
@@ -132,7 +135,7 @@ class Proxy:
 
 
 class _StreamedResponse(StreamingResponse):
-    """Streams a node's response to the client. ``done`` is awaited in the end, whether or not that succeeds."""
+    """Streams a node's response to the client. ``done`` is awaited in the end, even after a failure."""
 
     def __init__(self, response: aiohttp.ClientResponse, done: Callable[[], Awaitable[None]]) -> None:
         super().__init__(_chunks(response), response.status)
@@ -218,14 +221,14 @@ _REPLACED_IN_REQUESTS = frozenset(
 )
 _REPLACED_IN_RESPONSES = frozenset(("date", "server"))
 _NODES_ONLY = frozenset(name.lower() for name in (BEHALF_HEADER, EPOCH_HEADER, FORWARDED_HEADER, MET_HEADER))
-"""Headers between nodes: a client must not pass for one."""
+"""Headers reserved for nodes, which are removed so that no client can pass for a node."""
 
 
 def request_headers(headers: Iterable[tuple[str, str]], client: str, scheme: str) -> Headers:
-    """Return a request's headers for the node. ``client`` and ``scheme``: the address and protocol that it came from.
+    """Return a request's headers for the node. ``client`` and ``scheme`` are the caller's address and protocol.
 
-    ``X-Forwarded-Proto: https`` of a proxy in front of this one is trusted: it only makes the session cookie ``Secure``.
-    All host names of the request are passed on, for the nodes' protection against CSRF and DNS rebinding.
+    ``X-Forwarded-Proto: https`` of a proxy further in front is trusted: the header only makes the session cookie
+    ``Secure``. All host names of the request are passed on, for the nodes' protection against CSRF and DNS rebinding.
     """
     headers = list(headers)
     if any(name.lower() == "x-forwarded-proto" and value.lower() == "https" for name, value in headers):
@@ -251,7 +254,7 @@ def _without(headers: Headers, dropped: frozenset[str]) -> Headers:
 
 
 class NoNodeAnswers(Exception):
-    """No node responded. ``may_be_done``: one received the request and may have executed it."""
+    """Raised if no node responded. ``may_be_done`` says that a node may have received and executed the request."""
 
     def __init__(self, *, may_be_done: bool) -> None:
         super().__init__("no node responds")
@@ -260,26 +263,26 @@ class NoNodeAnswers(Exception):
 
 @dataclass(frozen=True, slots=True)
 class Call:
-    """A request for a node. ``patience_s``: timeout for the beginning of the response."""
+    """A request for a node. ``patience_s`` is the timeout for the beginning of the response."""
 
     method: str
     target: str
-    """Path and query, escaped as the client sent them."""
+    """Path and query, escaped as sent by the client."""
     headers: Headers
     body: bytes
     patience_s: float = RESPONSE_TIMEOUT_S
 
     @property
     def is_repeatable(self) -> bool:
-        """Whether it may be sent again, to any node, even if it may have been executed."""
+        """Whether the request may be sent again, to any node, even after a possible execution."""
         return self.method in ("GET", "HEAD") or any(name.lower() == "idempotency-key" for name, _ in self.headers)
 
 
 class Upstream:
-    """Sends a request to the node that responded last; if that fails, to each of the others once.
+    """Sends a request to the node that responded last; after a failure, to each of the other nodes once.
 
-    ``only_guarded``: use only nodes that require authentication. A node without keys listens on loopback only, which a
-    proxy that other machines can reach must not undo.
+    With ``only_guarded``, only nodes that require authentication are used. A node without keys listens on loopback
+    only, and a proxy reachable from other machines must not undo this protection.
     """
 
     def __init__(self, urls: Sequence[str], *, only_guarded: bool = False) -> None:
@@ -329,14 +332,17 @@ class Upstream:
         raise NoNodeAnswers(may_be_done=may_be_done and call.method not in ("GET", "HEAD"))
 
     async def url_for_station(self, node_id: str | None) -> str | None:
-        """Return the URL of a node, if it is known and may be used. None stands for the first one."""
+        """Return the URL of a node, if the node is known and may be used.
+
+        A ``node_id`` of None means the first node.
+        """
         if node_id is not None and node_id not in self._by_node:
             await self.urls_by_node()
         url = self._urls[0] if node_id is None else self._by_node.get(node_id)
         return None if url is None or (self._only_guarded and not await self._is_guarded(url)) else url
 
     async def urls_by_node(self) -> dict[str, str]:
-        """Return the URLs of the nodes that have said their id. Asks those that haven't."""
+        """Return the URLs of the nodes by id, first asking any node whose id is still unknown."""
 
         async def identify(url: str) -> None:
             with suppress(aiohttp.ClientError, TimeoutError):
@@ -360,8 +366,9 @@ class Upstream:
             )
 
     async def _is_guarded(self, url: str) -> bool:
-        """Whether a node responds and requires authentication. A positive answer is cached: keys are an option of the
-        process.
+        """Whether a node responds and requires authentication.
+
+        A positive answer is cached, because keys are a start option of the node's process.
         """
         if url in self._guarded:
             return True

@@ -1,4 +1,4 @@
-"""The process of ``recarga web``: starts the reverse proxy, and stops it on SIGTERM or SIGINT."""
+"""The process of ``recarga web``: runs the reverse proxy until SIGTERM or SIGINT."""
 
 import asyncio
 from collections.abc import Callable, Sequence
@@ -36,9 +36,9 @@ async def serve_web(
 ) -> int:
     """Serve the web client and proxy the API until SIGTERM or SIGINT. Return the exit code. Raises ``ConfigError``.
 
-    ``port`` 0: any free one; ``ready`` is called with the URL. ``broker``: WebSocket URL of the broker for browsers.
-    ``tls``: files with the certificate chain and the key (PEM). ``root_path``, ``tiles``: see ``Settings``.
-    ``limits``: of which those of connections apply.
+    ``port`` 0 means any free port; ``ready`` is called with the URL. ``broker`` is the WebSocket URL of the broker for
+    browsers. ``tls`` names the files with the certificate chain and the key (PEM). For ``root_path`` and ``tiles``, see
+    ``Settings``. Of ``limits``, only the limits on connections apply.
     """
     for url in nodes:
         _check_url(url)

@@ -1,7 +1,8 @@
-"""Passes the WebSockets of stations through ``recarga web`` to their nodes.
+"""Passes the WebSockets of stations through ``recarga web`` to the stations' nodes.
 
-``/ocpp/NODE/STATION`` goes to that node, ``/ocpp/STATION`` to the first one. Never to another: a station is a stranger there.
-After the handshake, bytes are copied unread, so that the node's own limits, pings and tolerance apply.
+``/ocpp/NODE/STATION`` goes to the named node, ``/ocpp/STATION`` to the first node. There is no failover, because other
+nodes don't know the station. After the handshake, bytes are copied unread, so that the node's own limits, pings and
+tolerance apply.
 """
 
 import asyncio
@@ -21,16 +22,18 @@ from nodes.web.proxy import CONNECT_TIMEOUT_S, Upstream
 
 _HEAD_END = b"\r\n\r\n"
 _HANDSHAKE_S = 30.0
-"""A node may first read the station's earlier connection to its end."""
+"""Timeout for the handshake, before which a node may read the station's earlier connection to the end."""
 _NODE_SILENT_S = 120.0
-"""Nodes ping every 30 s."""
+"""Silence of the node after which a tunnel is closed. Nodes ping every 30 s."""
 _LINGER_S = 5.0
 _PIECE_BYTES = 65_536
 _ACCEPTED = re.compile(rb"\r\nrecarga-station: *(\S+)", re.IGNORECASE)
-"""In a node's response to an accepted station, with its id."""
+"""Pattern of the header by which a node's response names an accepted station."""
 _SETTLED_S = 90.0
-"""A tunnel that lasts this long doesn't count for its address either: the station may have been accepted since, and a node
-keeps only 200 others."""
+"""Age at which a tunnel becomes exempt from the limit per address.
+
+The station may have been accepted since the handshake, and a node keeps only 200 stations that aren't accepted.
+"""
 
 
 class _Refused(Exception):
@@ -41,7 +44,7 @@ class _Refused(Exception):
 
 
 class StationTunnel(asyncio.StreamReaderProtocol):
-    """A connection that asks for a WebSocket. uvicorn hands it over with the head of its request."""
+    """Tunnels a WebSocket connection to a node. uvicorn hands the connection over with the head of the request."""
 
     def __init__(
         self,
@@ -56,7 +59,11 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         stalled_timeout_s: float,
         **_: object,
     ) -> None:
-        """``accepted``: the latest tunnel of each accepted station, by its node's URL and its id. All tunnels share it."""
+        """Set up the tunnel.
+
+        ``accepted`` is shared by all tunnels, and holds the latest tunnel of each accepted station, by the node's URL
+        and the station's id.
+        """
         super().__init__(asyncio.StreamReader(), self._serve)
         self._upstream = upstream
         self._root = root_path.encode()
@@ -75,18 +82,24 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         super().connection_made(transport)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """See ``asyncio.BaseProtocol``. With the error, the reader would drop what has arrived, such as a last stop."""
+        """See ``asyncio.BaseProtocol``.
+
+        The error is withheld, or the reader would drop received data such as a last stop.
+        """
         del exc
         self._connections.discard(self)
         self._leave()
         super().connection_lost(None)
 
     def shutdown(self) -> None:
-        """The server stops. The station connects again, and repeats what wasn't answered."""
+        """Close the tunnel when the server stops. The station connects again, and repeats unanswered messages."""
         self._station.close()
 
     def check_timeouts(self, now_s: float) -> None:
-        """See ``LimitedHttpProtocol.check_timeouts``. Here each wait has its own."""
+        """Exempt a long-lived tunnel from the limit per address.
+
+        Called like ``LimitedHttpProtocol.check_timeouts``, but here each wait has a separate timeout.
+        """
         if now_s >= self._settled_s:
             self._exempt(True)
 
@@ -115,14 +128,14 @@ class StationTunnel(asyncio.StreamReaderProtocol):
                     asyncio.get_running_loop().call_later(_LINGER_S, writer.transport.abort)
 
     def _replace(self, station: tuple[str, bytes]) -> None:
-        """Be the one tunnel of a station that doesn't count for its address."""
+        """Become the station's only tunnel exempt from the limit per address, in place of any earlier tunnel."""
         if (earlier := self._accepted.get(station)) is not None:
             earlier._exempt(False)  # noqa: SLF001 - this class's own
         self._accepted[station] = self
         self._exempt(True)
 
     async def _connect(self, head: bytes) -> tuple[str, asyncio.StreamReader, asyncio.StreamWriter]:
-        """Send the request to the node that its path names. Returns that node's URL, too."""
+        """Send the request to the node named in the path. Returns the node's URL and the connection's streams."""
         method, target, rest = head.split(b" ", 2)
         if target.startswith(self._root + b"/ocpp/"):
             target = target.removeprefix(self._root)

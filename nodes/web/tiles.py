@@ -7,23 +7,26 @@ from nodes.errors import ConfigError
 from nodes.redaction import redacted_url
 
 _URL = re.compile(r"https?://[a-z0-9-]+(?:\.[a-z0-9-]+)*(?::(?P<port>[0-9]{1,5}))?/[^\s#]*", re.ASCII | re.IGNORECASE)
-"""Its origin becomes part of the Content Security Policy, which takes neither a user nor an IPv6 address."""
+"""Pattern of a tile URL.
+
+The origin becomes part of the Content Security Policy, which takes neither a user nor an IPv6 address.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class Tiles:
-    """By default OpenStreetMap's server."""
+    """A tile server for the map, by default OpenStreetMap's."""
 
     url: str = "https://tile.openstreetmap.org/{z}/{x}/{y}.png"
     credit: str = "© OpenStreetMap contributors"
-    """The attribution that the map shows."""
+    """The attribution shown on the map."""
 
 
 OPENSTREETMAP = Tiles()
 
 
 def parse_tiles(url: str | None, credit: str | None) -> Tiles | None:
-    """Return the server that the options name, or None if streets are ``off``. Raises ``ConfigError``."""
+    """Return the server named by the options, or None if streets are ``off``. Raises ``ConfigError``."""
     url = (url or OPENSTREETMAP.url).strip()
     if url.lower() == "off":
         return None
