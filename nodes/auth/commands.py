@@ -183,7 +183,7 @@ def invite(
         ),
     ] = None,
 ) -> None:
-    """Print a link that signs an operator's browser in for 180 days. The link works once, within a day."""
+    """Print a link that signs an operator's browser in for 180 days. It works once, within a day."""
     from nodes.auth.grants import CHAIN_CHARS_MAX, Secret, new_grant, sign_grant
     from nodes.auth.key_file import signing_key
     from nodes.auth.tokens import Grant

@@ -253,7 +253,7 @@ def node(
     broker_key: BrokerKey = None,
     broker_client_id: BrokerClientId = None,
 ) -> None:
-    """Run a node until Ctrl-C or SIGTERM, then finish running requests and write everything to disk."""
+    """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     survive_hangups()
     from nodes.history.archiver import archive_folder, parse_keep_history
     from nodes.http_server.root_path import parse_root_path

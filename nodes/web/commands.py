@@ -58,9 +58,8 @@ def web(
     max_connections: MaxConnections = CONNECTIONS_MAX,
     max_connections_per_address: MaxConnectionsPerAddress = None,
 ) -> None:
-    """Serve the web client, and forward its requests to the first node that responds.
-
-    Every node also serves the web client, at /ui.
+    """Serve the web client, and forward its requests to the first node that responds. (Every node also serves it at
+    /ui.)
     """
     survive_hangups()
     from nodes.http_server.root_path import parse_root_path
