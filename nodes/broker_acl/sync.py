@@ -208,13 +208,14 @@ class AclSync:
 
     async def _list(self, session: aiohttp.ClientSession, node_id: str, url: str) -> set[str]:
         found: set[str] = set()
-        query = f"node={node_id}&limit={_PAGE}"
+        first_query = f"node={node_id}&limit={_PAGE}&with_retired=true"  # a retired point may come back
+        query = first_query
         for _ in range(_PAGES_MAX):
             page = _Page.model_validate_json(await self._get(session, f"{url}/v1/points?{query}"))
             found.update(point.id for point in page.items)
             if page.next_cursor is None:
                 break
-            query = f"node={node_id}&limit={_PAGE}&cursor={quote(page.next_cursor, safe='')}"
+            query = f"{first_query}&cursor={quote(page.next_cursor, safe='')}"
         return found
 
     async def _get(self, session: aiohttp.ClientSession, url: str) -> bytes:

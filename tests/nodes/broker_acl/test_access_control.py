@@ -14,7 +14,8 @@ from nodes.broker_acl.files import AccessFolder
 from nodes.broker_acl.sync import AclSync
 from tests import refusing
 from tests.nodes.broker_acl.mosquitto import Mosquitto, mosquitto
-from tests.nodes.running import Client, running_node
+from tests.nodes.running import Client, ok, running_node
+from tests.support.waiting import until
 
 POINTS = {"server1": {"server1.a", "server1.b"}, "server2": {"server2.a"}, "server10": {"server10.a"}}
 MARK = "pontos/server1.a/carregamento"
@@ -108,6 +109,22 @@ async def test_a_new_point_is_published_once_the_list_contains_it(broker: Mosqui
         finally:
             following.cancel()
             await asyncio.wait([following])
+
+
+async def test_a_retired_point_is_listed_because_it_may_come_back(tmp_path: Path) -> None:
+    """Bringing a point back doesn't change the number of points, so the list wouldn't be read again."""
+    folder = AccessFolder(tmp_path / "access", "recarga")
+    async with running_node(tmp_path / "data") as node:
+        await node.create("working")
+        await node.create("retired")
+        await ok(node, "PATCH", "/v1/points/server1.retired", {"retired": True})
+        following = asyncio.create_task(AclSync(folder, {"server1": node.url}).follow(0.05))
+        try:
+            await until(folder.known_points)
+        finally:
+            following.cancel()
+            await asyncio.wait([following])
+    assert set(folder.known_points()["server1"]) == {"server1.working", "server1.retired"}
 
 
 async def test_a_node_cannot_add_topics_of_another(
