@@ -1,6 +1,9 @@
 """Reads invitations, notices, and the names of drivers."""
 
+import json
+from base64 import urlsafe_b64decode
 from collections.abc import Collection, Iterator
+from dataclasses import replace
 from heapq import nsmallest
 from typing import NamedTuple
 
@@ -31,8 +34,24 @@ def load(start: Start) -> Loaded:
     is_needed = ~col(DriverNoticeRow.subject).startswith("device:") | (DriverNoticeRow.at_ms > now_ms - DEVICE_S * 1000)
     return Loaded(
         {invitation.id: invitation for invitation in invitations if not invitation.is_over(now_ms)},
-        records(connection, DriverNotice, select(DriverNoticeRow).where(is_needed)),
+        list(map(_with_cards, records(connection, DriverNotice, select(DriverNoticeRow).where(is_needed)))),
     )
+
+
+def _with_cards(notice: DriverNotice) -> DriverNotice:
+    """Return a stored notice with the ``cards`` that its text names, because the table has no column for them.
+
+    The text is JSON, or at a node with keys a chain of JWS whose last payload is that JSON. The signatures were
+    verified before the notice was stored.
+    """
+    if not notice.is_erasure:
+        return notice
+    if notice.text.startswith("{"):
+        statement = json.loads(notice.text)
+    else:
+        *_, payload, _signature = notice.text.split(".")
+        statement = json.loads(urlsafe_b64decode(f"{payload}=="))
+    return replace(notice, cards=tuple(statement.get("cards") or ()))
 
 
 def list_drivers(connection: Connection, query: DriverQuery, others: Collection[str]) -> list[str]:

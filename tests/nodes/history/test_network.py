@@ -104,6 +104,25 @@ async def test_a_restored_backup_is_erased_again_without_any_peer(tmp_path: Path
         assert files_with(tmp_path, NAME) == []
 
 
+@pytest.mark.slow
+async def test_a_restored_backup_loses_the_cards_that_only_another_node_knew(tmp_path: Path) -> None:
+    database = tmp_path / "server2.db"
+    async with companies(tmp_path) as net:
+        await net.operator().send("PUT", "/v1/cards/04A1B2C3", WHO)
+        await net.operator().send("PUT", "/v1/cards/RUI1?node=server2", {"driver_id": "rui", "parent": "04A1B2C3"})
+        await net.stop("server2")
+        backup = BytesIO(database.read_bytes())
+        await net.start("server2")
+        await net.operator().send("POST", "/v1/erasures", WHO)
+        await until_states(net.operator(), "done", "done")
+        await net.stop("server1")
+        await net.stop("server2")
+        restore(backup, database, datetime.now(UTC), discards_newer=True)
+        await net.start("server2")
+        await until_states(net.operator(at="server2"), "unreachable", "done")
+        assert str(database) not in map(str, files_with(tmp_path, "04A1B2C3"))
+
+
 async def test_a_node_of_a_released_version_is_named_as_not_done(tmp_path: Path) -> None:
     async def not_found(_: web.Request) -> web.Response:
         body = {"type": "urn:recarga:problem:not-found", "title": "Not found", "status": 404}
