@@ -1,4 +1,4 @@
-"""``python -m nodes node …`` and ``python -m nodes broker …``, without the laboratory."""
+"""Entry point of ``python -m nodes node …`` and ``python -m nodes broker …``, which run without the simulator."""
 
 from nodes.cli import app
 from nodes.command_line import run_program

@@ -45,13 +45,13 @@ _CORE_ROUTERS = (
     health_router,
     export_router,
 )
-"""The busiest routes first, because they are tried in order."""
+"""The factories of the core's routers. The busiest routes come first, because routes are tried in order."""
 
 
 def api_routes(node: Node, handler: RequestHandler) -> list[BaseRoute]:
-    """Return the operations of the core and of all features, without the legacy API.
+    """Return the routes of the core and of all features, without the legacy API.
 
-    They are one flat list, because included routers are matched several times as slowly.
+    The result is a flat list, because matching included routers takes several times as long.
     """
     routers = [make_router(handler) for make_router in _CORE_ROUTERS]
     for feature in node.features:
@@ -60,17 +60,17 @@ def api_routes(node: Node, handler: RequestHandler) -> list[BaseRoute]:
 
 
 class _Application(FastAPI):
-    """FastAPI whose own middleware is inside that of the node, so that ``DirectCalls`` needs none of it."""
+    """A FastAPI application whose built-in middleware runs inside the node's, so that ``DirectCalls`` can bypass it."""
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """See ``Starlette``. FastAPI's own method looks for telemetry, which nodes do not use."""
+        """Handle a request as ``Starlette`` does. FastAPI's own method looks for telemetry, which nodes do not use."""
         scope["app"] = self
         if self.middleware_stack is None:
             self.middleware_stack = self.build_middleware_stack()
         await self.middleware_stack(scope, receive, send)
 
     def build_middleware_stack(self) -> ASGIApp:
-        """See ``Starlette``."""
+        """Build the middleware stack, with the node's middleware around FastAPI's built-in middleware."""
         outer = self.user_middleware
         self.user_middleware = []
         app = super().build_middleware_stack()
@@ -92,7 +92,8 @@ def create_app(
     """Return the ASGI application of a node.
 
     Without an ``authenticator`` every caller may do everything. ``seed_contract`` says who may use the legacy API.
-    ``web_broker`` is the broker's WebSocket URL for the pages of the web client, ``web_tiles`` their map's streets.
+    ``web_broker`` is the broker's WebSocket URL for the pages of the web client, and ``web_tiles`` is the tile server
+    for the web client's map.
     """
     app = _Application(
         title="Recarga node",

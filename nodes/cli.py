@@ -1,4 +1,4 @@
-"""The commands that need no laboratory, for ``python -m nodes``."""
+"""The command line of ``python -m nodes``: the commands that don't need the simulator."""
 
 import typer
 

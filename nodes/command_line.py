@@ -18,8 +18,11 @@ from nodes.redaction import redacted
 Json = Annotated[bool, typer.Option("--json", help="Print JSON, one object per line.")]
 
 _GC_THRESHOLD = 500_000
-"""New objects before a garbage collection: more than the modules and the report of a usual run, which stay until the end.
-What works for long sets a lower threshold for that time."""
+"""Number of new objects that triggers a garbage collection.
+
+The number exceeds the objects of the modules and of a usual run's report, which stay alive until the end. Long-running
+code sets a lower threshold while it runs.
+"""
 
 
 def run_program(app: typer.Typer) -> None:
@@ -42,7 +45,10 @@ def run_program(app: typer.Typer) -> None:
 
 @contextmanager
 def _redacting_usage_errors() -> Generator[None]:
-    """Typer quotes the arguments that it refuses, such as a URL whose option was forgotten."""
+    """Remove credentials from usage errors.
+
+    Typer quotes refused arguments, such as a URL whose option was forgotten.
+    """
     try:
         yield
     except Exception as error:
@@ -52,9 +58,10 @@ def _redacting_usage_errors() -> Generator[None]:
 
 
 def _context_of(command: Any, names: list[str]) -> typer.Context | None:
-    """Return the context in which a subcommand prints its help; None if these are not the names of a subcommand.
+    """Return the context in which a subcommand prints its help, or None if ``names`` is not the path of a subcommand.
 
-    typer 0.29 would import pydantic first, to parse the options that were not given: a third of the time.
+    Building the context here saves a third of the time: typer 0.29 would import pydantic first, to parse the options
+    that were not given.
     """
     context = typer.Context(command, info_name="recarga")
     for name in names:
@@ -96,7 +103,7 @@ def say(json: bool, text: str, **members: Any) -> None:
 
 
 def checked_node_id(text: str, option: str) -> str:
-    """Return a valid node id, or raise ``ConfigError``."""
+    """Return the text if it is a valid node id. Raises ``ConfigError``, with a message that names ``option``."""
     if not is_node_id(text):
         raise ConfigError(f"{option}: expected 1 to 32 of a-z, 0-9 and - (not at an end), got {redacted(text)[:60]!r}")
     return text

@@ -242,7 +242,7 @@ class Core:
         )
 
     def _observe(self) -> None:
-        """Add the core's observers of each event. They are called before those of the features."""
+        """Add the core's observers of each event. The core's observers are called before the features' observers."""
         events = self.events
         if self.publisher is not None:
             events.durable.add(self.publisher.on_durable)

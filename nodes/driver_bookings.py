@@ -1,10 +1,11 @@
 """Lists a driver's reservations, sessions and trips on all nodes.
 
-Only the owners know them, so they are asked, within a time limit: in a small network all nodes, otherwise those that the
-driver's directory nodes name. The result names the nodes that did not respond.
+Only a booking's owner knows the booking, so the owners are asked, within a time limit. A small network asks all nodes,
+and a large network asks the nodes named by the driver's directory nodes. The result names the nodes that did not
+respond.
 
-Pages are newest first, by the owners' clocks, and the cursor is a position in that order. So later pages omit items that were
-created meanwhile, and newer items of a node that was missing from an earlier page.
+Pages are newest first, by the owners' clocks, and the cursor is a position in this order. So later pages omit items
+that were created meanwhile, and newer items of a node that was missing from an earlier page.
 """
 
 from dataclasses import dataclass, replace
@@ -31,7 +32,7 @@ from nodes.store.queries import list_bookings
 from nodes.util.hooks import ExtensionPoint
 
 _MADE_MS = {BookingKind.RESERVATIONS: "created_ms", BookingKind.SESSIONS: "started_ms", BookingKind.TRIPS: "created_ms"}
-"""The member that holds the time of creation, which never changes."""
+"""Name of the JSON member with the time of creation, for each kind of booking. This time never changes."""
 
 PageCursor = tuple[int, str]
 """A position in the list: time of creation, and id."""
@@ -39,13 +40,13 @@ PageCursor = tuple[int, str]
 
 @dataclass(frozen=True, slots=True)
 class BookingsPage:
-    """A page, and the nodes that are missing in it."""
+    """A page of bookings, with the nodes that didn't contribute to the page."""
 
     items: list[Json]
     following: PageCursor | None
-    """The position to continue from; None: this is the last page."""
+    """The position at which the next page begins, or None if this is the last page."""
     missing: list[Json]
-    """The nodes without a response, each with the problem."""
+    """The nodes that didn't respond, each with the error."""
 
     @property
     def cursor(self) -> str | None:
@@ -70,20 +71,25 @@ class DriverBookings:
         ask: Ask,
         roaming: ExtensionPoint[Roaming] | None = None,
     ) -> None:
-        """``ask`` sends a request to its target node. ``roaming`` is None if the node has no partners."""
+        """Create the lister.
+
+        ``ask`` sends a request to the target node. ``roaming`` is None if the node has no partners.
+        """
         self._roaming: ExtensionPoint[Roaming] = roaming or ExtensionPoint(NoRoaming())
         self._node_actor = node_actor
         self._store = store
         self._clock = clock
         self.fan_out = FanOut(replace(node_actor.config, limits=limits), view, clock, ask)
-        """Of their own, so that operators' long lists can't keep drivers from their bookings."""
+        """A ``FanOut`` for bookings only, so that operators' long lists can't keep drivers from reading their
+        bookings.
+        """
 
     async def answer(self, query: ReadBookings, _sender: str | None) -> Answer:
         """Answer a request for this node's page."""
         return (await self.own(query)).answer()
 
     async def own(self, query: ReadBookings) -> BookingsPage:
-        """Return a page of what is on this node and durable. Raises ``RequestError`` or ``StoreError``."""
+        """Return a page of the durable bookings on this node. Raises ``RequestError`` or ``StoreError``."""
         with self._node_actor.count_request():
             found = await self._store.read(list_bookings, replace(query, limit=query.limit + 1))
         items = [self._json(booking) for booking in found[: query.limit]]
@@ -98,9 +104,10 @@ class DriverBookings:
         return session_json(booking if point is None else as_of(booking, point, self._clock.now_ms()))
 
     async def everywhere(self, query: ReadBookings, caller: Caller | None) -> BookingsPage:
-        """Return a page of what is on all nodes, or on those that the caller's token is for and their partners.
+        """Return a page of the bookings on all nodes.
 
-        Raises ``RequestError`` or ``StoreError`` if this node cannot list its own.
+        If the caller's token is limited to some nodes, only these nodes and their partners are asked. Raises
+        ``RequestError`` or ``StoreError`` if this node cannot list its own bookings.
         """
         question = Question(
             caller,
@@ -121,7 +128,7 @@ class DriverBookings:
 
 
 def _page_from(query: ReadBookings, node_id: str, body: Json) -> BookingsPage | None:
-    """Return another node's page, if its items belong to that node, to the requested driver and to the requested page."""
+    """Return the page in another node's response, or None if an item belongs to another node, driver or page."""
     if not isinstance(body["items"], list):
         return None
     for item in body["items"]:

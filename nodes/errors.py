@@ -12,7 +12,7 @@ class ConfigError(RecargaError):
 
 
 class RequestError(RecargaError):
-    """A request is not executed now. ``retry_after_s``: when to retry."""
+    """A request can't be executed now. ``retry_after_s`` says when to retry."""
 
     def __init__(self, detail: str, retry_after_s: int = 1) -> None:
         super().__init__(detail)
@@ -40,7 +40,7 @@ class UntrustedNode(RequestError):
 
 
 class Forbidden(RequestError):
-    """The caller's role does not allow this."""
+    """The caller's role does not allow the request."""
 
 
 class EnergyForbidden(Forbidden):
@@ -52,11 +52,11 @@ class DriverBlocked(Forbidden):
 
 
 class NoAgreement(Forbidden):
-    """A driver's company and the point's aren't partners in that direction."""
+    """The driver's company has no agreement to use the points of the point's company."""
 
 
 class InvitationInvalid(Forbidden):
-    """There is no such invitation, or it has expired or was withdrawn."""
+    """The invitation doesn't exist, has expired or was withdrawn."""
 
 
 class InvitationUsed(Forbidden):
@@ -76,7 +76,7 @@ class MailFailed(RequestError):
 
 
 class RecordChanged(Forbidden):
-    """A record isn't the version that the caller wants to replace."""
+    """A record no longer has the version that the caller wants to replace."""
 
 
 class TokenForOtherNodes(RequestError):
@@ -100,7 +100,7 @@ class NotServing(RequestError):
 
 
 class Superseded(NotServing):
-    """Another process serves as this node: it was started later, at ``epoch``."""
+    """Another process, which was started later at ``epoch``, serves as this node."""
 
     def __init__(self, node_id: str, own_epoch: int, epoch: int) -> None:
         super().__init__(f"{node_id} runs elsewhere at epoch {epoch}, and this is its epoch {own_epoch}")
@@ -108,9 +108,10 @@ class Superseded(NotServing):
 
 
 class StaleEpoch(RequestError):
-    """The request comes from an old process of a node. ``epoch`` is the newest known one.
+    """The request comes from an old process of a node.
 
-    ``vouched``: this node was met at its configured address.
+    ``epoch`` is the sender's newest known epoch. ``vouched`` says whether the newer process was met at the sender's
+    configured address.
     """
 
     def __init__(self, node_id: str, told_epoch: int, epoch: int, *, vouched: bool) -> None:
@@ -144,7 +145,7 @@ class PeerUnreachable(RequestError):
 
 
 class PeerTimeout(RequestError):
-    """The node that owns the point did not respond in time. Whether it acted is unknown."""
+    """The node that owns the point did not respond in time. Whether the request took effect is unknown."""
 
     def __init__(self, node_id: str, detail: str) -> None:
         super().__init__(f"{node_id} owns this and did not answer in time: {detail}")
@@ -152,7 +153,7 @@ class PeerTimeout(RequestError):
 
 
 class StoreError(RecargaError):
-    """The store cannot be used. ``path`` says which."""
+    """The store at ``path`` cannot be used."""
 
     def __init__(self, path: str, detail: str) -> None:
         super().__init__(f"{path}: {detail}")
@@ -161,7 +162,7 @@ class StoreError(RecargaError):
 
 
 class StoreHeld(StoreError):
-    """Another process uses the store. ``holder`` is its description of itself, pid first."""
+    """Another process uses the store. ``holder`` describes the process, beginning with the pid."""
 
     def __init__(self, path: str, holder: str) -> None:
         super().__init__(path, f"another process holds this database: {holder}")
@@ -169,7 +170,7 @@ class StoreHeld(StoreError):
 
 
 class StoreCorrupt(StoreError):
-    """The file is damaged or no database."""
+    """The file is damaged, or is not a database."""
 
     def __init__(self, path: str, detail: str) -> None:
         super().__init__(path, f"{detail}; 'recarga check' lists the damage")

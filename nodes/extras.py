@@ -12,7 +12,7 @@ from pathlib import Path
 def install_command(extra: str) -> str:
     """Return a shell command that installs an extra for the running Python.
 
-    It never names ``recarga``: the project isn't on PyPI, where anybody may take that name.
+    The command never names ``recarga``: the project isn't on PyPI, where anybody may take the name.
     """
     packages = _packages_of(extra) or [f"{Path(__file__).parents[1]}[{extra}]"]
     if find_spec("pip") is None:  # uv makes environments without it
@@ -21,7 +21,7 @@ def install_command(extra: str) -> str:
 
 
 def _packages_of(extra: str) -> list[str]:
-    """Return the requirements of an extra; none in a source tree that isn't installed."""
+    """Return the requirements of an extra. The list is empty in a source tree that isn't installed."""
     from importlib.metadata import PackageNotFoundError, requires  # slow to import, and rarely needed
 
     try:

@@ -1,4 +1,4 @@
-"""What a node needs of each of its features. ``CONTRIBUTING.md`` shows how one is added."""
+"""The base class of a node's features. ``CONTRIBUTING.md`` shows how to add a feature."""
 
 from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING
@@ -12,18 +12,20 @@ if TYPE_CHECKING:
 
 
 class Feature:
-    """A feature overrides what it needs. Its constructor takes the ``Core`` and the features below it, and registers with them.
+    """Base class of a node's features, with hooks that do nothing by default.
+
+    A feature's constructor takes the ``Core`` and the earlier features that the feature uses, and registers with them.
 
     The node calls the features in the order of their construction for step 1, and in reverse for the others:
 
     1. ``on_start``, after the points file is imported.
-    2. ``on_halt`` and ``on_hang_up``, when the node is to stop, or is fenced or forked. So they may be called more than once.
+    2. ``on_halt`` and ``on_hang_up``, when the node is to stop, or is fenced or forked. Both may be called more than once.
     3. ``on_stop``, while requests in flight may still write.
     4. ``on_drained``, when no request is in flight, and the journal is on disk.
 
-    Steps 2 to 4 come without step 1 if the node's start fails, or it is forked. ``nodes.util.tasks.end`` ends a task, if any.
+    Steps 2 to 4 come without step 1 if the node's start fails, or the node is forked. ``nodes.util.tasks.end`` ends a task, if any.
 
-    A node in virtual time mostly has no HTTP API. So ``routers`` and ``metrics`` import their modules when they are called.
+    A node in virtual time mostly has no HTTP API. So ``routers`` and ``metrics`` import their modules only when called.
     """
 
     def routers(self, _handler: "RequestHandler", /) -> "Iterable[APIRouter]":
@@ -31,18 +33,24 @@ class Feature:
         return ()
 
     def applications(self) -> "Mapping[str, Callable[[], ASGIApp]]":
-        """Return paths whose requests bypass the API and its authentication, each with what creates their application."""
+        """Return factories of ASGI applications, by path prefix.
+
+        Requests to these paths bypass the API and its authentication.
+        """
         return {}
 
     def metrics(self) -> "Iterable[Metric]":
-        """Return the feature's metrics as they are now. ``gauge`` and ``counter`` of ``nodes.metrics`` make simple ones."""
+        """Return the feature's current metrics.
+
+        ``gauge`` and ``counter`` of ``nodes.metrics`` create simple metrics.
+        """
         return ()
 
     async def on_start(self) -> None:
-        """Resume what the last process has left, and begin the work in the background."""
+        """Resume the work that the previous process left unfinished, and start the background tasks."""
 
     def on_halt(self) -> None:
-        """Begin no further change."""
+        """Stop beginning new changes."""
 
     def on_hang_up(self) -> None:
         """Close the connections of the feature's own clients."""
@@ -51,4 +59,4 @@ class Feature:
         """Wait until the work in the background has ended."""
 
     async def on_drained(self) -> None:
-        """End what requests have needed until now."""
+        """Release the resources that requests in flight needed."""

@@ -1,6 +1,7 @@
-"""``python -m nodes.healthcheck [URL]``: exit code 0 if an HTTP server answers with 200. For containers, which have no curl.
+"""Health check for containers, which have no curl.
 
-Imports no library but the standard one, because it runs every few seconds beside the node.
+``python -m nodes.healthcheck [URL]`` exits with code 0 if an HTTP server answers with 200. The module imports only the
+standard library, because the check runs every few seconds beside the node.
 """
 
 import os
@@ -11,11 +12,11 @@ from urllib.parse import urlsplit
 from nodes.redaction import redacted_url
 
 _TIMEOUT_S = 8
-"""Shorter than the container engine's own timeout, so that this program's message is shown."""
+"""Timeout of the request. Shorter than the container engine's own timeout, so that this program's message is shown."""
 
 
 def healthcheck(url: str) -> str | None:
-    """Return what is wrong at that URL; None if it responded with 200."""
+    """Request a URL, and return a description of the failure, or None if the status is 200."""
     shown = redacted_url(url)
     try:
         parts = urlsplit(url)

@@ -1,4 +1,4 @@
-"""A node's Prometheus metrics: those of its core, and what its features add."""
+"""A node's Prometheus metrics, from the core and from the features."""
 
 from bisect import bisect_left
 from collections import Counter, defaultdict
@@ -30,7 +30,7 @@ CPU_METRICS = {
     "recarga_cpu_wait_seconds_total": "Time in which the event loop was ready to run, but had no core",
     "recarga_uptime_seconds_total": "Time since the process began",
 }
-"""The metrics of ``CpuTimes``, in its order."""
+"""Names and help texts of the metrics of ``CpuTimes``, in the order of the fields."""
 
 
 class _Components(Protocol):
@@ -55,10 +55,16 @@ class NodeMetrics:
     def __init__(self, node: _Components) -> None:
         self._answers = _Answers()
         self.answered = self._answers.add
-        """Count a response: operation (one of a fixed set of names), status, seconds."""
+        """Counts a response.
+
+        The arguments are the operation (from a fixed set of names), the status and the seconds taken.
+        """
         self._refusals = _Refusals()
         self.refused = self._refusals.add
-        """Count a request that authentication or a rate limit rejected: reason (one of a fixed set of names)."""
+        """Counts a request rejected by authentication or a rate limit.
+
+        The argument is the reason, from a fixed set of names.
+        """
         self._registry = CollectorRegistry()
         self._registry.register(_State(node))
         self._registry.register(self._answers)
@@ -74,7 +80,10 @@ class _Answers(Collector):
 
     def __init__(self) -> None:
         self._series: defaultdict[tuple[str, int], list[float]] = defaultdict(lambda: [0] * (len(_SECONDS) + 2))
-        """By operation and status: the number of responses within each of ``_SECONDS``, of longer ones, and all their seconds."""
+        """Histogram of response times for each operation and status.
+
+        A list holds a count for each bucket of ``_SECONDS``, the count of slower responses, and the sum of all seconds.
+        """
 
     def add(self, operation: str, status: int, seconds: float) -> None:
         series = self._series[operation, status]

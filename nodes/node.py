@@ -1,4 +1,4 @@
-"""One node: its features, and the order in which they start and stop."""
+"""The class ``Node``, which assembles the features and starts and stops them in order."""
 
 import asyncio
 import secrets

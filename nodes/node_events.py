@@ -21,39 +21,45 @@ if TYPE_CHECKING:
 
 
 class NodeEvents:
-    """What can happen in a node that another of its components must know.
+    """The events within a node, each as a list of observers.
 
-    It is created before the components, and each gets the lists that it reports to as its callbacks. So a component can report
-    to one that is created after it.
+    The lists are created before the components, and each component gets the lists to notify as callbacks. So a
+    component can notify a component that is created later.
     """
 
     def __init__(self) -> None:
         self.durable: Observers[[Sequence[JournalEvent]]] = Observers()
-        """The journal has written events to disk; they come in order."""
+        """The journal has written events to disk. The argument is the events, in order."""
         self.time_passed: Observers[[str]] = Observers()
-        """A timer has changed the point with that id."""
+        """A timer has changed a point. The argument is the point's id."""
         self.store_failed: Observers[[StoreError]] = Observers()
         """The store has failed. Reported once; the node cannot go on."""
         self.view_outdated: Observers[[str, bool]] = Observers()
-        """The view of a node's points may be incomplete or wrong. With the node's id, and whether it has just started."""
+        """The view of a node's points may be incomplete or wrong.
+
+        The arguments are the node's id, and whether the node has just started.
+        """
         self.history_doubted: Observers[[]] = Observers()
-        """Gossip claims a longer history of this node than it has."""
+        """Gossip claims that this node's history is longer than the history in the database."""
         self.member_changed: Observers[[NodeView]] = Observers()
         """Another node has a new membership state."""
         self.removed: Observers[[]] = Observers()
-        """Other nodes have removed this one from the cluster, though it runs."""
+        """Other nodes have removed this node from the cluster, though it is running."""
         self.fenced: Observers[[]] = Observers()
         """A later process of this node exists. Reported once."""
         self.forked: Observers[[str]] = Observers()
-        """The node's database is an outdated copy. With the evidence. Reported once."""
+        """The node's database is an outdated copy. The argument is the evidence. Reported once."""
         self.keys_given: Observers[[Authenticator]] = Observers()
         """The node gets an HTTP API that authenticates its callers."""
         self.serving: Observers[[Sequence[Receiver], Mapping[str, Path]]] = Observers()
-        """A live process serves the node from now on. With its webhooks' receivers, and the folders that it writes to."""
+        """A live process serves the node from now on.
+
+        The arguments are the webhooks' receivers, and the folders that the process writes to.
+        """
 
 
 class NodeBusListener:
-    """The node as a ``BusListener``."""
+    """The node's ``BusListener``: passes the broker's messages to the view, the membership and the event stream."""
 
     def __init__(
         self,
@@ -66,7 +72,9 @@ class NodeBusListener:
         clock: Clock,
     ) -> None:
         self.on_echo: Observers[[]] = Observers()
-        """Called when this node's birth message has come back, and so the retained ones of the others have arrived."""
+        """Called when this node's birth message has come back, which shows that the other nodes' retained messages
+        have arrived.
+        """
         self._own_birth = node_topic(node_actor.config.cluster, node_actor.config.node_id, Kind.BIRTH)
         self._node_actor = node_actor
         self._view = view
@@ -98,7 +106,7 @@ class NodeBusListener:
         self._publisher.on_disconnected()
 
     def on_message(self, message: Message) -> None:
-        """See ``BusListener.on_message``. What is for watchers only is not read while nobody watches."""
+        """See ``BusListener.on_message``. Messages that only event streams need are ignored while no stream is open."""
         if is_watched(message.topic) and not len(self._event_stream):
             return
         if not message.payload and self._publisher is not None:

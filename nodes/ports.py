@@ -1,8 +1,8 @@
-"""Ports: what a node needs from its environment. Only their adapters use ``time``, ``random``, ``sleep``, sockets or
-files.
+"""Ports: the interfaces between a node and its environment.
 
-Each port has a live adapter (``nodes.util.clocks``, ``nodes.store``, ``nodes.cluster.gossip.mqtt``,
-``nodes.cluster.peers``) and a simulated one. One contract suite (``tests/nodes/contracts``) runs over every adapter.
+Only the ports' adapters use ``time``, ``random``, ``sleep``, sockets or files. Each port has a live adapter
+(``nodes.util.clocks``, ``nodes.store``, ``nodes.cluster.gossip.mqtt``, ``nodes.cluster.peers``) and a simulated
+adapter. The same contract suite (``tests/nodes/contracts``) runs over every adapter.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -50,11 +50,15 @@ def never(_place: str) -> bool:
 
 
 CLIENT_CERTIFICATE = "recarga.client_certificate"
-"""ASGI extension of a WebSocket whose client has presented a valid certificate: ``{"common_names": […]}`` of its subject."""
+"""ASGI extension of a WebSocket whose client has presented a valid certificate.
+
+The value is ``{"common_names": […]}``, from the certificate's subject.
+"""
 TRUST = "recarga.trust"
-"""ASGI extension of a WebSocket: ``{"is_trusted": function}``. The application may replace the function, which is asked whenever
-data arrives. A client that isn't trusted has smaller limits. While ``"is_exempt"``, a second function, returns True,
-the connection doesn't count for its address.
+"""ASGI extension of a WebSocket: ``{"is_trusted": function}``.
+
+The application may replace the function, which is called whenever data arrives. An untrusted client has smaller limits.
+While ``"is_exempt"``, a second function, returns True, the connection doesn't count towards the limit per address.
 """
 
 
@@ -62,37 +66,38 @@ class Timer(Protocol):
     """A scheduled call."""
 
     def cancel(self) -> None:
-        """Cancel the call. Does nothing if it has happened."""
+        """Cancel the call. Does nothing if the call has happened."""
 
 
 class Clock(Protocol):
-    """Two kinds of time: *civil* time for reservations, and *process* time for timeouts.
+    """A source of two kinds of time: *civil* time for reservations, and *process* time for timeouts.
 
-    A laboratory may run civil time faster than process time; otherwise both run at the same speed. A clock says so
-    with the optional attribute ``runs_in_process_time``, and a node then bills no time that civil time has skipped.
+    A simulation may run civil time faster than process time. A clock on which both run at the same speed sets the
+    optional attribute ``runs_in_process_time``. A node then detects forward steps of civil time, and doesn't bill the
+    skipped time.
     """
 
     def now_ms(self) -> int:
-        """Return the civil time in milliseconds since the Unix epoch. It may jump, in either direction."""
+        """Return the civil time in milliseconds since the Unix epoch. Civil time may jump, in either direction."""
 
     def call_at_ms(self, when_ms: int, callback: Callable[[], None]) -> Timer:
         """Call back when civil time reaches ``when_ms``, or earlier: the callback must check the clock."""
 
     def monotonic_s(self) -> float:
-        """Return the process time in seconds. It never goes back."""
+        """Return the process time in seconds. Process time never goes back."""
 
     def stopwatch_s(self) -> float:
         """Return a time for measuring short durations, in seconds from an arbitrary start."""
 
     def call_later_s(self, delay_s: float, callback: Callable[[], None]) -> Timer:
-        """Call back after that much process time."""
+        """Call back after ``delay_s`` of process time."""
 
     async def sleep_s(self, delay_s: float) -> None:
-        """Wait for that much process time."""
+        """Wait for ``delay_s`` of process time."""
 
 
 class Rng(Protocol):
-    """Randomness for jitter only: no decision and no name depends on it."""
+    """A source of randomness, for jitter only. No decision and no name depends on the numbers."""
 
     def random(self) -> float:
         """Return a number from [0, 1)."""
@@ -156,14 +161,17 @@ class JournalEvent:
     ver: int
     epoch: int
     point_id: str
-    """The point, or the trip's id."""
+    """The id of the point, or of the trip."""
     point_seq: int
     at_ms: int
     event: Event | TripEvent
     key: str | None = None
-    """The idempotency key of the request that caused it, if it had one."""
+    """The idempotency key of the request that caused the event, or None without a key."""
     changed: Sequence[Snapshot] | None = field(default=None, compare=False, repr=False)
-    """The records that the store writes with it, as its command left them. None in events that were read from the journal."""
+    """The records to be written with the event, in the state after the command.
+
+    None in events read from the journal.
+    """
 
 
 @dataclass(slots=True)
@@ -173,9 +181,9 @@ class Batch:
     events: list[JournalEvent] = field(default_factory=list)
     answers: list[CachedResponse] = field(default_factory=list)
     registered: dict[tuple[type, str | int], Registered] = field(default_factory=dict)
-    """Records in their new state, by type and id. One that changes often is written once."""
+    """The new state of changed records, by type and id. A record that changes several times is written once."""
     readings: list[tuple[str, Reading]] = field(default_factory=list)
-    """This and the following: each with its session's id."""
+    """Meter readings, each with its session's id. ``signed_values`` has the same form."""
     signed_values: list[tuple[str, SignedValue]] = field(default_factory=list)
 
     def __len__(self) -> int:
@@ -184,13 +192,13 @@ class Batch:
         )
 
     def register(self, record: Registered) -> None:
-        """Add a record, in place of its former state."""
+        """Add a record, replacing any earlier state of the record in this batch."""
         self.registered[type(record), record.id_tag if isinstance(record, Card) else record.id] = record
 
 
 @dataclass(frozen=True, slots=True)
 class Start:
-    """What a feature gets to load its state with, when the store is opened."""
+    """The input of a feature's loader, which runs when the store is opened."""
 
     connection: "Connection"
     now_ms: int
@@ -198,7 +206,7 @@ class Start:
 
 
 Loader = Callable[[Start], object]
-"""Returns what a feature keeps in memory: ``load`` of its module ``queries``."""
+"""A function that reads the state which a feature keeps in memory: ``load`` of the feature's module ``queries``."""
 Query = Callable[["Connection", *Ts], T]
 """A blocking function that reads durable records."""
 
@@ -208,35 +216,37 @@ class Recovered:
     """The content of a store when it was opened."""
 
     epoch: int
-    """The epoch of this process: durable, and above every earlier one."""
+    """The epoch of this process. The epoch is durable, and higher than all earlier epochs."""
     ver: int
     """The last event's ``ver``."""
     points: dict[str, Point]
     keys: list[str]
     """The idempotency keys with a stored response."""
     catalog: Catalog
-    """The last version of each tariff and group, and the versions that the points, their bookings and these name."""
+    """The last version of each tariff and group, and the versions referred to by points, bookings and these last
+    versions.
+    """
     loaded: dict[Loader, Any]
     """The result of each loader."""
 
 
 class Store(Protocol):
-    """Durable storage. One process uses a store at a time. Text is returned as it was given; it contains no NUL.
+    """Durable storage, used by one process at a time. Text is returned unchanged, and must contain no NUL.
 
     Every read may raise ``StoreUnreadable``, and may be repeated then. Any other ``StoreError`` ends the node.
     """
 
     def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
-        """Open or create the store, raise the epoch durably, and return what is in force. The loaders run in the
-        transaction that reads the points.
+        """Open or create the store, raise the epoch durably, and return the current state.
 
-        Raises a ``StoreError`` if that fails; then nothing is left open or locked.
+        The loaders run in the transaction that reads the points. Raises a ``StoreError`` on failure; then nothing is
+        left open or locked.
         """
 
     async def append(self, batch: Batch) -> None:
-        """Write a batch durably: all of it or, on any error, nothing that a later ``open`` would return.
+        """Write a batch durably and atomically: after any error, a later ``open`` returns no part of the batch.
 
-        Only one call at a time. Raises ``StoreError``; the store must not be used afterwards. Cancelling the wait
+        Calls must not overlap. Raises ``StoreError``; the store must not be used afterwards. Cancelling the wait
         doesn't undo the write.
         """
 
@@ -244,10 +254,13 @@ class Store(Protocol):
         """Run a query without blocking the event loop."""
 
     async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
-        """Run a query that may take long, so that it doesn't hold up those of reservations."""
+        """Run a slow query without holding up the queries of reservations."""
 
     async def wipe(self) -> bool:
-        """Remove what is left of former rows in the store's files. Returns False if that must be tried again later."""
+        """Remove the remains of former rows from the store's files.
+
+        Returns False if the wipe must be tried again later.
+        """
 
     async def close(self) -> None:
         """Finish calls in progress and release the store. Later calls raise ``StoreError``."""
@@ -285,18 +298,21 @@ class Bus(Protocol):
         """Begin to connect, and reconnect whenever necessary. Doesn't wait for the broker."""
 
     async def publish(self, *messages: Message) -> None:
-        """Send messages to the broker in that order (QoS 1).
+        """Send messages to the broker in the given order (QoS 1).
 
-        Raises ``BusError`` unless the broker has confirmed all of them.
+        Raises ``BusError`` unless the broker has confirmed all messages.
         """
 
     async def stop(self) -> None:
-        """Disconnect in order, so that the last will isn't published. The listener isn't called after that."""
+        """Disconnect cleanly, so that the last will isn't published. The listener isn't called afterwards."""
 
 
 @statically_frozen
 class BrokerRefusal:
-    """What a broker refuses at present. ``detail`` has the reason or the topics, and never a user or password."""
+    """An operation that a broker refuses at present.
+
+    ``detail`` has the reason or the topics, and never a user or password.
+    """
 
     what: Refused
     detail: str
@@ -308,25 +324,29 @@ class ReportsRefusals(Protocol):
 
     @property
     def refusal(self) -> BrokerRefusal | None:
-        """What the broker refuses; None: nothing, as far as is known."""
+        """The broker's current refusal, or None if no refusal is known."""
 
 
 @runtime_checkable
 class Resubscribes(Protocol):
-    """An optional part of ``Bus``: subscriptions that change while it runs."""
+    """An optional part of ``Bus``, for changing the subscriptions while the bus runs."""
 
     async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
-        """Replace the topic filters of ``start``. Returns when the broker has them, or at once if there is no connection."""
+        """Replace the topic filters of ``start``.
+
+        Returns when the broker has the filters, or at once without a connection.
+        """
 
 
 class Peers(Protocol):
-    """Requests to other nodes."""
+    """Sends requests to other nodes."""
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """Send a request to the node that owns its point, and return the response, whatever its status.
+        """Send a request to the node that owns the request's point, and return the response, whatever the status.
 
-        Waits for ``timeout_ms``; the owner gets a slightly shorter deadline, so that its response still arrives in
-        time. Raises ``PeerUnreachable`` if the peer certainly did not act, ``PeerTimeout`` if it may have.
+        Waits for ``timeout_ms``. The owner gets a slightly shorter deadline, so that the response still arrives in
+        time. Raises ``PeerUnreachable`` if the peer certainly did not act, and ``PeerTimeout`` if the peer may have
+        acted.
         """
 
     async def close(self) -> None:
@@ -337,9 +357,9 @@ class Outcome(NamedTuple):
     """The result of one attempt to deliver a webhook."""
 
     status: int | None
-    """Of HTTP; None: there was no response."""
+    """The HTTP status, or None if there was no response."""
     error: str | None = None
-    """None: it was delivered."""
+    """The reason for the failure, or None if the webhook was delivered."""
     retry_after_s: int = 0
 
 
@@ -347,9 +367,9 @@ class Receiver(Protocol):
     """An address that gets webhooks."""
 
     key: str
-    """The same for the same address."""
+    """A stable identifier of the receiver, derived from the address."""
     name: str
-    """For people; without what may be a secret."""
+    """The receiver's name for people, without the parts of the address that may be secret."""
 
     async def post(self, message_id: str, body: str) -> Outcome:
         """Sign and send a message, once and within a limited time."""
@@ -359,7 +379,7 @@ class Letter(NamedTuple):
     """A mail to one recipient, as plain text."""
 
     key: str
-    """The same in every attempt; its ``Message-ID`` derives from this."""
+    """The mail's identifier, which is the same in every attempt. The ``Message-ID`` derives from the key."""
     kind: str
     to: str
     subject: str
@@ -367,7 +387,7 @@ class Letter(NamedTuple):
 
 
 class MailFailure(NamedTuple):
-    """Why a mail wasn't accepted. ``text`` is for people, and has no password."""
+    """The reason why a mail wasn't accepted. ``text`` is for people, and contains no password."""
 
     text: str
     is_of_server: bool = True
@@ -380,7 +400,10 @@ class Mailer(Protocol):
     """A server that delivers mail."""
 
     async def send(self, letter: Letter) -> MailFailure | None:
-        """Hand a mail over, once and within a limited time."""
+        """Hand a mail to the server, in a single attempt with a time limit.
+
+        Returns None if the server accepts the mail.
+        """
 
 
 class WebRequest(NamedTuple):
@@ -388,16 +411,19 @@ class WebRequest(NamedTuple):
 
     method: str
     url: str
-    """Encoded already."""
+    """The URL, percent-encoded already."""
     headers: Mapping[str, str]
     body: bytes | None
     timeout_s: float
     bytes_max: int = 0
-    """No more of the response's body is read."""
+    """Maximum number of bytes read of the response's body."""
 
 
 class WebResponse(NamedTuple):
-    """A response. Without a ``status`` there was none, and ``error`` says why. That text quotes no address."""
+    """The response of another company's server.
+
+    ``status`` is None if there was no response, and ``error`` then gives the reason, without quoting an address.
+    """
 
     status: int | None = None
     body: bytes = b""
@@ -410,7 +436,7 @@ class WebResponse(NamedTuple):
 
 
 class Web(Protocol):
-    """Other companies' servers."""
+    """Sends HTTP requests to other companies' servers."""
 
     async def request(self, asked: WebRequest) -> WebResponse:
         """Send a request. No redirect is followed."""

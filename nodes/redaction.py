@@ -1,4 +1,4 @@
-"""Keeps the credentials in what users have typed out of messages."""
+"""Removes credentials from messages that quote users' input."""
 
 import re
 from urllib.parse import urlsplit
@@ -8,10 +8,10 @@ _BEFORE_USER = re.compile(r"(?:[\w.-]+=)?[A-Za-z][\w+.-]*://")
 _AFTER_PATH = re.compile(r"([?#]).+", re.DOTALL)
 _NO_PORT = re.compile(r"^(\[[^]]*\]|[^:/[]*):(?!\d{0,5}(?:[/?#]|$)).*", re.DOTALL)
 _TOKEN = re.compile(r"eyJ[\w-]{8,}[\w.-]*")
-"""A JWT begins with ``{"`` in Base64."""
+"""Matches a JWT, which begins with ``{"`` in Base64."""
 _PRIVATE_KEY = re.compile(r'\{\s*"keys"\s*:\s*\[\s*\{.*\}|-----BEGIN .*-----', re.DOTALL)
 _USER_IN_URL = re.compile(r"(?<=://)(?!user:password@)[^\s/:]{0,200}:\S{0,2000}(?=@)")
-"""But not the example in messages that say what is expected."""
+"""Matches the user and password in a URL, except the example ``user:password@`` in messages about the expected form."""
 _SECRET_PARAMETER = re.compile(
     r"\b(\w{0,20}(?:token|password|secret|api_?key)=|(?<=[?&])key=)[^\s&'\")]+", re.IGNORECASE
 )
@@ -20,8 +20,8 @@ _SECRET_PARAMETER = re.compile(
 def redacted_url(text: str) -> str:
     """Return a URL, or ``id=URL``, without user, password and query.
 
-    It isn't parsed, because the URLs in messages are often invalid: a password may contain ``/`` or ``@``, or the scheme or
-    the host may be missing. In doubt more is hidden.
+    The URL isn't parsed, because the URLs in messages are often invalid: a password may contain ``/`` or ``@``, or the
+    scheme or the host may be missing. In doubt more is hidden.
     """
     scheme = match[0] if (match := _BEFORE_USER.match(text)) else ""
     user, at, rest = text.removeprefix(scheme).rpartition("@")
@@ -32,8 +32,9 @@ def redacted_url(text: str) -> str:
 
 
 def redacted(text: str) -> str:
-    """Return a message without the credentials in its URLs, and without tokens and private keys: people pass them to
-    options that expect their file.
+    """Return a message without tokens, private keys and the credentials in URLs.
+
+    Tokens and keys get into messages when people pass them to options that expect a file name.
     """
     for secret in (_PRIVATE_KEY, _TOKEN, _USER_IN_URL):
         text = secret.sub(_HIDDEN, text)
@@ -41,7 +42,10 @@ def redacted(text: str) -> str:
 
 
 def is_http_url(text: str) -> bool:
-    """Whether paths can be appended to a URL. If not, libraries would refuse it later, and quote it."""
+    """Whether a text is an HTTP URL to which paths can be appended.
+
+    Libraries would refuse other URLs later, and quote them.
+    """
     try:
         parts = urlsplit(text)
         has_address = parts.scheme in ("http", "https") and bool(parts.hostname) and parts.port != 0

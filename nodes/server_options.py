@@ -1,4 +1,6 @@
-"""The options that ``recarga node``, ``recarga broker`` and ``recarga web`` share, and what applies them."""
+"""The options that ``recarga node``, ``recarga broker`` and ``recarga web`` share, and functions to apply the
+options.
+"""
 
 import asyncio
 import logging
@@ -131,7 +133,7 @@ def set_up_logging(level: str, log_format: LogFormat = LogFormat.TEXT, **members
 
 
 def connection_limits(proxies: list[str] | None, total: int, per_address: int | None) -> Limits:
-    """Return the limits with the options about connections."""
+    """Return the default limits, overridden by the options about connections."""
     from nodes.http_server.forwarded import parse_proxies
 
     per_address = per_address or min(Limits().connections_per_address_max, max(1, total // 2))
@@ -141,14 +143,14 @@ def connection_limits(proxies: list[str] | None, total: int, per_address: int | 
 
 
 def survive_hangups() -> None:
-    """Call it before the slow imports of a server."""
+    """Keep SIGHUP from ending the process. Call this before the slow imports of a server."""
     from nodes.util.process import Hangups
 
     Hangups.catch()
 
 
 def checked_tls(cert: Path | None, key: Path | None) -> tuple[Path, Path] | None:
-    """Return ``--tls-cert`` and ``--tls-key``, after a check that they load. Raises ``ConfigError``."""
+    """Return ``--tls-cert`` and ``--tls-key``, after checking that the files load. Raises ``ConfigError``."""
     if (cert is None) != (key is None):
         raise ConfigError("--tls-cert and --tls-key: expected both or neither")
     if cert is None or key is None:
