@@ -6,11 +6,11 @@ from nodes.clients.objects import ApiObject
 from nodes.responses.record_models import ClientModelOf
 
 _TEST_S = 30.0
-"""Nodes wait 15 s for a receiver."""
+"""Timeout of a request to test the webhooks. Nodes wait 15 s for a receiver."""
 
 
 class AlertDetails(ApiObject):
-    """What is known about an alert."""
+    """The details of an alert: the station, fault or bill concerned."""
 
     station_id: str | None = None
     fault: str | None = None
@@ -25,7 +25,7 @@ class Alert(ApiObject, ClientModelOf[schemas.AlertAnswer, "id", "closed_ms", "te
 
 
 class WebhookOutcome(ApiObject, ClientModelOf[schemas.WebhookOutcome, "status", "waiting"]):
-    """What a node's receiver has answered to a test event."""
+    """The result of sending a test event to a node's webhook receiver."""
 
 
 async def send_test_events(network: Network) -> ListResult:

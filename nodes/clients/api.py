@@ -28,11 +28,11 @@ Item = TypeVar("Item", bound=Identified)
 
 _PAGE_SIZE = 500
 _ITEMS_MAX = 10_000
-"""Items read of one driver's reservations, sessions or trips."""
+"""Maximum number of a driver's reservations, sessions or trips that are read."""
 _PENDING_POLL_S = 0.3
-"""Interval at which a pending trip is read again; most are decided within one."""
+"""Interval at which a pending trip is read again. Most trips are decided within the first interval."""
 _REQUESTS_MAX = 8
-"""Concurrent requests of ``look_up``."""
+"""Maximum number of concurrent requests of ``look_up``."""
 _GONE = frozenset({"LEFT", "REMOVED"})
 
 
@@ -52,7 +52,7 @@ class PointFilters:
     free_until: int | None = None
     with_retired: bool | None = None
     q: str | None = None
-    """Words of the name, address, id, company or connector. Nodes before 0.5.0 ignore it."""
+    """Search words for the name, address, id, company or connector. Nodes before 0.5.0 ignore this filter."""
 
     def query(self) -> dict[str, str | int | float | bool | None]:
         """Return the filters as query parameters."""
@@ -89,15 +89,15 @@ class ListResult:
 
 
 def new_key() -> str:
-    """Return a new idempotency key. Use one per operation, and the same one for its retries."""
+    """Return a new idempotency key. Use a new key for each operation, and the same key for the operation's retries."""
     return f"client-{secrets.token_hex(12)}"
 
 
 class Network:
-    """The API's operations, on whichever node responds.
+    """Client for the API's operations, which uses whichever node responds.
 
-    Methods that change something take an idempotency key, so that a caller can repeat them safely; by default each call
-    has a new one. All of them raise what ``HttpClient.ask`` raises.
+    Methods that change something take an idempotency key, so that a call can be repeated safely. By default each call
+    has a new key. All methods raise the exceptions of ``HttpClient.ask``.
     """
 
     def __init__(self, client: HttpClient) -> None:
@@ -116,7 +116,7 @@ class Network:
                 yield point
 
     async def point(self, point_id: str, *, fresh: bool = False) -> Point:
-        """Return a point. ``fresh``: read from the node that owns it, instead of another node's replica."""
+        """Return a point. With ``fresh``, the point is read from the owning node instead of another node's replica."""
         return await self.get(Point, f"/v1/points/{point_id}", fresh=fresh or None)
 
     async def calendar(self, point_id: str, from_ms: int, until_ms: int, *, fresh: bool = False) -> Calendar:
@@ -136,9 +136,10 @@ class Network:
         departure_ms: int | None = None,
         wanted_wh: int | None = None,
     ) -> Reservation:
-        """Reserve ``[start_ms, end_ms)``, or ``duration_s`` from now on. Raises ``Refused``, often with an ``alternative``.
+        """Reserve ``[start_ms, end_ms)``, or ``duration_s`` from now on. Raises ``Refused``, often with an
+        ``alternative``.
 
-        ``departure_ms`` and ``wanted_wh``, here and with a start: see ``state_needs``.
+        For ``departure_ms`` and ``wanted_wh``, which ``start`` and ``plug_in`` take too, see ``state_needs``.
         """
         window = {"start_ms": start_ms, "end_ms": end_ms, "duration_s": duration_s}
         body: Json = {"point_id": point_id, "driver_id": driver_id, **window}
@@ -146,15 +147,18 @@ class Network:
         return await self._command(Reservation, "POST", "/v1/reservations", body, key)
 
     async def reservations(self, driver_id: str, *, active: bool | None = None, most: int = _ITEMS_MAX) -> ListResult:
-        """Return a driver's reservations on all nodes, newest first. ``active``: only those in force, or only past ones."""
+        """Return a driver's reservations on all nodes, newest first.
+
+        ``active`` selects only reservations in force (True) or only past reservations (False).
+        """
         return await self.collect(Reservation, "/v1/reservations", {"driver_id": driver_id, "active": active}, most)
 
     async def reservation(self, reservation_id: str) -> Reservation:
-        """Return a reservation; past ones stay readable."""
+        """Return a reservation. Past reservations stay readable."""
         return await self.get(Reservation, f"/v1/reservations/{reservation_id}")
 
     async def cancel(self, reservation_id: str, driver_id: str | None = None, *, key: str | None = None) -> Reservation:
-        """Cancel a reservation. ``driver_id``: only if it belongs to this driver."""
+        """Cancel a reservation. If ``driver_id`` is given, the reservation must belong to this driver."""
         reply = await self._delete(f"/v1/reservations/{reservation_id}", driver_id, key)
         return Reservation.read(reply.data)
 
@@ -167,7 +171,10 @@ class Network:
         end_ms: int | None = None,
         key: str | None = None,
     ) -> Reservation:
-        """Give a reservation a new start, a new end, or both. Raises ``Refused``, and then it is as it was."""
+        """Give a reservation a new start, a new end, or both.
+
+        Raises ``Refused``, and the reservation is then unchanged.
+        """
         body = {"driver_id": driver_id, "start_ms": start_ms, "end_ms": end_ms}
         return await self._command(Reservation, "PATCH", f"/v1/reservations/{reservation_id}", body, key)
 
@@ -198,9 +205,10 @@ class Network:
         departure_ms: int | None = None,
         wanted_wh: int | None = None,
     ) -> Session:
-        """Start a charging session at a point: under the driver's reservation if one can start now, else without.
+        """Start a charging session at a point, using the driver's reservation if there is a reservation that can start
+        now.
 
-        ``end_ms`` or ``duration_s``: how long the point is reserved if there is no reservation.
+        Without a reservation, ``end_ms`` or ``duration_s`` says how long the point is reserved.
         """
         window = {"end_ms": end_ms, "duration_s": duration_s}
         body = {"driver_id": driver_id, "max_energy_wh": max_energy_wh, **window}
@@ -216,7 +224,7 @@ class Network:
         wanted_wh: int | None = None,
         key: str | None = None,
     ) -> Session:
-        """Say when the driver leaves, and the energy that they want in all, for a site's scheduler. Replaces both."""
+        """Tell a site's scheduler when the driver leaves, and the total energy wanted. Replaces both earlier values."""
         body = {"driver_id": driver_id, "departure_ms": departure_ms, "wanted_wh": wanted_wh}
         return await self._command(Session, "PUT", f"/v1/sessions/{session_id}/needs", body, key)
 
@@ -243,16 +251,22 @@ class Network:
         energy_wh: int | None = None,
         key: str | None = None,
     ) -> Session:
-        """End a charging session. ``energy_wh``: the final meter reading; without it, the last one counts."""
+        """End a charging session.
+
+        ``energy_wh`` is the final meter reading; by default the last reported reading counts.
+        """
         body = {"energy_wh": energy_wh, "driver_id": driver_id}
         return await self._command(Session, "POST", f"/v1/sessions/{session_id}/stop", body, key)
 
     async def session(self, session_id: str) -> Session:
-        """Return a charging session; past ones stay readable."""
+        """Return a charging session. Past sessions stay readable."""
         return await self.get(Session, f"/v1/sessions/{session_id}")
 
     async def sessions(self, driver_id: str, *, active: bool | None = None, most: int = _ITEMS_MAX) -> ListResult:
-        """Return a driver's sessions on all nodes, newest first. ``active``: only running ones, or only past ones."""
+        """Return a driver's sessions on all nodes, newest first.
+
+        ``active`` selects only running sessions (True) or only past sessions (False).
+        """
         return await self.collect(Session, "/v1/sessions", {"driver_id": driver_id, "active": active}, most)
 
     async def plan_trip(
@@ -263,10 +277,10 @@ class Network:
         coordinator: str | None = None,
         key: str | None = None,
     ) -> Trip:
-        """Reserve all stops or none. A trip that is not decided by the deadline is returned as ``PENDING``.
+        """Reserve all stops of a trip, or none. A trip that is not decided by the deadline is returned as ``PENDING``.
 
-        ``coordinator``: the node that runs the two-phase commit; by default the first stop's. Raises ``Refused`` and
-        ``InvalidRequest`` with the ``stop`` that failed and, if there is one, its ``alternative``.
+        ``coordinator`` is the node that runs the two-phase commit, by default the first stop's node. Raises ``Refused``
+        or ``InvalidRequest``, with the failed ``stop`` and any ``alternative``.
         """
         body = {"driver_id": driver_id, "stops": [stop.body() for stop in stops], "coordinator": coordinator}
         return await self._wait_for_decision(
@@ -282,12 +296,15 @@ class Network:
         return await self.collect(Trip, "/v1/trips", {"driver_id": driver_id}, most)
 
     async def cancel_trip(self, trip_id: str, driver_id: str | None = None, *, key: str | None = None) -> Trip:
-        """Cancel the stops of a trip, as far as their terms allow. At the deadline, the trip is returned as it is."""
+        """Cancel the stops of a trip, as far as the terms allow.
+
+        At the deadline, the trip's last known state is returned.
+        """
         reply = await self._delete(f"/v1/trips/{trip_id}", driver_id, key)
         return await self._wait_for_decision(reply)
 
     async def nodes(self) -> list[KnownNode]:
-        """Return the membership view of the node that answers; itself first."""
+        """Return the membership view of the answering node, which comes first in the list."""
         return await self.items(KnownNode, "/v1/nodes")
 
     async def identity(self) -> Identity:
@@ -304,7 +321,7 @@ class Network:
     async def read(
         self, kind: type[T], method: str, path: str, body: Json | None = None, query: Query | None = None
     ) -> T:
-        """Send a request without an idempotency key, and return the response as an object of this class."""
+        """Send a request without an idempotency key, and return the response as an object of the class ``kind``."""
         return kind.read((await self.client.ask(method, path, body=body, query=query)).data)
 
     async def get(self, kind: type[T], path: str, **query: str | float | None) -> T:
@@ -312,7 +329,7 @@ class Network:
         return await self.read(kind, "GET", path, query=query)
 
     async def items(self, kind: type[T], path: str, **query: str | None) -> list[T]:
-        """Return the items of a list, or of its first page."""
+        """Return the items of a list. Only the first page is read."""
         return read_items(kind, (await self.client.ask("GET", path, query=query)).data)
 
     async def pages(self, path: str, **query: str | float | None) -> AsyncGenerator[Any]:
@@ -348,8 +365,10 @@ class Network:
         return found
 
     async def everywhere(self, ask: Callable[[str], Awaitable[Sequence[T]]]) -> ListResult:
-        """Ask every node that is there; one that has crashed is an error. Those that the token isn't for, and older ones without
-        the route, are left out, unless there is no other.
+        """Call ``ask`` for every node that hasn't left the network, and collect the results.
+
+        A dead or unreachable node adds an error to the result. A node that refuses the token, or is too old to have the
+        route, is left out silently. If this applies to all asked nodes, the first node's error is raised.
         """
         nodes = [node for node in await self.nodes() if node.state not in _GONE]
         dead = [node.id for node in nodes if node.state == "DEAD"]
@@ -380,7 +399,7 @@ class Network:
         return await self.client.ask("DELETE", path, key=key or new_key(), query={"driver_id": driver_id})
 
     async def _wait_for_decision(self, reply: Reply) -> Trip:
-        """Poll a trip that was accepted (202) until its status changes or the deadline passes. Return its last known state."""
+        """Poll an accepted trip (202) until the status changes or the deadline passes. Return the last known state."""
         loop = asyncio.get_running_loop()
         deadline_s = loop.time() + self.client.retry_policy.deadline_s
         trip = Trip.read(reply.data)

@@ -1,4 +1,4 @@
-"""Typed client for bills and the figures that sum them up, and a bill's text as a receipt."""
+"""Typed client for bills and revenue figures, and the formatting of a bill as a receipt."""
 
 from collections.abc import AsyncIterator, Awaitable, Callable
 from urllib.parse import quote
@@ -21,7 +21,7 @@ _SILENCE_S = 60.0
 _WIDTH = 52
 
 Review = Callable[[Json], Awaitable[None]] | None
-"""Gets the draft of a bill before that is issued, and may raise an error to prevent it."""
+"""A callback that gets the draft of a bill before the bill is issued, and may raise an error to prevent the issue."""
 
 
 class _Line(BaseModel):
@@ -69,7 +69,7 @@ class Bill(
 
 
 class Totals(BaseModel):
-    """Bills minus credits, in one currency."""
+    """The sum of bills minus credits, in a single currency."""
 
     currency: str
     energy_wh: int
@@ -88,16 +88,16 @@ class BillPage(ApiObject):
 
     @property
     def bills(self) -> list[Bill]:
-        """Its bills."""
+        """The bills on this page."""
         return [Bill.read(item) for item in self.items]
 
 
 class Comparison(ApiObject, ClientModelOf[ComparisonAnswer, "period", "time_zone"]):
-    """A period and the one before."""
+    """The revenue figures of a period and of the previous period."""
 
 
 class Bills:
-    """Requests about bills, at any node."""
+    """Client for requests about bills, which any node accepts."""
 
     def __init__(self, network: Network) -> None:
         self._network = network
@@ -112,12 +112,15 @@ class Bills:
         return await self._network.get(Bill, f"/v1/bills/{quote(bill_id, safe='')}")
 
     async def of_session(self, session_id: str) -> Bill | None:
-        """Return a session's present bill; None: it has none yet."""
+        """Return a session's present bill, or None if the session has no bill yet."""
         bills = (await self.page({"session_id": session_id, "current": True, "totals": False})).bills
         return bills[0] if bills else None
 
     async def verdict_of(self, bill: Bill) -> tuple[str | None, int | None]:
-        """Return whether the signed values of a bill's meter are valid, and their energy; None: there are none."""
+        """Return the verdict on the signed meter values of a bill, and the signed energy.
+
+        Both are None without signed values.
+        """
         if bill.session_id is None or bill.place.station_id is None:
             return None, None
         try:
@@ -131,16 +134,16 @@ class Bills:
         return (data.get("verdict"), data.get("signed_wh")) if isinstance(data, dict) else (None, None)
 
     async def correct(self, bill_id: str, correction: Json, review: Review = None) -> list[Bill]:
-        """Return the credit and the new bill. Repeating it has no second effect."""
+        """Correct a bill, and return the credit and the new bill. Repeating the request has no second effect."""
         return await self._post(f"/v1/bills/{quote(bill_id, safe='')}/corrections", None, correction, review)
 
     async def assign(self, station: Station, number: int, assignment: Json, review: Review = None) -> list[Bill]:
-        """Bill a station's unassigned report. Returns the credit, if there is one, and the bill."""
+        """Bill a station's unassigned report. Returns the credit, if any, and the bill."""
         path = f"/v1/stations/{quote(station.id, safe='')}/unassigned/{number}/assign"
         return await self._post(path, {"node": station.node}, assignment, review)
 
     async def export(self, query: Query, path: str = "/v1/bills") -> AsyncIterator[bytes]:
-        """Yield a file. Raises ``Unreachable`` if it breaks off."""
+        """Yield the chunks of an export file. Raises ``Unreachable`` if the download breaks off."""
         await self._client.ask("GET", "/v1/nodes")  # moves on to a node that answers
         url = self._client.url
         accept = "text/csv" if query["format"] == "csv" else "application/json"
@@ -161,13 +164,13 @@ class Bills:
 
 
 def date_text(ms: int, localizer: Localizer) -> str:
-    """2026-11-02 09:00, or 02/11/2026 09:00."""
+    """Format a date and time, such as 2026-11-02 09:00 in English or 02/11/2026 09:00 in Portuguese."""
     day = local_time(ms, localizer.zone).strftime("%Y-%m-%d" if localizer.language == "en" else "%d/%m/%Y")
     return f"{day} {localizer.clock(ms)}"
 
 
 def receipt(bill: Bill, localizer: Localizer) -> str:
-    """Return a bill as lines of text, with the times of its place."""
+    """Format a bill as a receipt, with times in the time zone of the bill's place."""
     local = localizer.at(bill.time_zone)
     zone = local_time(bill.ended_ms, local.zone).tzname()
     card = "" if bill.id_tag is None else f", {local('card')} {plain(bill.id_tag)}"

@@ -1,4 +1,4 @@
-"""Points, sessions and stations as text: their statuses, colours, prices and full descriptions."""
+"""Formats points, sessions and stations as text: statuses, colours, prices and full descriptions."""
 
 from typing import TYPE_CHECKING
 
@@ -40,12 +40,15 @@ _DIM = frozenset({"CANCELED", "NO_SHOW", "REJECTED", "LEFT", "REMOVED", "UNKNOWN
 
 
 def style_of(status: str) -> str:
-    """Return the rich style of a status; red for those that need attention."""
+    """Return the ``rich`` style of a status. Statuses that need attention are red."""
     return _STYLES.get(status, "dim" if status in _DIM else "red")
 
 
 def shown_status(point: "Point") -> str:
-    """Return a point's status; in place of ``INOPERATIVE`` without maintenance, what is wrong with its station."""
+    """Return the status to show for a point.
+
+    ``INOPERATIVE`` without maintenance is replaced by the station's problem.
+    """
     if point.retired_ms is not None:
         return "RETIRED"
     if point.status == "INOPERATIVE" and not point.maintenance:
@@ -54,7 +57,10 @@ def shown_status(point: "Point") -> str:
 
 
 def session_status(session: "Session", localizer: Localizer) -> Text:
-    """Return a session's status, or that its station hasn't confirmed the stop, or never began it."""
+    """Return a session's status as text.
+
+    There are special texts for an unconfirmed stop, and for a session never begun.
+    """
     status = "STOP_PENDING" if session.stop_pending else session.status
     if session.reason == "station" and session.station_id is None:
         status = "NOT_BEGUN"
@@ -62,7 +68,10 @@ def session_status(session: "Session", localizer: Localizer) -> Text:
 
 
 def point_status(point: "Point", localizer: Localizer, now_ms: int, *, is_short: bool = False) -> Text:
-    """Return a point's status and when it changes next. ``is_short``: for a table's cell, with an arrow."""
+    """Return a point's status and the time of the next change.
+
+    ``is_short`` gives a form with an arrow, for a table's cell.
+    """
     status = shown_status(point)
     is_out = not is_short and find_text(f"out.{status}") is not None
     text = Text(localizer(f"out.{status}") if is_out else localizer.status(status), style_of(status))
@@ -80,7 +89,7 @@ def point_status(point: "Point", localizer: Localizer, now_ms: int, *, is_short:
 
 
 def point_clock(point: "Point", localizer: Localizer, now_ms: int) -> str:
-    """Return the time at a point if clocks there differ from the local ones, else ``""``."""
+    """Return the time at a point if the point's clock differs from the user's, otherwise an empty text."""
     there = localizer.at(point.local_zone).clock(now_ms)
     if there == localizer.clock(now_ms):
         return ""
@@ -88,7 +97,9 @@ def point_clock(point: "Point", localizer: Localizer, now_ms: int) -> str:
 
 
 def price_of(item: "Point | Reservation | Session", localizer: Localizer) -> str:
-    """Return a price per kWh, or a tariff's line: a point's present one, or the one that a booking was made at."""
+    """Return the price per kWh or the tariff's summary: a point's present price, or the price at which a booking
+    was made.
+    """
     price = localizer("per_kwh", price=localizer.money(item.price_per_kwh_minor, item.currency))
     if item.tariff_id is None:
         return price
@@ -97,7 +108,7 @@ def price_of(item: "Point | Reservation | Session", localizer: Localizer) -> str
 
 
 def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:
-    """Return what a user has to know beside the status, a line each: faults, outdated data, other clocks."""
+    """Return the warnings to show beside a point's status, a line each: faults, outdated data, a different clock."""
     notes = Text()
     if point.maintenance and point.status != "INOPERATIVE":  # there is a fault as well
         notes.append(f"\n{localizer('maintenance')}", "red")
@@ -113,14 +124,17 @@ def point_notes(point: "Point", localizer: Localizer, now_ms: int) -> Text:
 
 
 def cost_so_far(session: "Session") -> int:
-    """Return a session's cost in the currency's minor unit; of a running one, the cost so far."""
+    """Return a session's cost in the currency's minor unit. For a running session, this is the cost so far."""
     if session.is_open and session.tariff_id is None:
         return cost_minor(session.energy_wh, session.price_per_kwh_minor)
     return session.cost_minor
 
 
 def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | None:
-    """Return that a session's vehicle takes no power, and from when that costs money; None if it isn't idle."""
+    """Return a note on since when a vehicle takes no power, and from when an idle fee applies.
+
+    None if the session isn't idle.
+    """
     if session.idle_since_ms is None:
         return None
     since = localizer("idle_since", when=localizer.moment(session.idle_since_ms, now_ms))
@@ -132,14 +146,14 @@ def idle_note(session: "Session", localizer: Localizer, now_ms: int) -> str | No
 
 
 def wanted_time(booking: "Reservation | Entry", localizer: Localizer, now_ms: int) -> str:
-    """Return the window of a reservation or entry; of an entry without a start, its length."""
+    """Return the window of a reservation or waiting entry as text, or the length for an entry without a start."""
     if booking.start_ms is None or booking.end_ms is None:
         return localizer.duration(1000 * booking.raw["duration_s"])
     return localizer.span(booking.start_ms, booking.end_ms, now_ms)
 
 
 def outcome_text(outcome: "Reservation | Entry | Problem", localizer: Localizer, now_ms: int) -> str:
-    """Return a refusal, or a reservation or entry with its place, time and status, in one line."""
+    """Return a line that describes a refusal, or the place, time and status of a reservation or waiting entry."""
     from nodes.clients.objects import Entry
 
     if isinstance(outcome, Problem):
@@ -182,7 +196,9 @@ def point_sheet(point: "Point", localizer: Localizer, now_ms: int) -> Text:
 
 
 def station_status(station: "Station", localizer: Localizer) -> Text:
-    """Return whether a station is connected; or that it waits to be accepted, or is rejected."""
+    """Return a station's status as text: online or offline if the station is accepted, otherwise pending or
+    rejected.
+    """
     if station.registration != "ACCEPTED":
         name = localizer.named("station", station.registration)
         return Text(name, "yellow" if station.is_waiting else "red")
@@ -192,7 +208,7 @@ def station_status(station: "Station", localizer: Localizer) -> Text:
 
 
 def connector_text(number: str, connector: "StationConnector", localizer: Localizer) -> str:
-    """1: server1.centro-01, charging."""
+    """Return a line about a connector, such as ``1: server1.centro-01, charging``."""
     point = plain(connector.point_id or localizer("no_point"))
     return f"{plain(number)}: {point}, {localizer.named('connector', connector.status)}"
 
@@ -220,7 +236,10 @@ def station_sheet(station: "Station", localizer: Localizer, now_ms: int) -> Text
 
 
 def _unassigned_text(report: "UnassignedReport", localizer: Localizer, now_ms: int) -> str:
-    """Not billed, no. 1: today 10:05, connector 2, 0.7 kWh (it fits no charge)."""
+    """Return a line about an unassigned report, such as ``Not billed, no.
+
+    1: today 10:05, connector 2, 0.7 kWh (…)``.
+    """
     facts = [localizer.moment(report.last_ms, now_ms)]
     if report.connector is not None:
         facts.append(localizer("connector_no", n=report.connector))

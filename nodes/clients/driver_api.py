@@ -1,4 +1,4 @@
-"""Responses about drivers, their invitations and contacts, as far as clients read them."""
+"""Client-side models of the responses about drivers, invitations and contacts."""
 
 from urllib.parse import quote
 
@@ -10,7 +10,7 @@ from nodes.responses.record_models import ClientModelOf
 
 
 class Device(ApiObject, ClientModelOf[schemas.DeviceAnswer, "invited_ms", "invited_by"]):
-    """An invitation and, once it is used, its device."""
+    """An invitation, or the device that has signed in with the invitation."""
 
 
 class Driver(ApiObject, ClientModelOf[schemas.DriverAnswer, None]):
@@ -26,7 +26,7 @@ class Invitation(Device):
 
 
 class Contact(ApiObject, ClientModelOf[mail.ContactAnswer, None]):
-    """Where and how a driver gets mail from one node."""
+    """A driver's mail address and mail settings at a node."""
 
 
 def contact_path(driver_id: str, node_id: str) -> str:
@@ -41,11 +41,11 @@ class Notice(ApiObject):
 
 
 class NodeErasure(ApiObject, ClientModelOf[history.NodeErasure, "asked_ms", "asked_of", "done_ms"]):
-    """How far one node is with an erasure."""
+    """The progress of an erasure at a single node."""
 
 
 class Erasure(ApiObject):
-    """How far an erasure is."""
+    """The progress of an erasure at all nodes."""
 
     is_done: bool
     nodes: list[NodeErasure]

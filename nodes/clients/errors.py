@@ -25,13 +25,14 @@ PROBLEM_PREFIX = "urn:recarga:problem:"
 OUTCOME_NONE = "none"
 OUTCOME_UNKNOWN = "unknown"
 TEMPORARY_STATUSES = frozenset({429, 502, 503, 504})
-"""Statuses after which the client retries. Nodes do not send 502; proxies in front of them do."""
+"""Statuses after which the client retries. Nodes do not send 502, but proxies do."""
 
 
 class ClientError(RecargaError):
     """Base class of all exceptions of the API client.
 
-    ``outcome`` is ``none`` if the request had no effect, or ``unknown`` if it may have had one: repeat it with its ``key``.
+    ``outcome`` is ``none`` if the request had no effect, or ``unknown`` if the request may have had an effect. In the
+    second case, repeat the request with the same ``key``.
     """
 
     outcome: str = OUTCOME_NONE
@@ -41,8 +42,8 @@ class ClientError(RecargaError):
 class BadInput(ClientError):
     """An argument, an option or typed text cannot be parsed.
 
-    ``text`` is the message, or its key in ``texts.TEXTS`` with the ``values`` of its placeholders: then clients can show
-    it in the user's language.
+    ``text`` is the message, or a key in ``texts.TEXTS`` with ``values`` for the placeholders. A key lets clients show
+    the message in the user's language.
     """
 
     def __init__(self, text: str, **values: object) -> None:
@@ -62,11 +63,11 @@ class Unreachable(ClientError):
 
 
 class Undecided(Unreachable):
-    """A node has accepted a trip, but not decided about it in time."""
+    """A node has accepted a trip, but has not decided the trip in time."""
 
 
 class InvalidResponse(ClientError):
-    """The response is not one that a node of a known version sends."""
+    """The response doesn't have the form that nodes of known versions send."""
 
 
 class Problem(ClientError):
@@ -82,7 +83,7 @@ class Problem(ClientError):
 
     @property
     def alternative(self) -> tuple[int, int] | None:
-        """The next free window, ``(start_ms, end_ms)``, if the node suggests one."""
+        """The next free window that the node suggests, as ``(start_ms, end_ms)``, or None without a suggestion."""
         start_ms = self.body.get("next_free_start_ms")
         end_ms = self.body.get("next_free_end_ms")
         return (start_ms, end_ms) if isinstance(start_ms, int) and isinstance(end_ms, int) else None

@@ -1,4 +1,7 @@
-"""Client of the nodes' event stream (server-sent events): reconnects forever, and polls for what events do not cover."""
+"""Client of the nodes' event stream (server-sent events).
+
+Reconnects forever, and polls for changes that have no event.
+"""
 
 import asyncio
 from collections.abc import AsyncGenerator, Awaitable, Callable
@@ -27,19 +30,25 @@ _SILENCE_S = 40.0
 _PAUSE_S = (0.25, 5.0)
 """First and longest pause before reconnecting; doubled each time."""
 _LINE_BYTES_MAX = 1_048_576
-"""An event is below 64 kB."""
+"""Maximum length of a line in the stream. An event is below 64 kB."""
 _POLL_INTERVAL_S = 10.0
-"""A node without a broker gets no events of other nodes' points; polling bounds the delay."""
+"""Interval at which ``follow`` polls.
+
+A node without a broker gets no events of other nodes' points; polling bounds the delay.
+"""
 
 _EVENTS_MISSED = "events.missed"
-"""The first event of a stream that cannot resume."""
+"""Type of the first event in a stream that cannot resume."""
 
 T = TypeVar("T", bound=ApiObject)
 
 
 @dataclass(frozen=True, slots=True)
 class ReceivedEvent:
-    """An event. ``subject``: id of the point or node that it belongs to; ``data``: its JSON object."""
+    """An event from the stream.
+
+    ``subject`` is the id of the point or node concerned, and ``data`` is the JSON object.
+    """
 
     type: str
     subject: str
@@ -48,9 +57,9 @@ class ReceivedEvent:
 
 @dataclass(frozen=True, slots=True)
 class Connected:
-    """The stream is open. Unless it is ``resumed``, events may have been missed: read the state again.
+    """The stream is open. Unless ``resumed`` is true, events may have been missed, and the state must be read again.
 
-    A resumed stream may be followed by another ``Connected`` that is not: a proxy has chosen another node.
+    A resumed ``Connected`` may be followed by a ``Connected`` without ``resumed``, if a proxy has chosen another node.
     """
 
     url: str
@@ -66,20 +75,23 @@ class Disconnected:
 
 
 class EventStream:
-    """Events of one point, of one node with its points, or of the whole network, from the first node that responds."""
+    """Reads the events of a point, of a node with its points, or of the whole network, from the first responding
+    node.
+    """
 
     def __init__(self, client: HttpClient, *, point_id: str | None = None, node_id: str | None = None) -> None:
         self._client = client
         given = (("point_id", point_id), ("node", node_id))
         self._query = "&".join(f"{name}={value}" for name, value in given if value is not None)
         self._last_url: str | None = None
-        """The node that streamed last. Event ids are its own, so only this node can resume."""
+        """Address of the node that streamed last. Event ids are specific to a node, so only this node can resume."""
         self._last_id: str | None = None
 
     async def read(self) -> AsyncGenerator[ReceivedEvent | Connected | Disconnected]:
-        """Yield events and changes of the connection, without end; wrap it in ``aclosing``. Raises ``NotAllowed``.
+        """Yield events and changes of the connection, without end. Wrap the generator in ``aclosing``. Raises
+        ``NotAllowed``.
 
-        After an interruption, the same node resumes where it stopped (``Last-Event-ID``); another node cannot.
+        After an interruption, the same node resumes after the last event (``Last-Event-ID``); another node cannot.
         """
         pauses = 0
         failure: ClientError = Unreachable("no node was tried yet")
@@ -101,7 +113,7 @@ class EventStream:
             pauses += 1
 
     def _urls_in_order(self) -> list[str]:
-        """Return the nodes' addresses, beginning with the one that can resume."""
+        """Return the nodes' addresses, beginning with the node that can resume."""
         urls = self._client.urls
         first = urls.index(self._last_url) if self._last_url is not None else 0
         return [*urls[first:], *urls[:first]]
@@ -168,10 +180,10 @@ def _event_from(fields: dict[str, str]) -> ReceivedEvent:
 async def follow(
     stream: EventStream, fetch: Callable[[], Awaitable[T]], on_disconnect: Callable[[ClientError], None]
 ) -> AsyncGenerator[T]:
-    """Yield the object that ``fetch`` returns: at first, and whenever it has changed. Wrap it in ``aclosing``.
+    """Yield the result of ``fetch`` at first, and whenever the result has changed. Wrap the generator in ``aclosing``.
 
-    It is fetched after every event of ``stream``, and every 10 s. ``on_disconnect`` is called while no node responds;
-    fetching goes on. Other errors of ``fetch`` are raised.
+    ``fetch`` is called after every event of ``stream``, and every 10 s. ``on_disconnect`` is called while no node
+    responds, and fetching goes on. Other errors of ``fetch`` are raised.
     """
     has_news = asyncio.Event()
     reading = asyncio.create_task(_signal_events(stream, has_news, on_disconnect))

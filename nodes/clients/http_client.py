@@ -32,7 +32,7 @@ Query = Mapping[str, str | int | float | bool | None]
 
 _JSON_TYPES = ("application/json", "application/problem+json")
 _RESPONSE_BYTES_MAX = 8_388_608
-"""The largest response read; a full page of 1,000 points is below 1 MB."""
+"""Maximum size of a response. A full page of 1,000 points is below 1 MB."""
 _NETWORK_SHARE = 0.1
 """Share of an attempt's timeout kept for the network; the node is given the rest (``Recarga-Timeout-Ms``)."""
 
@@ -42,13 +42,19 @@ class RetryPolicy:
     """Timeouts and pauses of one request, in seconds."""
 
     deadline_s: float = 20.0
-    """For all attempts together: longer than a node takes to restart, shorter than a person waits."""
+    """Time limit for all attempts together: longer than a node takes to restart, shorter than a person waits."""
     attempt_s: float = 6.0
-    """For one attempt: above a node's own timeout (5 s), so that its error response still arrives."""
+    """Timeout of an attempt.
+
+    Longer than a node's own timeout (5 s), so that the node's error response still arrives.
+    """
     connect_s: float = 2.0
-    """For connecting: ample on any network that a driver would use."""
+    """Timeout for connecting, which is ample on any network that a driver would use."""
     pause_first_s: float = 0.2
-    """After every node has failed once; doubled each time. A longer ``Retry-After`` takes precedence."""
+    """Pause after every node has failed once.
+
+    The pause doubles each round. A longer ``Retry-After`` takes precedence.
+    """
     pause_max_s: float = 2.0
 
 
@@ -64,10 +70,10 @@ class Reply:
 
 
 class Token:
-    """A bearer token that can be reloaded after it has expired.
+    """A bearer token that can be reloaded after expiry.
 
-    ``text`` None sends no ``Authorization`` header. ``read`` loads the token again, from its file for example; it may
-    raise ``BadInput``.
+    If ``text`` is None, no ``Authorization`` header is sent. ``read`` loads the token again, for example from a file,
+    and may raise ``BadInput``.
     """
 
     def __init__(self, text: str | None, read: Callable[[], str | None] | None = None) -> None:
@@ -80,7 +86,10 @@ class Token:
         return {} if self._text is None else {"Authorization": f"Bearer {self._text}"}
 
     def refresh_after(self, error: Problem) -> bool:
-        """Reload the token after a 401. Return whether it has changed, so that the request is worth repeating."""
+        """Reload the token after a 401.
+
+        Returns whether the token has changed, so that the request is worth repeating.
+        """
         if error.status != 401 or self._read is None:
             return False
         try:
@@ -92,11 +101,10 @@ class Token:
 
 
 class HttpClient:
-    """Sends requests to the first of ``urls`` that responds, and stays with that node. An async context manager.
+    """Sends requests to the first responding node of ``urls``, and stays with this node. An async context manager.
 
-    After a forwarded request it goes on with the point's owner, if that is one of ``urls``: the token goes nowhere else.
-
-    ``retry_policy``: timeouts and pauses between attempts.
+    After a forwarded request, the client switches to the point's owner, but only if the owner is in ``urls``: the token
+    goes nowhere else. ``retry_policy`` has the timeouts and the pauses between attempts.
     """
 
     def __init__(
@@ -111,7 +119,7 @@ class HttpClient:
         self._current = 0
         """Index of the node that gets the next request."""
         self._failed: set[str] = set()
-        """Addresses at which an attempt has failed. A response that names one as the owner isn't followed."""
+        """Addresses at which an attempt has failed. The client doesn't switch to an owner at such an address."""
         self._session: aiohttp.ClientSession | None = None
 
     @property
@@ -125,7 +133,7 @@ class HttpClient:
         return bool(self._token.headers)
 
     def with_retry_policy(self, retry_policy: RetryPolicy) -> "HttpClient":
-        """Return a client for the same nodes with another retry policy and its own connections."""
+        """Return a client for the same nodes, with another retry policy and separate connections."""
         return HttpClient(self.urls, token=self._token, retry_policy=retry_policy)
 
     async def __aenter__(self) -> Self:
@@ -203,7 +211,8 @@ class HttpClient:
     async def ask_once(self, method: str, path: str, *, body: Mapping[str, Any] | None, timeout_s: float) -> Reply:
         """Send a request that has no idempotency key and may take long, such as a command to a charging station.
 
-        It is sent to another node only if it hasn't reached the one before. Raises the same exceptions as ``ask``.
+        The request goes to another node only if it certainly hasn't reached the previous node. Raises the same
+        exceptions as ``ask``.
         """
         request = _Request(method, path, body, None)
         others = len(self.urls) - 1
@@ -230,9 +239,10 @@ class HttpClient:
         return await self._attempt(url, request, self.retry_policy.attempt_s)
 
     async def stream(self, url: str, path: str, headers: Mapping[str, str], silence_s: float) -> aiohttp.ClientResponse:
-        """Open an event stream at this node, or one of the type in ``Accept``; the caller closes the response. ``silence_s``: read timeout.
+        """Open a streamed response at the node ``url``. The caller closes the response.
 
-        Raises ``Problem``, ``Unreachable``, ``InvalidResponse``.
+        The response is an event stream, unless ``headers`` has another ``Accept``. ``silence_s`` is the read timeout.
+        Raises ``Problem``, ``Unreachable`` or ``InvalidResponse``.
         """
         timeout = aiohttp.ClientTimeout(total=None, sock_connect=self.retry_policy.connect_s, sock_read=silence_s)
         all_headers = {**self._default_headers, **self._token.headers, "Accept": "text/event-stream", **headers}
@@ -252,7 +262,7 @@ class HttpClient:
         raise problem
 
     def _follow(self, reply: Reply) -> Reply:
-        """Send the next request to the owner that a response names."""
+        """Switch to the owner named in a reply for the next request, and return the reply."""
         url = (reply.owner_url or "").rstrip("/")
         if url in self.urls and url not in self._failed:
             self._current = self.urls.index(url)
@@ -294,7 +304,7 @@ class HttpClient:
 
 
 class _Request:
-    """A request as every attempt sends it. Body members that are None are left out."""
+    """An encoded request, which is the same for every attempt. Body members that are None are left out."""
 
     def __init__(
         self, method: str, path: str, body: Mapping[str, Any] | None, key: str | None, version: str | None = None

@@ -1,4 +1,7 @@
-"""Parsers for typed input: prices, power, coordinates, a trip's stops; and the choice of the driver. Times: ``times``."""
+"""Parsers for typed prices, power, coordinates and stops, and the choice of the driver.
+
+The module ``times`` parses times.
+"""
 
 import getpass
 import re
@@ -25,7 +28,10 @@ _CURRENCY = re.compile(CURRENCY_PATTERN)
 _DEGREES = r"[+-]?\d{1,3}(?:[.,]\d{1,15})?"
 _POSITION = re.compile(rf"({_DEGREES})\s*[,; ]\s*({_DEGREES})", re.ASCII)
 _OTHER_POSITION = re.compile(rf"({_DEGREES}?)\s*[,; ]\s*({_DEGREES})", re.ASCII)
-"""The other reading of 8,34,87, if there is one: latitude 8 instead of 8.34."""
+"""Like ``_POSITION``, but prefers the shorter latitude.
+
+Detects ambiguous input: 8,34,87 may have latitude 8 or 8.34.
+"""
 _NUMBER_LIMIT = 1e9
 
 
@@ -43,7 +49,7 @@ def parse_price(text: str, currency: str) -> int:
 
 
 def price_text(minor: int, currency: str, separator: str = ".") -> str:
-    """Return a price as ``parse_price`` reads it: 189, BRL -> 1.89."""
+    """Format a price in the form that ``parse_price`` reads: 189, BRL -> 1.89."""
     return str(Decimal(minor).scaleb(-minor_digits(currency))).replace(".", separator)
 
 
@@ -87,7 +93,7 @@ def parse_position(text: str) -> tuple[float, float]:
 
 
 def parse_amount(text: str, decimals: int, example: float) -> Decimal:
-    """Return a typed amount. Raises ``BadInput``."""
+    """Parse an amount with at most ``decimals`` decimals. Raises ``BadInput``, whose message may show ``example``."""
     typed = text.strip()
     if not _AMOUNT.fullmatch(typed):
         raise BadInput("bad.number", typed=text[:40], example=example)
@@ -115,7 +121,10 @@ _NEAR = re.compile(r"near:([^:]+):([\d.,]+)km", re.ASCII)
 
 
 def parse_stops(texts: list[str], from_ms: int) -> "list[StopRequest]":
-    """Parse the stops of a trip. A time of day is its next occurrence after the previous stop. Raises ``BadInput``."""
+    """Parse the stops of a trip.
+
+    A time of day means the next occurrence after the previous stop. Raises ``BadInput``.
+    """
     stops: list[StopRequest] = []
     for text in texts:
         stop = parse_stop(text, stops[-1].end_ms if stops else from_ms)
@@ -127,10 +136,10 @@ def parse_stops(texts: list[str], from_ms: int) -> "list[StopRequest]":
 
 
 def parse_stop(text: str, from_ms: int) -> "StopRequest":
-    """Parse a stop such as ``server1.centro-01@18:00/30m``; it is not before ``from_ms``. Raises ``BadInput``.
+    """Parse a stop such as ``server1.centro-01@18:00/30m``, with times counted from ``from_ms``. Raises ``BadInput``.
 
-    The place is a point's id, several ids separated by commas (the first available one is reserved), or a position with a
-    radius: ``near:LAT,LON:3km``.
+    The place is a point's id, several ids separated by commas (the first available point is reserved), or a position
+    with a radius: ``near:LAT,LON:3km``.
     """
     from nodes.clients.api import StopRequest
 
@@ -160,7 +169,10 @@ def _parse_near(place: str) -> "Json":
 
 
 async def resolve_driver(option: str | None, network: "Network") -> str:
-    """Return the driver's id; ``option`` is the value of ``--driver``. Raises ``BadInput`` if it is needed and missing."""
+    """Return the driver's id: ``option`` (the value of ``--driver``), else the token's driver, else the login name.
+
+    Raises ``BadInput`` if ``--driver`` is needed and missing.
+    """
     from nodes.clients.objects import Identity
 
     is_needed = option is None and network.client.has_token

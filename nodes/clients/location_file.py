@@ -1,6 +1,7 @@
 """Turns a file of OCPI Locations into bodies of ``PUT /v1/locations/{id}``.
 
-The file has one of the shapes that ``nodes/points/ocpi.py`` reads, and an EVSE is the point that a node makes of it there.
+The file may have any shape that ``nodes/points/ocpi.py`` reads. Each EVSE is matched with the point that this module
+creates for the EVSE.
 """
 
 import re
@@ -21,15 +22,18 @@ _DEGREES = re.compile(r"-?[0-9]{1,3}(\.[0-9]+)?")
 _WHOLE_NUMBER = re.compile(r"[0-9]{1,9}(\.0+)?")
 _NAMES_OF_2_1_1 = {"voltage": "max_voltage", "amperage": "max_amperage"}
 _DISPENSABLE = ("evse_id", "max_electric_power", "website", "terms_and_conditions")
-"""An invalid value of these is left out. The node then makes an ``evse_id``."""
+"""Optional members that are left out if the value is invalid. The node generates a missing ``evse_id``."""
 
 
 class LocationFile:
-    """What a file would publish at a node. ``points`` and ``published`` are that node's."""
+    """The locations that a file would publish at a node, with the file's errors and warnings.
+
+    ``points`` are the node's points, and ``published`` are the locations that the node publishes already.
+    """
 
     def __init__(self, document: Document, node_id: str, points: list[Point], published: list[Json]) -> None:
         self.bodies: dict[str, Json] = {}
-        """By location id."""
+        """The request bodies, by location id."""
         self.errors: list[Problem] = []
         self.warnings: list[Problem] = []
         self.unknown_members: set[str] = set()
@@ -38,7 +42,7 @@ class LocationFile:
         self._zones = {point.id: point.local_zone for point in points}
         self._published = {location["id"].upper(): location for location in published}
         self._holders: dict[str, str] = {}
-        """The location and the EVSE that have each of ``_unique_names``."""
+        """The EVSE and location that use each unique name (see ``_unique_names``), as a text for messages."""
         self._read()
 
     def _read(self) -> None:
@@ -56,7 +60,7 @@ class LocationFile:
             self._refuse((), f"no EVSE is a point of {self._node_id}; start the node with this file as --points")
 
     def _locations(self) -> dict[str, tuple[Path, Json]]:
-        """Return the repaired Locations with their places, by id in upper case."""
+        """Return the repaired Locations, each with its path in the file, by id in upper case."""
         root = self._document.data
         wrappers = [key for key in ("locations", "data") if isinstance(root, dict) and key in root]
         base = tuple(wrappers[:1])
@@ -72,7 +76,7 @@ class LocationFile:
         return locations
 
     def _mappings(self, at: Path, given: Any) -> Iterator[tuple[Path, Json]]:
-        """Yield the mappings of a list, or a single one, with their places."""
+        """Yield the mappings of a list, or a single mapping, each with its path in the file."""
         if isinstance(given, dict):
             yield at, given
         elif isinstance(given, list):
@@ -102,7 +106,7 @@ class LocationFile:
         self.bodies[location_id] = fields | {"evses": list(evses.values())}
 
     def _match_point(self, at: Path, evse: Json) -> bool:
-        """Give an EVSE its ``point_id``, and return whether the node has that point."""
+        """Set an EVSE's ``point_id``, and return whether the node has the point."""
         uid = evse.setdefault("uid", evse.get("evse_id"))
         if uid is None:
             self._refuse((*at, "uid"), "required, but missing")
@@ -135,7 +139,7 @@ class LocationFile:
         return self._conform(model, fields, at)  # a check names only the first unknown members
 
     def _claim(self, location_key: str, evse: Json, at: Path) -> None:
-        """Refuse an EVSE with a point or an id that another one has."""
+        """Record an EVSE's point and ids as taken. Adds an error if another EVSE has the same point or id."""
         claimant = f"the EVSE {evse['uid']} of {location_key}"
         for name in _unique_names(evse):
             holder = self._holders.setdefault(name, claimant)

@@ -1,4 +1,7 @@
-"""Response objects of the API, as far as clients read them. ``raw`` holds the whole JSON object."""
+"""Client-side models of the API's responses, with the members that clients read.
+
+``raw`` holds the whole JSON object.
+"""
 
 from typing import Any, Self
 
@@ -20,18 +23,18 @@ RESERVATION_OPEN = frozenset({"PENDING", "RESERVED", "ACTIVE"})
 
 
 class ApiObject(BaseModel):
-    """Base class of response objects. It accepts what newer nodes may add: more members, and other statuses."""
+    """Base class of response objects. Accepts additions of newer nodes: more members, and other statuses."""
 
     model_config = ConfigDict(extra="ignore", frozen=True)
     _raw: Json = PrivateAttr(default_factory=dict)
 
     @property
     def raw(self) -> Json:
-        """The JSON object as the node sent it, with members that this class does not have."""
+        """The JSON object as received, including members that this class does not have."""
         return self._raw
 
     def differs(self, other: Self) -> bool:
-        """Whether more has changed than the time at which a node described it."""
+        """Whether two states of an object differ in more than the time of the response."""
         return self.raw != other.raw
 
     @property
@@ -73,7 +76,10 @@ class NextFree(ClientModelOf[responses.NextFree, None]):
 
 
 class Taken(ClientModelOf[responses.Taken, None]):
-    """Until when a point is taken; ``open_ended``: or later, as long as nobody reserves the time after that."""
+    """The time until which a point is taken.
+
+    With ``open_ended``, the point may stay taken until the next reservation.
+    """
 
 
 class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witness"], TypedAs[point.PointSpec, None]):  # type: ignore[misc] # both bases declare the same members
@@ -86,11 +92,13 @@ class Point(Identified, ClientModelOf[responses.PointAnswer, "updated_ms", "witn
 
     @property
     def local_zone(self) -> str | None:
-        """Its time zone, or else that of its site."""
+        """The point's time zone, or else the site's time zone."""
         return self.time_zone or self.site_time_zone
 
     def differs(self, other: Self) -> bool:
-        """Whether more has changed than ``as_of_ms``, which is also when the next free window starts if it is free now."""
+        """Whether two states of a point differ in more than ``as_of_ms``, and the start of a window that is free
+        already.
+        """
         return self._without_time() != other._without_time()
 
     def _without_time(self) -> Json:
@@ -116,7 +124,9 @@ class Reservation(
 
     @property
     def shown_status(self) -> str:
-        """Its status, or what has happened to its point if that keeps the driver from using it."""
+        """The status to show: the reservation's own, or the point's status if the point keeps the driver from
+        charging.
+        """
         is_withdrawn = self.status == "CANCELED" and self.reason == "point-retired"
         return "POINT_RETIRED" if is_withdrawn else self.point_status or self.status
 
@@ -131,7 +141,7 @@ class Entry(Identified, ClientModelOf[responses.EntryAnswer, None], TypedAs[entr
 
 
 def affected_reservations(point: Point) -> list[Reservation]:
-    """Return the reservations that a change of a point makes unusable; a node sends them in its response."""
+    """Return the reservations that a change of a point makes unusable, from the node's response to the change."""
     return [Reservation.read(affected) for affected in point.raw.get("affected_reservations") or ()]
 
 
@@ -145,7 +155,7 @@ class Session(Identified, ClientModelOf[responses.SessionAnswer, "power", "witne
 
 
 class Trip(Identified, ClientModelOf[TripAnswer, None], TypedAs[trip.Trip, None]):
-    """A trip; its ``stops`` are listed once it is confirmed."""
+    """A trip. ``stops`` are listed once the trip is confirmed."""
 
     stops: list[Reservation]  # type: ignore[assignment] # clients treat stops as reservations
 
@@ -156,7 +166,7 @@ class Trip(Identified, ClientModelOf[TripAnswer, None], TypedAs[trip.Trip, None]
 
     @property
     def refusal(self) -> Refused:
-        """The error for a trip that was accepted (202) and aborted later, as if the node had refused it at once."""
+        """The error for a trip that was accepted (202) and aborted later, in the form of an immediate refusal."""
         body = {
             "type": f"{PROBLEM_PREFIX}trip-aborted",
             "title": "The trip was aborted; nothing is reserved",
@@ -170,11 +180,11 @@ class Trip(Identified, ClientModelOf[TripAnswer, None], TypedAs[trip.Trip, None]
 
 
 class StationConnector(ClientModelOf[stations.ConnectorAnswer, "fault", "site_id"]):
-    """A connector of a charging station (in OCPP 2.0.1 an EVSE): its point, and its status in OCPP's words."""
+    """A connector of a charging station (in OCPP 2.0.1 an EVSE), with the assigned point and the OCPP status."""
 
 
 class UnassignedReport(BaseModel):
-    """What a station has reported that fits no charge, and is not billed."""
+    """A station's report that fits no charge, and is not billed."""
 
     number: int
     cause: str
@@ -204,7 +214,7 @@ class Station(
 
     @property
     def is_waiting(self) -> bool:
-        """Whether an operator has yet to accept it."""
+        """Whether an operator has yet to accept the station."""
         return self.registration == "PENDING"
 
 
@@ -218,9 +228,9 @@ def is_unfinished(item: Reservation | Session | Trip) -> bool:
 
 
 def order_in_lists(item: Reservation | Session | Trip) -> tuple[int, int, str]:
-    """Sort key for lists that people read: what is running, what is ahead, the next first, and what is over, the last first.
+    """Sort key for lists of bookings: running first, then upcoming (earliest first), then past (latest first).
 
-    A trip comes where its first stop would.
+    A trip takes the position of its first stop.
     """
     if isinstance(item, Trip):
         without_stops = (1, 0, item.id) if item.is_open else (2, -item.created_ms, item.id)
@@ -232,7 +242,7 @@ def order_in_lists(item: Reservation | Session | Trip) -> tuple[int, int, str]:
 
 
 class UnavailableNode(ApiObject):
-    """A node whose items are missing from a list, because it did not answer."""
+    """A node that did not answer, and whose items are therefore missing from a list."""
 
     node: str
     detail: str
@@ -245,11 +255,13 @@ class Lag(BaseModel):
 
 
 class BrokerState(ClientModelOf[responses.BrokerAnswer, None]):
-    """A node's connection to the message broker, and what the broker refuses."""
+    """The state of a node's connection to the message broker, with any refusal by the broker."""
 
 
 class ReasonValues(BaseModel):
-    """Values of a membership reason: the node that reported it, and failed direct and indirect probes."""
+    """Details of the reason for a membership state: the reporting node, and the numbers of failed direct and
+    indirect probes.
+    """
 
     by: str | None = None
     probes: int | None = None
@@ -257,14 +269,14 @@ class ReasonValues(BaseModel):
 
 
 class KnownNode(ApiObject, ClientModelOf[responses.NodeAnswer, "incarnation", "ver"]):
-    """A node in the membership view of the node that answers."""
+    """A node in the membership view of the answering node."""
 
     lag: Lag  # type: ignore[assignment] # the client's model
     reason_code: str = ""  # type: ignore[assignment] # any text
-    """Empty if the node is of an older version."""
+    """Code of the reason for the node's state. Empty in the responses of older versions."""
     reason_values: ReasonValues = ReasonValues()  # type: ignore[assignment] # the client's model
     broker: BrokerState | None = None
-    """Only for the node that answers, if it has a broker."""
+    """The connection to the broker. Given only for the answering node, and only if a broker is configured."""
 
 
 class Identity(ApiObject):
@@ -275,7 +287,7 @@ class Identity(ApiObject):
     sub: str | None = None
     expires_ms: int | None = None
     nodes: tuple[str, ...] | None = None
-    """The nodes that the token is limited to; None: all nodes."""
+    """The nodes that the token is limited to, or None if the token is valid at all nodes."""
     reports_energy: bool = True
     """Whether the caller may report meter readings."""
 

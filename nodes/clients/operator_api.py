@@ -1,4 +1,4 @@
-"""Typed client for the operations that need an operator's permissions: create points, change them, report faults."""
+"""Typed client for the operations that need an operator's permissions: create and change points, and report faults."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -10,10 +10,10 @@ from nodes.clients.objects import Json, Point
 
 @dataclass(frozen=True, slots=True)
 class NewPoint:
-    """A point to be created. The part of ``id`` before the dot is the node that will own it: ``server2.centro-01``.
+    """A point to be created. The part of ``id`` before the dot is the owning node: ``server2.centro-01``.
 
-    Power in W, price per kWh in the currency's minor unit, position in WGS 84 degrees, terms in seconds. Terms that are
-    left out get the node's defaults.
+    Power is in W, the price per kWh in the currency's minor unit, the position in WGS 84 degrees, and terms in seconds.
+    Omitted terms get the node's defaults.
     """
 
     id: str
@@ -27,7 +27,7 @@ class NewPoint:
     address: str | None = None
     terms: Mapping[str, int] = field(default_factory=dict)
     time_zone: str | None = None
-    """IANA name, such as America/Recife."""
+    """IANA name of the point's time zone, such as America/Recife."""
 
     def body(self) -> Json:
         """Return the JSON object that the API expects."""
@@ -46,7 +46,7 @@ class NewPoint:
 
 @dataclass(frozen=True, slots=True)
 class PointChange:
-    """Changes of a point. Fields that are None, and terms that are left out, stay as they are."""
+    """Changes of a point. Fields that are None, and omitted terms, stay unchanged."""
 
     name: str | None = None
     price_per_kwh_minor: int | None = None
@@ -54,9 +54,9 @@ class PointChange:
     terms: Mapping[str, int] = field(default_factory=dict)
     time_zone: str | None = None
     tariff: str | None = None
-    """A tariff's name. Empty: that of the point's site; ``none``: its own price."""
+    """Name of the new tariff. An empty text selects the site's tariff, and ``none`` selects the point's own price."""
     location: Mapping[str, float | str | None] = field(default_factory=dict)
-    """Those of ``lat``, ``lon`` and ``address`` that change; None removes one."""
+    """New values for ``lat``, ``lon`` or ``address``. None removes a value."""
     max_power_w: int | None = None
     connector: str | None = None
     currency: str | None = None
@@ -83,26 +83,33 @@ class PointChange:
 
 
 class Operator:
-    """Operators' operations, on whichever node responds; it forwards them to the point's owner.
+    """Client for operators' operations. Any node accepts a request, and forwards the request to the point's owner.
 
-    All of them take an idempotency key, as in ``Network``, and raise ``NotAllowed`` for callers of other roles.
+    All methods take an idempotency key, as in ``Network``, and raise ``NotAllowed`` for callers of other roles.
     """
 
     def __init__(self, client: HttpClient) -> None:
         self._client = client
 
     async def create_point(self, new: NewPoint, *, key: str | None = None) -> Point:
-        """Create a point. Raises ``Refused`` if its id is in use, ``InvalidRequest``."""
+        """Create a point. Raises ``Refused`` if the id is in use, or ``InvalidRequest``."""
         return Point.read((await self._client.ask("POST", "/v1/points", body=new.body(), key=key or new_key())).data)
 
     async def change_point(
         self, point_id: str, change: PointChange, *, key: str | None = None, version: str | None = None
     ) -> Point:
-        """Change a point. ``version`` (epoch and sequence number, ``2-17``): raise ``Refused`` if it has changed since."""
+        """Change a point.
+
+        If ``version`` is given (epoch and sequence number, such as ``2-17``), raises ``Refused`` if the point has
+        changed since.
+        """
         return await self._patch(point_id, change.body(), key, version)
 
     async def report_fault(self, point_id: str, fault: str, *, key: str | None = None) -> Point:
-        """Report a fault, or with an empty text its end. A faulty point takes no sessions; a running one ends unbilled."""
+        """Report a fault, or the end of a fault with an empty text.
+
+        A faulty point takes no sessions, and a running session ends unbilled.
+        """
         return await self._patch(point_id, {"fault": fault}, key, None)
 
     async def _patch(self, point_id: str, body: Json, key: str | None, version: str | None) -> Point:

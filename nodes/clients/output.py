@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 # or ``json_line`` before it is written to a terminal.
 
 SHOWN_CHARS_MAX = 300
-"""Longer texts are truncated; no text that a node accepts is longer."""
+"""Length at which texts are truncated. Nodes accept no longer texts."""
 _REPLACEMENT = "\N{REPLACEMENT CHARACTER}"
 _NOT_ASCII = re.compile(r"[\x7f-\U0010ffff]")
 
@@ -47,7 +47,7 @@ def _escaped(char: str) -> str:
 
 
 LANGUAGES = ("en", "pt")
-"""In the order of the texts in ``texts.TEXTS``."""
+"""The supported languages, in the order of the texts in ``texts.TEXTS``."""
 CONNECTORS = {
     "IEC_62196_T2": "Type 2",
     "IEC_62196_T2_COMBO": "CCS2",
@@ -70,15 +70,16 @@ def language_of_user() -> str:
 
 
 def place_of(zone_name: str | None) -> str:
-    """America/Sao_Paulo -> Sao Paulo."""
+    """Return the place in a time zone's name: America/Sao_Paulo -> Sao Paulo."""
     return plain(zone_name or "").rpartition("/")[2].replace("_", " ")
 
 
 class Localizer:
-    """Translates texts and formats values for one language. Call it with a key of ``texts.TEXTS`` and its values.
+    """Translates texts and formats values for a language. Call an instance with a key of ``texts.TEXTS`` and the
+    values.
 
-    Values come in the API's units (ms, W, Wh, minor units of a currency). ``zone``: time zone of the times; None: the
-    local one.
+    Values come in the API's units (ms, W, Wh, minor units of a currency). ``zone`` is the time zone in which times are
+    shown, or None for the local zone.
     """
 
     def __init__(self, language: str, zone: tzinfo | None = None) -> None:
@@ -86,7 +87,7 @@ class Localizer:
         self.language = language
         self.zone = zone
         self.tariffs: dict[str, dict[str, Any]] = {}
-        """The summaries of the versions that have been read, by id."""
+        """Summaries of the tariff versions read so far, by id."""
 
     def __call__(self, key: str, /, **values: Any) -> str:
         """Return the text of a key with its placeholders filled in."""
@@ -95,21 +96,28 @@ class Localizer:
         return self._pick(texts).format(**values)
 
     def status(self, status: str) -> str:
-        """Return the name of a status; one of a newer node, which has no translation, as it is."""
+        """Return the translated name of a status. An unknown status from a newer node is returned untranslated."""
         return self.named("is", status)
 
     def named(self, kind: str, value: str | None) -> str:
-        """Return the name of a value whose texts begin with ``kind``; without a translation, the value itself."""
+        """Return the translated name of a value, under the key ``kind.value``.
+
+        Without a translation, returns the value itself.
+        """
         return self(f"{kind}.{value}") if find_text(f"{kind}.{value}") is not None else plain(value or "?")
 
     def reservation_status(self, status: str) -> str:
-        """As ``status``, for a reservation: in Portuguese, its gender differs from a point's."""
+        """Return the translated name of a reservation's status.
+
+        In Portuguese, the gender differs from a point's status.
+        """
         return self("reservation.RESERVED") if status == "RESERVED" else self.status(status)
 
     def reason(self, node: "KnownNode") -> str:
-        """Return the reason for a node's state; one of a newer node, which has no translation, in the node's English.
+        """Return the translated reason for a node's state. An unknown reason from a newer node stays in English.
 
-        Trouble with the broker takes the place of "this client is connected to it".
+        For the answering node, a problem with the broker replaces the usual reason, which only says that the client is
+        connected to this node.
         """
         broker = node.broker
         if broker is not None and node.reason_code == "SELF" and (broker.refused or not broker.connected):
@@ -122,7 +130,7 @@ class Localizer:
         return self(key, **values, detail=plain(node.reason))
 
     def explain(self, error: ClientError, now_ms: int) -> str:
-        """Return an error as one sentence; a problem type without a translation, in the node's English."""
+        """Return an error as a sentence. A problem type without a translation keeps the node's English text."""
         if isinstance(error, BadInput) and find_text(error.text) is not None:
             return self(error.text, **{name: self._typed(value) for name, value in error.values.items()})
         if isinstance(error, Unreachable) and not isinstance(error, Undecided):
@@ -163,7 +171,7 @@ class Localizer:
         return str(value).replace(".", self.separator) if isinstance(value, float) else plain(value)
 
     def connector(self, connector: str | None, label: str | None = None) -> str:
-        """Return the common name of a connector type, or its label for a type that is not standard."""
+        """Return the common name of a connector type, or ``label`` for a non-standard type."""
         if connector is None:
             return plain(label or "–")
         return CONNECTORS.get(connector, plain(connector)).replace("Type", self("type"))
@@ -179,7 +187,7 @@ class Localizer:
         return "." if self.language == "en" else ","
 
     def money(self, minor: int, currency: str) -> str:
-        """189, BRL -> R$ 1.89."""
+        """Format an amount of money: 189, BRL -> R$ 1.89."""
         digits = minor_digits(currency)
         return f"{CURRENCY_SIGNS.get(currency, plain(currency))} {self.number(minor / 10**digits, digits)}"
 
@@ -189,33 +197,36 @@ class Localizer:
         return "; ".join(map(plain, line.split("; ")))
 
     def power(self, watts: int) -> str:
-        """22000 -> 22 kW, 7360 -> 7.36 kW."""
+        """Format a power: 22000 -> 22 kW, 7360 -> 7.36 kW."""
         digits = next(digits for digits in range(4) if watts % 10 ** (3 - digits) == 0)
         return f"{self.number(watts / 1000, digits)} kW"
 
     def energy(self, wh: int) -> str:
-        """7200 -> 7.20 kWh."""
+        """Format an energy: 7200 -> 7.20 kWh."""
         return f"{self.number(wh / 1000, 2)} kWh"
 
     def distance(self, metres: int) -> str:
-        """350 -> 350 m, 2512 -> 2.5 km."""
+        """Format a distance: 350 -> 350 m, 2512 -> 2.5 km."""
         return f"{metres} m" if metres < 1000 else f"{self.number(metres / 1000, 1)} km"
 
     # times
 
     def at(self, zone_name: str | None) -> "Localizer":
-        """Return a localizer for a point's time zone; this one if it is not known."""
+        """Return a localizer for a point's time zone, or this localizer if the zone is not known."""
         zone = None if zone_name is None else find_zone(zone_name)
         return self if zone is None else Localizer(self.language, zone)
 
     def clock(self, ms: int) -> str:
-        """14:30; with the offset from UTC, 01:30 (-03:00), in an hour that the clocks repeat."""
+        """Format a time of day: 14:30.
+
+        In an hour that the clocks repeat, the offset from UTC is added: 01:30 (-03:00).
+        """
         when = local_time(ms, self.zone)
         is_repeated = len(moments_of(when.replace(tzinfo=None, fold=0), self.zone)) > 1
         return f"{when:%H:%M}" + (f" ({when.isoformat()[-6:]})" if is_repeated else "")
 
     def other_time(self, ms: int) -> str:
-        """Return how to type the other 01:30 of a day whose clocks go back and show it twice; ``""`` on other days."""
+        """Return a hint on how to type the other occurrence of a time that the clocks repeat. Empty for other times."""
         wall = local_time(ms, self.zone).replace(second=0, microsecond=0, tzinfo=None, fold=0)
         other = next((moment_ms for moment_ms in moments_of(wall, self.zone) if abs(moment_ms - ms) > 60_000), None)
         if other is None:
@@ -225,7 +236,7 @@ class Localizer:
         )
 
     def day(self, ms: int, now_ms: int) -> str:
-        """Today, tomorrow, yesterday, or Thu 24 Dec."""
+        """Format a day: today, tomorrow, yesterday, or Thu 24 Dec."""
         days = (local_time(ms, self.zone).date() - local_time(now_ms, self.zone).date()).days
         if -1 <= days <= 1:
             return self(("yesterday", "today", "tomorrow")[days + 1])
@@ -233,36 +244,36 @@ class Localizer:
         return f"{self('weekdays').split()[when.weekday()]} {when.day} {self('months').split()[when.month - 1]}"
 
     def moment(self, ms: int, now_ms: int) -> str:
-        """14:30, or tomorrow 14:30."""
+        """Format a time, with the day unless the day is today: 14:30, or tomorrow 14:30."""
         is_today = local_time(ms, self.zone).date() == local_time(now_ms, self.zone).date()
         return self.clock(ms) if is_today else f"{self.day(ms, now_ms)} {self.clock(ms)}"
 
     def soon(self, ms: int, now_ms: int) -> str:
-        """14:30 within the next 24 hours, else only the day: for narrow columns."""
+        """Format a time for narrow columns: 14:30 within the next 24 hours, otherwise only the day."""
         return self.clock(ms) if ms < now_ms + _DAY_MS else self.day(ms, now_ms)
 
     def span(self, start_ms: int, end_ms: int, now_ms: int) -> str:
-        """14:30–15:30, or tomorrow 14:30–15:30."""
+        """Format a time span: 14:30–15:30, or tomorrow 14:30–15:30."""
         is_one_day = end_ms <= midnight_ms(start_ms, 1, self.zone)
         end = self.clock(end_ms) if is_one_day else f"{self.day(end_ms, now_ms)} {self.clock(end_ms)}"
         return f"{self.moment(start_ms, now_ms)}–{end}"
 
     def window(self, start_ms: int, end_ms: int, now_ms: int, zone_name: str | None) -> str:
-        """As ``span``; if a point's clocks differ, with its time: 14:30–15:30 (13:30–14:30 in Manaus)."""
+        """Format a time span, adding the point's local time if different: 14:30–15:30 (13:30–14:30 in Manaus)."""
         here = self.span(start_ms, end_ms, now_ms)
         there = self.at(zone_name).span(start_ms, end_ms, now_ms)
         return here if here == there else self("in_zone", here=here, there=there, place=place_of(zone_name))
 
     def offer(self, window: tuple[int, int], now_ms: int, zone_name: str | None = None) -> str:
-        """Return a free window that a node suggests, in whole minutes."""
+        """Format a free window that a node suggests, in whole minutes."""
         return self("offer", window=self.window(next_minute_ms(window[0]), window[1], now_ms, zone_name))
 
     def age(self, ms: int) -> str:
-        """4000 -> 4 s; from two minutes on as a duration."""
+        """Format an age in seconds (4000 -> 4 s), or from two minutes on as ``duration`` does."""
         return f"{max(0, ms // 1000)} s" if ms < 120_000 else self.duration(ms)
 
     def duration(self, ms: int) -> str:
-        """5400000 -> 1 h 30 min, 40000 -> 40 s."""
+        """Format a duration: 5400000 -> 1 h 30 min, 40000 -> 40 s."""
         if 0 < ms < 60_000:
             return f"{-(-ms // 1000)} s"
         hours, minutes = divmod(max(0, round(ms / 60_000)), 60)

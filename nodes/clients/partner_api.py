@@ -1,4 +1,4 @@
-"""Partners and statements, as clients read them."""
+"""Client-side models of partners and statements."""
 
 from nodes.clients.objects import ApiObject
 from nodes.partners import schemas
@@ -6,8 +6,8 @@ from nodes.responses.record_models import ClientModelOf
 
 
 class Partner(ApiObject, ClientModelOf[schemas.PartnerAnswer, "own", "theirs", "coded_notes"]):
-    """An agreement, or half of one."""
+    """An agreement with a partner, or an offer that only one side has made."""
 
 
 class Statement(ApiObject, ClientModelOf[schemas.StatementAnswer, "from_ms", "until_ms", "coded_notes"]):
-    """What is owed for a month."""
+    """The amounts owed for a month."""

@@ -29,14 +29,14 @@ class Site(Identified):
 
 
 class MeterEffect(ApiObject):
-    """What a site's points may take together after a meter value, and until when that value counts."""
+    """The total power left for a site's points after a meter value, and the time at which the value becomes stale."""
 
     limit_w: int
     stale_ms: int
 
 
 class PointPower(ApiObject):
-    """The share of one point. ``reason``: why it is less than the point's maximum."""
+    """A point's share of the site's power. ``reason`` says why the share is less than the point's maximum."""
 
     point_id: str
     state: str
@@ -47,7 +47,7 @@ class PointPower(ApiObject):
 
 
 class SitePower(ApiObject):
-    """How a site's power is shared. ``counted_w``: the most that its points may be drawing."""
+    """The distribution of a site's power. ``counted_w`` is the most that the site's points may be drawing."""
 
     limit_w: int
     counted_w: int
@@ -56,14 +56,17 @@ class SitePower(ApiObject):
 
 
 class SiteCheck(ApiObject):
-    """What is known of a site's stations, and whether a check is under way."""
+    """The results of checking a site's stations, and whether a check is under way."""
 
     is_running: bool
     points: list[Json]
 
 
 class Sites:
-    """Operators' requests about sites, at any node. A site's id names its node: ``server1.depot``."""
+    """Client for operators' requests about sites, which any node accepts.
+
+    A site's id names the node: ``server1.depot``.
+    """
 
     def __init__(self, network: Network) -> None:
         self._network = network
@@ -77,11 +80,11 @@ class Sites:
         return await self._network.get(Site, _path(site_id))
 
     async def put(self, site_id: str, definition: Json) -> Site:
-        """Create or replace a site. Raises ``InvalidRequest``, whose ``body["errors"]`` names what is wrong."""
+        """Create or replace a site. Raises ``InvalidRequest``, whose ``body["errors"]`` lists the problems."""
         return await self._network.read(Site, "PUT", _path(site_id), definition)
 
     async def delete(self, site_id: str) -> Site:
-        """Delete a site, and return it as it was. Its points are no longer limited."""
+        """Delete a site, and return the deleted site. The site's points are no longer limited."""
         return await self._network.read(Site, "DELETE", _path(site_id))
 
     async def limit(
@@ -94,18 +97,20 @@ class Sites:
         limit_w: int | None = None,
         limit_a: float | None = None,
     ) -> Site:
-        """Set the grid limit of that name, from ``start_ms`` or now."""
+        """Set the grid limit called ``name``, beginning at ``start_ms`` or now."""
         body = {"start_ms": start_ms, "end_ms": end_ms, "limit_w": limit_w, "limit_a": limit_a}
         return await self._network.read(Site, "PUT", _path(site_id, "limits", name), body)
 
     async def lift(self, site_id: str, name: str) -> Site:
-        """Delete the grid limit of that name."""
+        """Delete the grid limit called ``name``."""
         return await self._network.read(Site, "DELETE", _path(site_id, "limits", name))
 
     async def meter(
         self, site_id: str, *, power_w: float | None = None, currents_a: Sequence[float] | None = None
     ) -> MeterEffect:
-        """Report what everything but the site's points takes now: in all, or on L1, L2 and L3."""
+        """Report the present load of everything but the site's points, as total power or as currents on L1, L2 and
+        L3.
+        """
         body = {"power_w": power_w, "currents_a": currents_a}
         return await self._network.read(MeterEffect, "POST", _path(site_id, "meter"), body)
 
@@ -114,7 +119,7 @@ class Sites:
         return await self._network.get(SitePower, _path(site_id, "power"))
 
     async def check(self, site_id: str, *, begins: bool = True) -> SiteCheck:
-        """Return what is known of a site's stations; ``begins``: and begin to check them."""
+        """Return the results of checking a site's stations. With ``begins``, a check is started first."""
         return await self._network.read(SiteCheck, "POST" if begins else "GET", _path(site_id, "check"))
 
 

@@ -1,4 +1,4 @@
-"""Typed client for charging stations (OCPP) and drivers' cards on all nodes, and the readings of their meters."""
+"""Typed client for charging stations (OCPP) and drivers' cards on all nodes, and models of meter readings."""
 
 import secrets
 from collections.abc import Callable, Mapping, Sequence
@@ -21,7 +21,10 @@ from nodes.responses.record_models import ClientModelOf
 from nodes.stations import schemas
 
 COMMAND_TIMEOUT_S = 70.0
-"""For a request that waits for a station: nodes give it 30 s to respond, and as long for a call before."""
+"""Timeout of a request that waits for a station.
+
+Nodes give a station 30 s to respond, and as long for an earlier call.
+"""
 _ACCEPTED = frozenset({"Accepted", "Scheduled", "Unlocked"})
 
 Call = tuple[str, Json]
@@ -46,7 +49,7 @@ def unlock_call(station: Station, connector: int) -> Call:
 
 
 def start_call(station: Station, connector: int, card: str) -> Call:
-    """Return the call that begins a charge with a card, as if its driver had shown it."""
+    """Return the call that begins a charge, as if the driver had shown the card."""
     if _is_16(station):
         return "RemoteStartTransaction", {"connectorId": connector, "idTag": card}
     token = {"idToken": card, "type": "ISO14443"}
@@ -59,14 +62,14 @@ def _is_16(station: Station) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class CommandResult:
-    """What became of a command: ``status`` is ANSWERED, FAILED (an error response) or TIMED_OUT."""
+    """The result of a command to a station. ``status`` is ANSWERED, FAILED (an error response) or TIMED_OUT."""
 
     status: str
     response: Json
     raw: Json
 
     def check(self, station: Station, action: str) -> None:
-        """Raise ``Refused`` or ``Undecided`` unless the station has done, or will do, what the command says."""
+        """Raise ``Refused`` or ``Undecided`` unless the station has carried out or scheduled the command."""
         if self.status == "TIMED_OUT":
             raise Undecided(f"{station.id} did not respond to {action}", outcome=OUTCOME_UNKNOWN)
         if self.status != "ANSWERED" or self.response.get("status") not in _ACCEPTED:
@@ -79,7 +82,7 @@ class CommandResult:
 
 
 class _Reading(ClientModelOf[schemas.ReadingAnswer, "register_wh"]):
-    """A reading."""
+    """A meter reading of a session."""
 
 
 class Readings(ApiObject, ClientModelOf[schemas.ReadingsAnswer, "session_id"]):
@@ -89,31 +92,31 @@ class Readings(ApiObject, ClientModelOf[schemas.ReadingsAnswer, "session_id"]):
 
 
 class _SignedValue(ClientModelOf[schemas.SignedValueAnswer, "at_ms", "context", "data", "ocmf"]):
-    """A signed value."""
+    """A value signed by a meter, with the result of the check."""
 
 
 class SignedValues(ApiObject, ClientModelOf[schemas.SignedValuesAnswer, "session_id"]):
-    """What the check of a session's signed values has found."""
+    """The result of checking a session's signed meter values."""
 
     values: list[_SignedValue]  # type: ignore[assignment] # the client's model
 
 
 class Stations:
-    """Operators' requests about stations and cards. Each station belongs to one node; any node passes requests on to it."""
+    """Client for operators' requests about stations and cards. Any node forwards a request to the station's node."""
 
     def __init__(self, network: Network, timeout_s: float = COMMAND_TIMEOUT_S) -> None:
-        """``timeout_s``: for requests that wait for a station."""
+        """Create the client. ``timeout_s`` is the timeout of requests that wait for a station."""
         self._network = network
         self._timeout_s = timeout_s
 
     async def list(self) -> ListResult:
-        """Return the stations of all nodes; those that wait to be accepted come first."""
+        """Return the stations of all nodes. Stations waiting to be accepted come first."""
         return await self._network.list_everywhere(
             Station, "/v1/stations", lambda station: (not station.is_waiting, station.node, station.id)
         )
 
     async def get(self, station_id: str) -> Station:
-        """Return a station, on whichever node it is. Raises ``NotFound``."""
+        """Find a station on any node. Raises ``NotFound``."""
         found = await self._where_known(Station, "GET", partial(_path, station_id))
         stations: Sequence[Station] = found.items
         return max(stations, key=lambda station: (station.connected, station.registration == "ACCEPTED"))
@@ -130,7 +133,7 @@ class Stations:
         lenient: bool | None = None,
         meter_keys: Sequence[str] | None = None,
     ) -> Station:
-        """Accept, reject or change a station; what is None stays as it is."""
+        """Accept, reject or change a station. Settings whose argument is None stay unchanged."""
         body: Json = {
             "registration": registration,
             "connectors": connectors,
@@ -147,7 +150,10 @@ class Stations:
         return Station.read(await self._ask_once("PUT", path, body))
 
     async def delete(self, station: Station, *, is_forced: bool = False) -> Station:
-        """Delete a station, and return it as it was. ``is_forced``: even if it may have energy to report."""
+        """Delete a station, and return the deleted station.
+
+        ``is_forced`` deletes even a station that may have energy to report.
+        """
         path = _path(station.id, station.node) + ("&force=true" if is_forced else "")
         return Station.read(await self._ask_once("DELETE", path, None))
 
@@ -157,7 +163,7 @@ class Stations:
         return await self._network.read(Station, "DELETE", path)
 
     async def command(self, station: Station, action: str, payload: Json) -> CommandResult:
-        """Send a call to a station, and return what it responds."""
+        """Send a call to a station, and return the result."""
         path = _path(station.id, station.node, "/commands")
         body = {"action": action, "payload": payload}
         data = await self._ask_once("POST", path, body)
@@ -167,7 +173,7 @@ class Stations:
         raise InvalidResponse("expected the result of a command")
 
     async def cards(self) -> ListResult:
-        """Return the cards of all nodes. One that is the same on several nodes is listed once."""
+        """Return the cards of all nodes. A card that is identical on several nodes is listed once."""
 
         async def read(node_id: str) -> Sequence[Card]:
             pages = self._network.pages("/v1/cards", node=node_id)
@@ -188,7 +194,10 @@ class Stations:
         concurrent: bool = False,
         if_new: bool = False,
     ) -> ListResult:
-        """Add or change a card on all nodes. Returns each node's answer. ``if_new``: raise ``Refused`` instead of changing one."""
+        """Add or change a card on all nodes, and return each node's answer.
+
+        With ``if_new``, raises ``Refused`` instead of changing a registered card.
+        """
         body: Json = {"driver_id": driver_id, "status": status, "expires_ms": expires_ms, "parent": parent}
         if concurrent:  # older nodes refuse the member
             body["concurrent"] = True
@@ -206,14 +215,20 @@ class Stations:
         return await self._network.everywhere(put)
 
     async def delete_card(self, id_tag: str) -> ListResult:
-        """Delete a card on all nodes. Returns it as each had it. Raises ``NotFound``, and ``Refused`` if a node keeps it."""
+        """Delete a card on all nodes, and return each node's deleted card.
+
+        Raises ``NotFound``, or ``Refused`` if a node keeps the card.
+        """
         return await self._where_known(Card, "DELETE", partial(_card_path, id_tag))
 
     async def _ask_once(self, method: str, path: str, body: Json | None) -> Any:
         return (await self._network.client.ask_once(method, path, body=body, timeout_s=self._timeout_s)).data
 
     async def _where_known(self, kind: type[T], method: str, path_at: Callable[[str], str]) -> ListResult:
-        """Send a request to each node, and return the responses of those that know the object. Raises if none does."""
+        """Send a request to each node, and return the responses of the nodes that know the object.
+
+        Raises if no node does.
+        """
         missing: list[NotFound] = []
 
         async def ask(node_id: str) -> Sequence[T]:

@@ -10,13 +10,15 @@ from nodes.clients.objects import ApiObject, Identified, Json, Point, Reservatio
 
 
 class _Described(ApiObject):
-    """What every response about a tariff has."""
+    """Base class of responses that contain a tariff's summary."""
 
     summary: Json
     line: str = ""
 
     def model_post_init(self, _context: object, /) -> None:
-        """An older node has no ``lines`` in the summary, and its English line stands in."""
+        """Copy the English ``line`` into the summary, as a fallback for older nodes, whose summaries have no
+        ``lines``.
+        """
         self.summary.setdefault("line", self.line)
 
 
@@ -39,7 +41,10 @@ class Group(Identified):
     name: str
     drivers: list[str]
     points: list[str] = []
-    """The points that only its drivers, and those of other groups that list them, may use."""
+    """The points restricted to this group's drivers.
+
+    Drivers of other groups that list a point may use the point, too.
+    """
 
 
 class Quote(_Described):
@@ -53,13 +58,13 @@ class Quote(_Described):
 
 
 class Tariffs:
-    """Requests about tariffs and groups, at any node. Their names begin with their node's: ``server1.standard``."""
+    """Client for tariffs and groups, which any node serves. Names begin with the node's id: ``server1.standard``."""
 
     def __init__(self, network: Network) -> None:
         self._network = network
 
     async def all(self) -> ListResult:
-        """Return the tariffs of all nodes, as far as the caller may read them."""
+        """Return the tariffs of all nodes that the caller may read."""
         return await self._network.list_everywhere(Tariff, "/v1/tariffs", lambda tariff: tariff.id)
 
     async def get(self, name: str, form: str | None = None) -> Tariff:
@@ -71,15 +76,18 @@ class Tariffs:
         return await self._network.items(Tariff, _path("tariffs", name, "versions"))
 
     async def put(self, name: str, definition: Json) -> Tariff:
-        """Create a tariff or its next version. Raises ``InvalidRequest``, whose ``body["errors"]`` names what is wrong."""
+        """Create a tariff or the next version.
+
+        Raises ``InvalidRequest``, whose ``body["errors"]`` lists the problems.
+        """
         return await self._network.read(Tariff, "PUT", _path("tariffs", name), definition)
 
     async def delete(self, name: str) -> Tariff:
-        """Delete a tariff, and return it as it was. Raises ``Refused`` while it is in use."""
+        """Delete a tariff, and return the deleted tariff. Raises ``Refused`` while the tariff is in use."""
         return await self._network.read(Tariff, "DELETE", _path("tariffs", name))
 
     async def quote(self, point_id: str, **query: str | int | None) -> Quote:
-        """Return what a charge at a point would cost."""
+        """Return the estimated cost of a charge at a point."""
         return await self._network.get(Quote, _path("points", point_id, "quote"), **query)
 
     async def groups(self) -> ListResult:
@@ -89,16 +97,19 @@ class Tariffs:
     async def group(
         self, method: str, name: str, *more: str, body: Json | None = None, if_version: int | None = None
     ) -> Group:
-        """Send a request about a group, and return the group. ``if_version``: only if it still has that version."""
+        """Send a request about a group, and return the group.
+
+        With ``if_version``, the group must still have this version.
+        """
         return await self._network.read(Group, method, _path("groups", name, *more), body, {"if_version": if_version})
 
 
 async def learn_tariffs(
     network: Network, known: dict[str, Json], items: Iterable[Point | Reservation | Session]
 ) -> bool:
-    """Add the summaries of the items' tariffs to ``known``, as far as they can be read. Returns whether any was added.
+    """Read the summaries of the items' tariffs into ``known``. Returns whether any summary was added.
 
-    A version never changes, so each is read once. One that the caller may not read is entered as empty.
+    A version never changes, so each is read once. A version that the caller may not read gets an empty summary.
     """
     missing = sorted({item.tariff_id for item in items if item.tariff_id is not None} - known.keys())
     with suppress(ClientError):  # the price per kWh is shown instead

@@ -1,7 +1,7 @@
 """Texts of the command line and the terminal application: the part ``terminal`` of ``nodes/web/static/texts``.
 
-``{name}`` is a placeholder. A text that the web client has too is a link, written as in Vue I18n: ``@:key`` is the web
-client's text, and ``@.phrase:key`` is that text without its first capital and its full stop.
+``{name}`` is a placeholder. A text shared with the web client is a link, written as in Vue I18n: ``@:key`` is the web
+client's text, and ``@.phrase:key`` is the same text without the first capital and the full stop.
 """
 
 from pathlib import Path
@@ -12,7 +12,7 @@ _FOLDER = Path(__file__).parents[1] / "web" / "static" / "texts"
 
 
 def as_phrase(sentence: str) -> str:
-    """Return a sentence or label as a part of a line: "It has stopped." -> "it has stopped"."""
+    """Return a sentence or label in a form that fits into a line: without the first capital and the full stop."""
     return sentence[0].lower() + sentence[1:].removesuffix(".")
 
 
@@ -34,5 +34,5 @@ TEXTS: dict[str, tuple[str, str]] = {key: (text, _PORTUGUESE[key]) for key, text
 
 
 def find_text(key: str) -> tuple[str, str] | None:
-    """Return the English and the Portuguese text of a key, or None for an unknown one."""
+    """Return the English and the Portuguese text of a key, or None for an unknown key."""
     return TEXTS.get(key)

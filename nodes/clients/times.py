@@ -1,4 +1,4 @@
-"""Times and durations as people type them: ``18:00``, ``+20m``, ``now``, RFC 3339; ``30m``, ``1h30m``. All in ms or s."""
+"""Parses typed times (``18:00``, ``+20m``, ``now``, RFC 3339) and durations (``30m``, ``1h30m``) into ms or s."""
 
 import os
 import re
@@ -10,14 +10,17 @@ from nodes.clients.errors import BadInput
 from nodes.util.iso_time import iso_time
 
 _TIME_OF_DAY = re.compile(r"(\d{1,2})(?:[:h](\d{2})|h)(?: ?([+-])(\d{2}):(\d{2}))?", re.ASCII)
-"""Hour and minute, and the offset from UTC: its sign, hours and minutes."""
+"""Matches a time of day. The groups are hour and minute, and the sign, hours and minutes of the offset from UTC."""
 _DURATION = re.compile(
     r"(?:(\d{1,3})d)?(?:(\d{1,4}(?:[.,]\d{1,2})?)h)?(?:(\d{1,5})(?:m|min|(?<=h\d\d)))?(?:(\d{1,6})s)?", re.ASCII
 )
 _UNITS_S = (86_400, 3_600, 60, 1)
-"""Days, hours, minutes and seconds: the groups of ``_DURATION``."""
+"""Seconds in a day, an hour, a minute and a second, in the order of the groups of ``_DURATION``."""
 _GRACE_MS = 60_000
-"""Nodes accept a start up to this long ago as now, so 18:00 still means today at 18:00:59."""
+"""How far a typed time may lie in the past.
+
+Nodes accept such a start as now, so 18:00 still means today at 18:00:59.
+"""
 _DAYS_AHEAD = {"today": 0, "hoje": 0, "tomorrow": 1, "amanhã": 1}
 _MS = 1000
 _MINUTE_MS = 60_000
@@ -32,7 +35,7 @@ def now_ms() -> int:
 
 
 def local_time(ms: int, zone: tzinfo | None = None) -> datetime:
-    """Return a time in a time zone."""
+    """Convert milliseconds since the Unix epoch to a ``datetime`` in a time zone."""
     return datetime.fromtimestamp(ms / _MS, UTC).astimezone(zone)
 
 
@@ -44,7 +47,7 @@ def time_zone_name(ms: int) -> str:
 
 @lru_cache(maxsize=256)
 def find_zone(name: str) -> ZoneInfo | None:
-    """Return a time zone by its IANA name; None if this machine does not know it."""
+    """Return a time zone by IANA name, or None if this machine does not know the zone."""
     try:
         return ZoneInfo(name)
     except (KeyError, ValueError, OSError):
@@ -52,7 +55,7 @@ def find_zone(name: str) -> ZoneInfo | None:
 
 
 def local_zone() -> str | None:
-    """Return the IANA name of this machine's time zone, if it can be found. The file names the zone in any case."""
+    """Return the IANA name of this machine's time zone, or None if ``TZ`` or ``/etc/localtime`` gives no valid name."""
     name = os.environ.get("TZ", "").removeprefix(":") or os.path.realpath("/etc/localtime").partition("zoneinfo/")[2]
     return name if name[:1].isupper() and find_zone(name) is not None else None
 
@@ -64,12 +67,14 @@ def midnight_ms(ms: int, days: int = 0, zone: tzinfo | None = None) -> int:
 
 
 def next_minute_ms(ms: int) -> int:
-    """Round up to a whole minute: what is free from 18:00:40 on is free at 18:01, not at 18:00."""
+    """Round up to a whole minute. A point that is free from 18:00:40 on is free at 18:01, not at 18:00."""
     return -(-ms // _MINUTE_MS) * _MINUTE_MS
 
 
 def moments_of(wall: datetime, zone: tzinfo | None = None) -> list[int]:
-    """Return when the clocks show this time: never, if they skip it when going forward; twice, if they repeat it."""
+    """Return the moments at which the clocks show the time ``wall``: none for a skipped time, and two for a
+    repeated time.
+    """
     found = set()
     for fold in (0, 1):
         ms = round(wall.replace(tzinfo=zone, fold=fold).timestamp() * _MS)
@@ -81,8 +86,8 @@ def moments_of(wall: datetime, zone: tzinfo | None = None) -> list[int]:
 def parse_time_ms(text: str, from_ms: int) -> int:
     """Parse a time. ``from_ms`` is the present, or the earliest time that can be meant. Raises ``BadInput``.
 
-    A time of day is its next occurrence in the local time zone, or at the offset that follows it (``01:30-03:00``);
-    ``+20m`` counts from ``from_ms``.
+    A time of day means the next occurrence in the local time zone, or at a given offset (``01:30-03:00``). ``+20m``
+    counts from ``from_ms``.
     """
     typed = text.strip()
     if typed.lower() in ("now", "agora"):
@@ -120,7 +125,10 @@ def _next_time_of_day(wanted: time, from_ms: int, zone: tzinfo | None) -> int:
 
 
 def _first_from(wall: datetime, from_ms: int, zone: tzinfo | None = None) -> int:
-    """Return when the clocks show a time; if they do so twice, the first time that isn't over. Raises ``BadInput``."""
+    """Return the moment at which the clocks show a time.
+
+    For a repeated time, returns the first moment that isn't over. Raises ``BadInput``.
+    """
     moments = moments_of(wall, zone)
     if not moments:
         raise _skipped_time(wall)
@@ -163,7 +171,7 @@ def parse_duration_s(text: str) -> int:
 
 
 def duration_text(seconds: int) -> str:
-    """Return a duration as ``parse_duration_s`` reads it: 5400 -> 1h30m."""
+    """Format a duration in the form that ``parse_duration_s`` reads: 5400 -> 1h30m."""
     text = ""
     left = seconds
     for unit, unit_s in zip("dhms", _UNITS_S, strict=True):

@@ -19,23 +19,27 @@ class DayResult(ApiObject):
 
     @property
     def outcome(self) -> Reservation | Entry | Problem:
-        """What the day's own request would have returned or raised."""
+        """The day's result, as a single request for the day would have returned or raised it."""
         if self.status >= 400:
             return problem_from(self.status, self.body, None)
         return _read_booking(self.status, self.body)
 
 
 def any_point_like(point: Point) -> Json:
-    """Return the place for any point of this one's site that has the same connector; without a site, for itself."""
+    """Return the place that stands for any point with the same site and connector.
+
+    A point without a site stands for itself.
+    """
     if point.site_id is None:
         return {"point_id": point.id}
     return {"site_id": point.site_id, "connector": point.connector}
 
 
 class Waiting:
-    """Drivers' requests that may end in a waiting list.
+    """Client for drivers' requests that may end in a waiting list.
 
-    A ``place`` is ``{"point_id": …}``, or ``{"site_id": …}`` with an optional ``connector``. Keys are as in ``Network``.
+    A ``place`` is ``{"point_id": …}``, or ``{"site_id": …}`` with an optional ``connector``. Idempotency keys work as
+    in ``Network``.
     """
 
     def __init__(self, network: Network) -> None:
@@ -45,9 +49,10 @@ class Waiting:
     async def reserve(
         self, place: Json, driver_id: str, *, wait: bool = False, key: str | None = None, **members: Any
     ) -> Reservation | Entry:
-        """Reserve a point. If none is free, return an entry with ``wait``, and raise ``Refused`` without.
+        """Reserve a point. If no point is free, returns a waiting entry if ``wait`` is true, and otherwise raises
+        ``Refused``.
 
-        ``members``: the window and needs as in ``Network.reserve``, and ``wait_until_ms``.
+        ``members`` are the window and the needs as in ``Network.reserve``, and ``wait_until_ms``.
         """
         body = {**place, "driver_id": driver_id, "wait": wait or None, **members}  # older nodes refuse ``wait``
         reply = await self._client.ask("POST", "/v1/reservations", body=body, key=key or new_key())

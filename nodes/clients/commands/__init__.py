@@ -72,7 +72,7 @@ def client(
     language: LanguageOption = None,
     json: Annotated[bool, typer.Option("--json", hidden=True)] = False,
 ) -> None:
-    """Keep the options for the subcommand, or run the application. The help text is that of the group."""
+    """Keep the options for the subcommand, or run the terminal application. The help text comes from ``_HELP``."""
     ctx.obj = Settings(node or [], token_file, driver, deadline, language, json)
     if ctx.invoked_subcommand is None:
         open_application(ctx.obj)
@@ -112,7 +112,7 @@ app.add_typer(_point, name="point")
 
 
 def open_application(settings: Settings) -> None:
-    """Run the terminal application until the user quits. It needs the extra ``client``."""
+    """Run the terminal application until the user quits. Requires the extra ``client``."""
     if find_spec("textual") is None:
         typer.echo(
             f"recarga: commands work without Textual, but the terminal application needs it: {install_command('client')}",

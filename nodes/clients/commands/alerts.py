@@ -1,4 +1,4 @@
-"""``recarga alerts``: what needs attention, and a test of the webhooks."""
+"""``recarga alerts``: list and dismiss alerts, and test the webhooks."""
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Annotated
@@ -32,7 +32,7 @@ async def _dismiss(
         str, typer.Argument(metavar="SUBJECT", help="A session or a bill; or a station, for all of its.")
     ],
 ) -> None:
-    """Close alerts about doubtful bills, and leave the bills as they are."""
+    """Close alerts about doubtful bills, and leave the bills unchanged."""
     from nodes.clients.alert_api import Alert
     from nodes.domain.alerts import DOUBTS
 
@@ -49,7 +49,7 @@ async def _dismiss(
 
 
 async def _test(context: CommandContext) -> None:
-    """Have each node send a test event to its webhooks. Exit code 1 if one fails, or there is none."""
+    """Have each node send a test event to its webhooks. Exit code 1 if a delivery fails, or there are no webhooks."""
     from nodes.clients.alert_api import send_test_events
 
     found = await send_test_events(context.network)

@@ -72,7 +72,7 @@ async def _list(
     name: _Name = None,
     current: _Current = False,
 ) -> None:
-    """List bills, newest first, with totals. Those of a driver (--driver, or the token's) come from all nodes."""
+    """List bills, newest first, with totals. A driver's bills (--driver, or the token's) come from all nodes."""
     from nodes.clients.bill_api import date_text
 
     query = _span(context, start, until, by_end, None) | _filters(context, card, point, site, server)
@@ -111,7 +111,7 @@ def _totals(context: CommandContext, page: "BillPage") -> Iterator[str]:
 
 
 async def _name_other_nodes(context: CommandContext, query: dict[str, Any], page: "BillPage") -> None:
-    """Warn if the bills are those of one node only because that one has answered."""
+    """Warn that other nodes have bills too, if no filter was given and the list covers only some nodes."""
     if not any(query[name] for name in ("driver_id", "driver_contains", "id_tag", "point_id", "site_id", "node")):
         asked = {*page.nodes, *(missing_node.get("node") for missing_node in page.missing)}
         allowed = (await context.network.client.ask("GET", "/v1/session")).data.get("nodes")
@@ -209,7 +209,7 @@ async def _write(file: Path, chunks: AsyncIterator[bytes]) -> None:
 async def _correct(
     context: CommandContext, bill: _Bill, reason: _Reason, kwh: _Kwh = None, to: _To = None, yes: Yes = False
 ) -> None:
-    """Credit a bill, and issue a new one with another energy or driver."""
+    """Credit a bill, and issue a new bill with another energy or driver."""
     if kwh is None and to is None:
         raise BadInput("bad.correction")
     body = {"reason": reason, "energy_wh": _wh(kwh), "driver_id": to}
@@ -222,7 +222,7 @@ async def _refund(
     amount: Annotated[str, typer.Argument(metavar="AMOUNT", help="With taxes, such as 2.50; or: all.")],
     reason: _Reason,
 ) -> None:
-    """Credit a bill, and issue a new one that is lower by an amount. No money is moved."""
+    """Credit a bill, and issue a new bill that is lower by an amount. No money is moved."""
     api = _bills(context, bill)
     refund: dict[str, Any] = {"refund_all": True}
     if amount.lower() not in ("all", "tudo"):
@@ -241,7 +241,7 @@ async def _assign(
     point: Annotated[str | None, typer.Option(metavar="ID", help="The point, if the report doesn't tell.")] = None,
     yes: Yes = False,
 ) -> None:
-    """Bill what a station has reported and fitted no charge."""
+    """Bill a station's report of energy that fitted no charge."""
     if (to is None) == (charge is None):
         raise BadInput("bad.payer")
     body = {"reason": reason, "driver_id": to, "session_id": charge, "energy_wh": _wh(kwh), "point_id": point}
@@ -252,7 +252,9 @@ async def _assign(
 
 
 def _review(context: CommandContext, yes: bool) -> "Review":
-    """Return what shows a bill's amount to the person at the terminal, and asks them."""
+    """Return a callback that shows a bill's amount at the terminal and asks for confirmation, or None if nobody is
+    asked.
+    """
 
     async def review(draft: dict[str, Any]) -> None:
         localizer = context.localizer
@@ -298,7 +300,7 @@ def _span(
     zone = None if zone_name is None else find_zone(zone_name)
 
     def bound_ms(text: str | None, later: int) -> int | None:
-        """Return the beginning of a day or month, or with ``later`` 1 its end."""
+        """Return the beginning of a day or month, or the end if ``later`` is 1."""
         if text is None:
             return None
         if text.lower() in _DAYS_AGO:
@@ -319,7 +321,7 @@ def _span(
 
 
 def _locale(context: CommandContext) -> str:
-    """Return the user's language as a tag: that of the options, else of the system's number format."""
+    """Return the user's language tag, from the options or else from the locale of the system's number format."""
     names = (os.environ.get(name) for name in ("LC_ALL", "LC_NUMERIC", "LANG"))
     found = re.match(r"[a-z]{2}_[A-Z]{2}", next(filter(None, names), ""))
     return context.settings.language or ("en" if found is None else found[0].replace("_", "-"))

@@ -41,7 +41,7 @@ P = ParamSpec("P")
 
 
 class ExitCode(IntEnum):
-    """Exit codes of all commands; ``recarga client --help`` documents them, too."""
+    """Exit codes of all commands. ``recarga client --help`` documents the codes, too."""
 
     DONE = 0
     ERROR = 1
@@ -51,13 +51,13 @@ class ExitCode(IntEnum):
     NOT_ALLOWED = 3
     """The token is missing, invalid or expired, or its role lacks the permission."""
     REFUSED = 4
-    """The state does not allow it: taken, in use, too late."""
+    """The resource's state does not allow the request: taken, in use, too late."""
     NOT_FOUND = 5
-    """It does not exist, or belongs to another driver."""
+    """The resource does not exist, or belongs to another driver."""
     UNREACHABLE = 6
     """No node decided before the deadline."""
     INTERRUPTED = 130
-    """Ctrl-C."""
+    """The user pressed Ctrl-C."""
 
 
 _EXIT_CODES: tuple[tuple[type[ClientError], ExitCode], ...] = (
@@ -79,7 +79,7 @@ def exit_code_of(error: ClientError) -> ExitCode:
 # Options that several commands share
 
 DEFAULT_NODES = ("http://127.0.0.1:9001", "http://127.0.0.1:9000")
-"""Without ``--node``: the first node of ``make network``, or a single node on its default port."""
+"""Default addresses for ``--node``: the first node of ``make network``, or a single node on the default port."""
 
 NodesOption = Annotated[
     list[str] | None,
@@ -145,7 +145,7 @@ _TOKEN_CHARS_MAX = 8_192
 
 @dataclass(slots=True)
 class Settings:
-    """Values of the shared options. They may be given before the subcommand, behind it, or both."""
+    """Values of the shared options, which may be given before the subcommand, after the subcommand, or both."""
 
     nodes: list[str] = field(default_factory=list)
     token_file: Path | None = None
@@ -155,7 +155,7 @@ class Settings:
     json: bool = False
 
     def with_defaults(self, defaults: "Settings | None") -> "Settings":
-        """Return these settings, with missing ones taken from ``defaults``: the options before the subcommand."""
+        """Return the settings with missing values taken from ``defaults``, the options before the subcommand."""
         if defaults is None:
             return self
         return Settings(
@@ -202,8 +202,10 @@ def settings_from(options: dict[str, Any]) -> Settings:
 
 
 def _unset_environment(ctx: typer.Context, options: dict[str, Any]) -> None:
-    """Unset the options of a subcommand that environment variables have set: the options before it already count them, and take
-    precedence over them.
+    """Unset the subcommand's options that come from environment variables.
+
+    The options before the subcommand include the environment's values already, and take precedence over the
+    environment.
     """
     if ctx.obj is None:
         return
@@ -240,7 +242,7 @@ def is_asked(yes: bool) -> bool:
 
 
 class CommandContext:
-    """First argument of every command's function: its settings, the API client, and methods that print results."""
+    """First argument of every command's function: the settings, the API client, and methods for printing results."""
 
     def __init__(self, settings: Settings, network: "Network") -> None:
         self.settings = settings
@@ -265,12 +267,12 @@ class CommandContext:
             await learn_tariffs(self.network, self.localizer.tariffs, [item])
 
     def print_object(self, item: "ApiObject", text: str) -> None:
-        """Print an object as JSON, or else ``text``; and the warnings that the node has sent with it."""
+        """Print an object as JSON, or else print ``text``. Then print the warnings in the object."""
         self.print_line(json_line(item.raw) if self.json else text)
         self.print_warnings(item)
 
     def print_warnings(self, item: "ApiObject") -> None:
-        """Print the warnings that a node has sent with an object."""
+        """Print the warnings that a node has included in an object."""
         for warning in item.raw.get("warnings") or ():
             self.warn(plain(warning))
 
@@ -293,7 +295,7 @@ class CommandContext:
             self.print_tables(table(items, self.localizer, self.now_ms) if items else self.localizer(empty_key))
 
     def print_line(self, text: str) -> None:
-        """Print a line to standard output at once, so that a pipe's reader has it."""
+        """Print a line to standard output and flush, so that a pipe's reader gets the line at once."""
         sys.stdout.write(f"{text}\n")
         sys.stdout.flush()
 
@@ -303,7 +305,7 @@ class CommandContext:
             self._console.print(renderable)
 
     def confirm(self, question: str) -> None:
-        """Ask the person at the terminal. Raises ``BadInput`` unless they agree."""
+        """Ask for confirmation at the terminal. Raises ``BadInput`` unless the user agrees."""
         if typer.prompt(question, "", show_default=False, err=True).lower() not in ("y", "yes", "s", "sim"):
             raise BadInput("bad.not_confirmed")
 
@@ -358,7 +360,7 @@ def add_command(app: typer.Typer, function: CommandFunction[...], name: str | No
 
 
 def run(settings: Settings, function: Callable[[CommandContext], Awaitable[None]]) -> NoReturn:
-    """Run a command's function, print its error if it fails, and end the process with its exit code."""
+    """Run a command's function, print any error, and end the process with the matching exit code."""
     import asyncio  # imported here, so that --help starts faster
 
     async def main() -> None:
@@ -408,11 +410,14 @@ _CLIENT_TYPES: dict[type[ClientError], tuple[str, str]] = {
     Undecided: ("unreachable", "No node decided in time"),
     InvalidResponse: ("strange-answer", "The response is not one that a node sends"),
 }
-"""Problem type and title of the client's own errors. Scripts compare the types: they stay when a class is renamed."""
+"""Problem type and title of the client's own errors.
+
+Scripts compare the types, so a type stays when a class is renamed.
+"""
 
 
 def _problem_object(error: ClientError) -> dict[str, Any]:
-    """Return a node's problem object (RFC 9457), or one of the same form for an error of the client itself."""
+    """Return a node's problem object (RFC 9457), or an object of the same form for an error of the client itself."""
     if isinstance(error, Problem):
         body = error.body if "type" in error.body else {"type": "about:blank", "status": error.status} | error.body
         return body | ({"outcome": error.outcome, "key": error.key} if error.outcome == OUTCOME_UNKNOWN else {})

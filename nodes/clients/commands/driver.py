@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 B = TypeVar("B", "Reservation", "Session", "Trip")
 _ENDED_MAX = 50
-"""A driver's last sessions among which unconfirmed stops are looked for."""
+"""Number of a driver's last ended sessions that are searched for unconfirmed stops."""
 SessionArgument = Annotated[
     str, typer.Argument(metavar="SESSION|POINT", help="Id of a charging session, or of the point where it is running.")
 ]
@@ -71,7 +71,7 @@ async def reserve(
     is_any: AnyOption = False,
     wait: WaitOption = False,
 ) -> None:
-    """Reserve a window on a point. A reservation from now on is shortened if another one follows.
+    """Reserve a window on a point. A reservation from now on is shortened if another reservation follows.
 
     If the time is taken, the exit code is 4 and the next free window is printed. With --any or --wait, nothing is
     shortened. A place in line is printed with its position, and the exit code is 0.
@@ -118,7 +118,7 @@ async def move(
 ) -> None:
     """Move or extend a reservation in one step. A new start gets the present price.
 
-    If the new time is refused, the old one stays and the exit code is 4.
+    If the new time is refused, the reservation is unchanged and the exit code is 4.
     """
     if not (is_reservation_id(what) or is_session_id(what)):
         raise BadInput("bad.move_id", typed=what[:60])
@@ -187,7 +187,7 @@ async def reservations(context: CommandContext, past: PastOption = False) -> Non
 
 
 def _ordered(context: CommandContext, items: list[B]) -> list[B]:
-    """Return bookings in the order that people need; with --json as they are, the newest first."""
+    """Sort bookings for reading (see ``order_in_lists``). With --json, the order is left unchanged: newest first."""
     from nodes.clients.objects import order_in_lists
 
     return items if context.json else sorted(items, key=order_in_lists)
@@ -245,7 +245,7 @@ async def _needs(
     want_kwh: _WantOption = None,
     key: KeyOption = None,
 ) -> None:
-    """Say when you leave and how much energy you want, while charging. What isn't given is no longer stated."""
+    """Say when you leave and how much energy you want, while charging. An omitted option clears the earlier value."""
     needs = _parse_needs(leave, want_kwh, context.now_ms)
     localizer = context.localizer
     session_id = await find_session(context, session)
@@ -303,7 +303,7 @@ async def sessions(context: CommandContext, past: PastOption = False) -> None:
 
 
 def session_text(context: CommandContext, session: "Session") -> str:
-    """Return a session's status, energy and cost in one line; in further ones, an idle fee and what else needs attention."""
+    """Return a line with a session's status, energy and cost, and further lines for an idle fee and for warnings."""
     localizer = context.localizer
     energy = localizer.energy(session.energy_wh)
     cost = localizer.money(cost_so_far(session), session.currency)
@@ -320,10 +320,11 @@ def session_text(context: CommandContext, session: "Session") -> str:
 
 
 async def find_session(context: CommandContext, what: str) -> str:
-    """Return a session's id, given that id or its point's. Raises ``BadInput``, and ``NotFound`` if no session is running.
+    """Return a session's id, given the id of the session or of its point.
 
-    An id that was found is printed to standard error: once the session has ended, it is needed to repeat the command, or
-    to report the last reading. The point may then have another driver's session.
+    Raises ``BadInput``, or ``NotFound`` if no session is running at the point. An id found by point is printed to
+    standard error. Once the session has ended, the user needs the id to repeat the command or to report the last
+    reading, because the point may then have another driver's session.
     """
     if not is_point_id(what):
         return check_session_id(what)

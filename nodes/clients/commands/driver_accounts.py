@@ -1,4 +1,4 @@
-"""``recarga driver``: import and invite drivers, set their contacts, see their devices, block, export and erase them."""
+"""``recarga driver``: import, invite, block, export and erase drivers, set contacts, and list devices."""
 
 import json
 import re
@@ -23,7 +23,7 @@ if TYPE_CHECKING:
     from nodes.clients.driver_api import Contact, Device, Driver, Erasure
 
 _SILENCE_S = 30.0
-"""A node that is exporting sends something every few seconds."""
+"""Read timeout of an export. An exporting node sends data every few seconds."""
 _Name = Annotated[str, typer.Argument(metavar="DRIVER", help="The driver's name.")]
 _New = Annotated[bool, typer.Option("--new", help="Also if the name differs from a known one only in case or accents.")]
 
@@ -75,7 +75,7 @@ async def _contact(
     new: _New = False,
     staff_number: Annotated[str | None, typer.Option(help="The employer's number for the driver; '' for none.")] = None,
 ) -> None:
-    """Show or change a driver's address for mail, at all nodes. What isn't given stays."""
+    """Show or change a driver's address for mail, at all nodes. Omitted options stay unchanged."""
     from nodes.clients.driver_api import Contact, contact_path
 
     await check_name(context, name, is_new=new)
@@ -145,7 +145,7 @@ async def _export(
     context: CommandContext,
     name: Annotated[str | None, typer.Argument(metavar="[DRIVER]", help="Default: yourself.")] = None,
 ) -> None:
-    """Print all that the nodes hold about a driver, as JSON. The exit code is 6 if a node is missing."""
+    """Print all data that the nodes hold about a driver, as JSON. The exit code is 6 if a node is missing."""
     import aiohttp
 
     client = context.network.client
@@ -172,7 +172,10 @@ async def _export(
 
 
 def _readable_json(document: Any, indent: int | None) -> str:
-    """Keep accents, since the driver reads the file. What a terminal would execute or hide stays escaped."""
+    """Return a document as JSON with accents unescaped, since the driver reads the file.
+
+    Characters that a terminal would execute or hide stay escaped.
+    """
     if (sys.stdout.encoding or "").lower() != "utf-8":
         return json.dumps(document, indent=indent)
     text = json.dumps(document, indent=indent, ensure_ascii=False)
@@ -204,7 +207,7 @@ async def _erase(
 
 
 async def _erasure(context: CommandContext, name: _Name) -> None:
-    """Show which nodes have erased a driver, and what the others wait for."""
+    """Show which nodes have erased a driver, and why the other nodes are still waiting."""
     from nodes.clients.driver_api import Erasure
 
     _print_erasure(context, await context.network.get(Erasure, "/v1/erasures", driver_id=name))
@@ -238,7 +241,10 @@ async def _notify(
 async def check_name(
     context: CommandContext, name: str, *, is_new: bool = False
 ) -> tuple[list["Driver"], list[ClientError]]:
-    """Return the drivers with such a name. Raises ``BadInput`` if all of them spell it differently."""
+    """Return the drivers with the same or a similar name, and the errors of missing nodes.
+
+    Raises ``BadInput`` if only different spellings are found, unless ``is_new``.
+    """
     drivers, errors = await _drivers(context, like=name)
     if drivers and not is_new and all(driver.id != name for driver in drivers):
         raise BadInput("bad.similar_name", typed=plain(name), known=plain(", ".join(driver.id for driver in drivers)))

@@ -20,29 +20,29 @@ if TYPE_CHECKING:
 
 @dataclass(slots=True)
 class _Additions:
-    """What one node lacks of a table."""
+    """The contacts, cards and group members of an imported table that a node lacks."""
 
     node_id: str
     contacts: dict[str, dict[str, str]] = field(default_factory=dict)
-    """The new members of each driver's contact."""
+    """The new members of each contact, by driver id."""
     cards: dict[str, str] = field(default_factory=dict)
-    """The driver of each."""
+    """The driver id of each new card, by card."""
     members: dict[str, set[str]] = field(default_factory=dict)
-    """The new drivers of each group."""
+    """The new drivers of each group, by group name."""
     groups: dict[str, Any] = field(default_factory=dict)
-    """The node's groups as they were read, by name."""
+    """The node's groups before the import, by name."""
 
 
 @dataclass(slots=True)
 class _NodeData:
-    """What one node has before the import."""
+    """A node's contacts, cards and groups before the import."""
 
     node_id: str
     contacts: dict[str, Any]
-    """By driver."""
+    """The contacts, by driver id."""
     card_holders: dict[str, str]
     groups: dict[str, Any]
-    """By name."""
+    """The groups, by name."""
 
 
 async def import_drivers(
@@ -125,7 +125,7 @@ def _known_drivers(drivers: list["Driver"], nodes: list[_NodeData]) -> "KnownDri
 
 
 def _compare(drivers: list["PlannedDriver"], node: _NodeData) -> _Additions:
-    """Return what a node lacks of the planned drivers."""
+    """Return the contacts, cards and group members of the planned drivers that a node lacks."""
     additions = _Additions(node.node_id, groups=node.groups)
     members = {name: set(group["drivers"]) for name, group in node.groups.items()}
     for driver in drivers:
@@ -142,7 +142,7 @@ def _compare(drivers: list["PlannedDriver"], node: _NodeData) -> _Additions:
 
 
 async def _write(network: "Network", additions: _Additions) -> None:
-    """Write to one node. The conditions keep what somebody else has changed since the comparison."""
+    """Write the additions to a node. Cards and groups are written conditionally, to keep concurrent changes."""
     from nodes.clients.driver_api import contact_path
 
     ask = network.client.ask
@@ -174,7 +174,7 @@ def _report(context: CommandContext, additions: _Additions, *, dry_run: bool) ->
 async def _invite(
     context: CommandContext, drivers: list["PlannedDriver"], known: list["Driver"], url: str | None, *, mail: bool
 ) -> None:
-    """Invite the drivers who have no device. A link that can't be mailed is printed, so that nobody is left out."""
+    """Invite the drivers without a device. A link that can't be mailed is printed, so that nobody is left out."""
     from nodes.clients.driver_api import Invitation
 
     skipped = {driver.id for driver in known if driver.blocked or any(device.signed_in_ms for device in driver.devices)}

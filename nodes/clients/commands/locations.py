@@ -1,4 +1,4 @@
-"""``recarga location``: which points outside parties see over OCPI."""
+"""``recarga location``: publish points to outside parties over OCPI."""
 
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
@@ -37,7 +37,7 @@ async def _set(
     time_zone: Annotated[str | None, typer.Option(metavar="ZONE", help="Default: that of the points.")] = None,
     server: _Server = None,
 ) -> None:
-    """Publish points at an address. Of a location that exists, what you don't name stays.
+    """Publish points at an address. For an existing location, omitted options stay unchanged.
 
     A point can never move to another location.
     """
@@ -70,7 +70,7 @@ async def _import(
 ) -> None:
     """Publish the Locations of a file, with its ids and addresses. If the file has an error, nothing is written.
 
-    Each replaces the location with its id. EVSEs that aren't points of the node are left out.
+    Each Location replaces the published location with the same id. EVSEs that aren't points of the node are left out.
     """
     from nodes.clients.api import PointFilters
     from nodes.clients.location_file import LocationFile

@@ -1,4 +1,4 @@
-"""``recarga client readings``: what a session's meter has reported and signed."""
+"""``recarga client readings``: show a session's meter readings and signed values."""
 
 from typing import TYPE_CHECKING
 
@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 async def readings(context: CommandContext, session: SessionArgument) -> None:
-    """Show a charging session's meter readings, and check those that its meter has signed."""
+    """Show a charging session's meter readings, and check the signed readings."""
     from nodes.clients.station_api import Readings, SignedValues
 
     path = f"/v1/sessions/{await find_session(context, session)}"

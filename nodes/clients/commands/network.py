@@ -90,7 +90,7 @@ async def calendar(
     start: Annotated[str, typer.Option("--from", metavar="TIME", help="Start of the period.")] = "now",
     duration: Annotated[str, typer.Option("--for", metavar="DURATION", help="Length of the period.")] = "1d",
 ) -> None:
-    """List the free and taken windows of a point, read from its own node."""
+    """List the free and taken windows of a point, read from the point's own node."""
     from_ms = parse_time_ms(start, context.now_ms)
     until_ms = from_ms + parse_duration_ms(duration)
     found = await context.network.calendar(check_point_id(point), from_ms, until_ms, fresh=True)
@@ -113,7 +113,7 @@ async def calendar(
 
 
 async def time_zones_of(context: CommandContext, point_ids: Iterable[str]) -> dict[str, str | None]:
-    """Return points' time zones, to show their times beside the terminal's. JSON output needs none."""
+    """Return the time zones of points by id, for showing local times beside the terminal's. Empty with --json."""
     from nodes.clients.api import look_up
 
     if context.json:
@@ -126,7 +126,7 @@ async def time_zones_of(context: CommandContext, point_ids: Iterable[str]) -> di
 
 
 async def nodes(context: CommandContext) -> None:
-    """List the nodes and their state, as seen by the node that answers."""
+    """List the nodes and their states, as seen by the answering node."""
     found = await context.network.nodes()
     if context.json:
         for node in found:

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from nodes.clients.objects import Point
 
 _TERMS = {name.removesuffix("_s"): name for name in TERMS_RANGES}
-"""Names of the API's terms, by their names in ``--term``."""
+"""The API's name of each term, by the name used in ``--term``."""
 _VERSION = re.compile(r"\d{1,15}-\d{1,15}", re.ASCII)
 _FAR_KM = 300
 _ANYWHERE_M = 20_100_000
@@ -40,7 +40,7 @@ TermsOption = Annotated[
 
 
 async def show(context: CommandContext, point: PointArgument) -> None:
-    """Show everything about a point, read from its own node. With --json, this includes its version (witness)."""
+    """Show everything about a point, read from the point's own node. --json includes the version (witness)."""
     found = await context.network.point(check_point_id(point), fresh=True)
     await context.learn_tariff(found)
     context.print_object(found, point_sheet(found, context.localizer, context.now_ms).plain)
@@ -144,7 +144,7 @@ async def retire(
     is_back: Annotated[bool, typer.Option("--undo", help="Bring a retired point back into service.")] = False,
     key: KeyOption = None,
 ) -> None:
-    """Take a point out of drivers' lists. Cancels its reservations free of charge, stops its session; bills stay."""
+    """Retire a point: hide it from drivers, cancel reservations free of charge, and stop the session. Bills stay."""
     from nodes.clients.operator_api import Operator, PointChange
 
     operator = Operator(context.network.client)
@@ -160,7 +160,7 @@ async def _company(
         str | None, typer.Option(metavar="NL-REC", help="Its id in OCPI. It is fixed once a party is connected.")
     ] = None,
 ) -> None:
-    """Show or change the name under which drivers see a node's company, and its id in OCPI."""
+    """Show or change the name under which drivers see a node's company, and the company's id in OCPI."""
     changes = {member: text for member, text in (("name", name), ("party", party)) if text is not None}
     method, body = ("PUT", changes) if changes else ("GET", None)
     company = (await context.network.client.ask(method, "/v1/company", query={"node": server}, body=body)).data
@@ -176,7 +176,7 @@ async def maintenance(
     is_over: Annotated[bool, typer.Option("--end", help="Put the point back into service.")] = False,
     key: KeyOption = None,
 ) -> None:
-    """Take a point out of service: a running session continues, no new one starts. With --end, put it back."""
+    """Take a point out of service, or put it back with --end. A running session continues; no new session starts."""
     from nodes.clients.operator_api import Operator, PointChange
 
     changes = PointChange(maintenance=not is_over)
@@ -191,7 +191,7 @@ async def fault(
     is_mended: Annotated[bool, typer.Option("--mended", help="The fault is fixed.")] = False,
     key: KeyOption = None,
 ) -> None:
-    """Report a fault, as a charger does: a running session ends unbilled. With --mended, report that it is fixed."""
+    """Report a fault, as a charger does: a running session ends unbilled. With --mended, report the repair."""
     from nodes.clients.operator_api import Operator
 
     if is_mended == bool(what):
@@ -201,7 +201,10 @@ async def fault(
 
 
 async def _warn_if_far(context: CommandContext, point: "Point") -> None:
-    """Ask whether a position is right that is far from all other points. The point is saved whatever happens here."""
+    """Warn if a point is far from all other points, since the position may be wrong.
+
+    The point stays saved in any case.
+    """
 
     async def has_other(lat: float, lon: float, radius_m: float) -> bool:
         query: dict[str, str | float] = {"near": f"{lat:.6f},{lon:.6f}", "radius_m": radius_m, "limit": 2}

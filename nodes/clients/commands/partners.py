@@ -1,4 +1,4 @@
-"""``recarga partner`` and ``recarga statement``: agreements with other companies, and what is owed under them."""
+"""``recarga partner`` and ``recarga statement``: agreements with other companies, and the amounts owed."""
 
 import os
 import sys
@@ -40,9 +40,11 @@ _HubClients = Annotated[
     typer.Option(metavar="ID", help="A provider that it may bring as a hub, such as DE-NOR; '*' for any. Repeatable."),
 ]
 _STATES = ("none", "sends"), ("accepts", "both")
-"""By whether a partner's drivers are accepted, and whether ours are sent."""
+"""Names of an agreement's states, indexed by whether the partner's drivers are accepted, and whether our drivers
+are sent.
+"""
 _CONNECT_S = 60.0
-"""A node that registers at a party makes three calls, and waits 15 s for each."""
+"""Timeout of a handshake with an outside party. The node makes three calls, and waits 15 s for each."""
 _REFUSED_MONTHS_MAX = 12
 """How many monthly statements are searched for refused CDRs."""
 
@@ -55,7 +57,7 @@ async def _list(context: CommandContext, server: _Server = None) -> None:
 
 
 async def _show_partner(context: CommandContext, partner: _Partner, server: _Server = None) -> None:
-    """Show an agreement. Of an outside party, also list the CDRs that it has refused, with its reasons."""
+    """Show an agreement. For an outside party, also list the CDRs that the party has refused, with the reasons."""
     from nodes.clients.partner_api import Partner
 
     found = await context.network.get(Partner, _path(partner), node=server)
@@ -98,9 +100,9 @@ async def _agree(
     time_zone: Annotated[str | None, typer.Option(metavar="ZONE", help="Of the months of your bills.")] = None,
     server: _Servers = None,
 ) -> None:
-    """State your terms for a partner. Drivers can charge there once its operator has done the same.
+    """State your terms for a partner. Drivers can charge there once the partner's operator has done the same.
 
-    A new agreement is for both directions. Of one that exists, what you don't name stays.
+    A new agreement is for both directions. For an existing agreement, omitted options stay unchanged.
     """
     from nodes.clients.partner_api import Partner
 
@@ -116,7 +118,7 @@ async def _agree(
 
 
 async def _end(context: CommandContext, partner: _Partner, server: _Servers = None) -> None:
-    """End an agreement. What is booked can still be started, and is billed."""
+    """End an agreement. Existing bookings can still be started, and are billed."""
     for node_id in await _own_nodes(context, server):
         await _change(context, "DELETE", partner, node_id, None)
 
@@ -153,9 +155,10 @@ async def _connect(
     server: _Server = None,
     hub_client: _HubClients = None,
 ) -> None:
-    """Connect an outside party over OCPI, and print what to pass on to it. By default it is invited, and registers later.
+    """Connect an outside party over OCPI, and print the details to pass on to the party.
 
-    A party without a handshake sends no drivers. A party that is connected again gets new tokens, and keeps its bills.
+    By default the party is invited, and registers later. A party without a handshake sends no drivers. A party that is
+    connected again gets new tokens, and keeps its bills.
     """
     from nodes.clients.http_client import query_text
 
@@ -184,7 +187,10 @@ async def _connect(
 
 
 def _party_token(context: CommandContext, file: Path | None) -> str:
-    """Read the token that a party has given. It is never an argument, which other users of the machine could see."""
+    """Read the token that a party has given.
+
+    The token is never an argument, which other users of the machine could see.
+    """
     try:
         token = os.environ.get("RECARGA_PARTY_TOKEN", "") if file is None else file.read_text("utf-8-sig", "replace")
     except OSError as error:
@@ -197,7 +203,7 @@ def _party_token(context: CommandContext, file: Path | None) -> str:
 
 
 async def _resend(context: CommandContext, partner: _Partner, server: _Server = None) -> None:
-    """Send an outside party the CDRs and locations that it has refused again, in the background."""
+    """Resend the CDRs and locations that an outside party has refused, in the background."""
     reply = await context.network.client.ask("POST", f"{_path(partner)}/ocpi/repetitions", query={"node": server})
     context.print_line(json_line(reply.data) if context.json else context.localizer("party_resent", name=partner))
 
@@ -205,14 +211,14 @@ async def _resend(context: CommandContext, partner: _Partner, server: _Server = 
 async def _hub(
     context: CommandContext, partner: _Partner, hub_client: _HubClients = None, server: _Server = None
 ) -> None:
-    """Replace the providers that a hub may bring. Without --hub-client, it may bring none."""
+    """Replace the providers that a hub may bring. Without --hub-client, the hub may bring no providers."""
     path = f"{_path(partner)}/ocpi/hub-clients"
     await context.network.client.ask("PUT", path, body={"hub_clients": hub_client or []}, query={"node": server})
     await _show_partner(context, partner, server)
 
 
 async def _renew(context: CommandContext, partner: _Partner, server: _Server = None) -> None:
-    """Exchange new credentials tokens with an outside party. Its drivers go on charging."""
+    """Exchange new credentials tokens with an outside party. The party's drivers can go on charging."""
     from nodes.clients.http_client import query_text
 
     path = f"{_path(partner)}/ocpi/renewals{query_text({'node': server})}"
@@ -225,7 +231,10 @@ def _path(partner: str) -> str:
 
 
 async def _own_nodes(context: CommandContext, server: str | None) -> list[str | None]:
-    """Return the node that is named, or all that the token is limited to. None: the one that answers."""
+    """Return the named node, or else the nodes that the token is limited to.
+
+    ``[None]`` stands for the answering node.
+    """
     if server:
         return [server]
     return (await context.network.client.ask("GET", "/v1/session")).data.get("nodes") or [None]
@@ -289,9 +298,9 @@ async def _show(
     month: _Month = None,
     server: _Servers = None,
 ) -> None:
-    """Show what is owed for a month, in each direction and currency.
+    """Show the amounts owed for a month, in each direction and currency.
 
-    Each node of a company has a statement of its own. With --json, that of one node is printed.
+    Each node of a company has a separate statement. With --json, only a single node's statement is printed.
     """
     node_ids = await _own_nodes(context, server) if partner else [server]
     if context.json:
@@ -328,7 +337,7 @@ def _print_statement(context: CommandContext, statement: "Statement", partner: s
 
 
 def _print_providers(context: CommandContext, statement: "Statement") -> None:
-    """Print each provider's part of what a platform with several owes."""
+    """Print each provider's part of the amount owed, if the partner is a platform with several providers."""
     localizer = context.localizer
     by_provider = statement.raw.get("receivable_by_provider", {})
     for provider, owed in by_provider.items() if len(by_provider) > 1 else ():
@@ -386,7 +395,7 @@ async def _dispute(
     server: _Server = None,
     issued_ms: _IssuedMs = None,
 ) -> None:
-    """Dispute a partner's bill. It stays owed until the partner corrects it."""
+    """Dispute a partner's bill. The bill stays owed until the partner corrects it."""
     await _set_dispute(context, "PUT", bill, {"reason": reason}, {"node": server, "issued_ms": issued_ms})
 
 

@@ -31,7 +31,7 @@ async def figures(
     ] = None,
     server: Annotated[str | None, typer.Option(metavar="ID", help="Only of this node. Default: of all.")] = None,
 ) -> None:
-    """Show revenue, energy and utilisation of a day or month, and of the one before. For operators."""
+    """Show revenue, energy and utilisation of a day or month, and of the previous day or month. For operators."""
     from nodes.clients.bill_api import Comparison
 
     zone_name = time_zone or local_zone() or "UTC"
@@ -59,7 +59,7 @@ async def figures(
 
 
 def _period(text: str, today: date) -> tuple[str, date | None]:
-    """Return the kind of period, and one of its days; None: the node's today."""
+    """Parse a period, and return the kind (day or month) and a day in the period. None stands for the node's today."""
     if text in ("month", "mês", "mes"):
         return "month", None
     if text in _DAYS_AGO:

@@ -30,7 +30,10 @@ _Amperes = Annotated[str | None, typer.Option(metavar="A", help="The limit in am
 
 
 def _sites(context: CommandContext, site_id: str | None = None) -> "Sites":
-    """Return the client. A site's id must name its node, because any of several nodes may get the request."""
+    """Return the client for sites.
+
+    ``site_id`` must name the site's node, because any of several nodes may get the request.
+    """
     from nodes.clients.site_api import Sites
 
     if site_id is not None and not is_point_id(site_id):
@@ -45,7 +48,7 @@ async def _list(context: CommandContext) -> None:
 
 
 async def _show(context: CommandContext, site: _Site) -> None:
-    """Show a site and its grid limits. With --json, its whole definition, which can be edited and set again."""
+    """Show a site and its grid limits. --json prints the whole definition, which can be edited and set again."""
     _print(context, await _sites(context, site).get(site))
 
 
@@ -65,9 +68,10 @@ async def _set(
         list[str] | None, typer.Option(metavar="POINT", help="Take a point out; may be repeated.")
     ] = None,
 ) -> None:
-    """Create or change a site. A file replaces its definition; without one, what isn't given stays.
+    """Create or change a site. A file replaces the definition; without a file, omitted options stay unchanged.
 
-    A site without a limit has no power control: drivers ask it for any point, and wait in its line.
+    A site without a limit has no power control. Drivers can still ask for any point of the site, and wait in the site's
+    line.
     """
     api = _sites(context, site)
     document = None if file is None else read(file)
@@ -104,7 +108,7 @@ async def _set(
 
 
 async def _delete(context: CommandContext, site: _Site) -> None:
-    """Delete a site. Its points are no longer limited."""
+    """Delete a site. The site's points are no longer limited."""
     deleted = await _sites(context, site).delete(site)
     context.print_object(deleted, context.localizer("site_deleted", site=plain(deleted.id)))
 
@@ -149,7 +153,7 @@ async def _meter(
         list[str] | None, typer.Option(metavar="A", help="The current; three times, for L1, L2 and L3.")
     ] = None,
 ) -> None:
-    """Report what everything but the site's points takes from the grid connection now."""
+    """Report the present load on the grid connection from everything but the site's points."""
     power_w = None if kw is None else _signed_thousandths(kw)
     currents_a = [_signed_thousandths(current_a) / 1000 for current_a in amperes] if amperes else None
     effect = await _sites(context, site).meter(site, power_w=power_w, currents_a=currents_a)
@@ -159,7 +163,7 @@ async def _meter(
 
 
 async def _power(context: CommandContext, site: _Site) -> None:
-    """Show how a site's power is shared now, and its problems."""
+    """Show how a site's power is shared now, and the site's problems."""
     state = await _sites(context, site).power(site)
     localizer = context.localizer
     if context.json:
@@ -179,7 +183,7 @@ async def _power(context: CommandContext, site: _Site) -> None:
 
 
 async def _check(context: CommandContext, site: _Site) -> None:
-    """Find out what each station takes, reports and obeys. Cars are cut to their minimum for a moment."""
+    """Test how each station accepts, reports and obeys limits. Cars are cut to their minimum for a moment."""
     api = _sites(context, site)
     localizer = context.localizer
     found = await api.check(site)
@@ -212,7 +216,7 @@ def read(file: Path) -> "Document":
 
 
 def _site_in(document: "Document") -> tuple[tuple[str | int, ...], dict[str, Any]]:
-    """Return where a file's only site is, and its definition."""
+    """Return the path of the only site in a file, and the site's definition. Raises ``BadInput``."""
     match document.data:
         case {"sites": [dict(definition)]}:
             return ("sites", 0), dict(definition)

@@ -35,7 +35,7 @@ ConnectorArgument = Annotated[
 
 
 def stations(context: CommandContext) -> "Stations":
-    """Return the requests about stations."""
+    """Return the client for stations and cards."""
     from nodes.clients.station_api import COMMAND_TIMEOUT_S, Stations
 
     return Stations(context.network, context.settings.deadline_s or COMMAND_TIMEOUT_S)
@@ -45,13 +45,13 @@ def stations(context: CommandContext) -> "Stations":
 
 
 async def list_stations(context: CommandContext) -> None:
-    """List the stations of all nodes. Those that wait to be accepted come first."""
+    """List the stations of all nodes. Stations waiting to be accepted come first."""
     found = await stations(context).list()
     context.print_list(found.items, found.errors, stations_table, "no_stations")
 
 
 async def show(context: CommandContext, station: StationArgument) -> None:
-    """Show a station with its connectors, its last warning, and what it has reported that is not billed."""
+    """Show a station with its connectors, last warning and unbilled reports."""
     _print(context, await stations(context).get(station))
 
 
@@ -96,7 +96,7 @@ async def accept(
         ),
     ] = None,
 ) -> None:
-    """Let a station charge, or change its points, password or certificate. It need not have connected before."""
+    """Let a station charge, or change its points, password or certificate. Works before the first connection, too."""
     points = _parse_connectors(connectors)
     api = stations(context)
     try:
@@ -121,7 +121,7 @@ async def accept(
 
 
 async def reject(context: CommandContext, station: StationArgument) -> None:
-    """Let a station charge no more."""
+    """Reject a station, so that it can no longer charge."""
     api = stations(context)
     _print(context, await api.change(station, (await api.get(station)).node, registration="REJECTED"))
 
@@ -133,7 +133,7 @@ async def delete(
         bool, typer.Option("--force", help="Even if it is offline. Energy that it hasn't reported is not billed.")
     ] = False,
 ) -> None:
-    """Delete a station. Its sessions stay, and its points are free for another one."""
+    """Delete a station. The sessions stay, and the points become free for another station."""
     api = stations(context)
     deleted = await api.delete(await api.get(station), is_forced=is_forced)
     context.print_object(deleted, context.localizer("station_deleted", station=plain(deleted.id)))
@@ -144,7 +144,7 @@ async def _dismiss(
     station: StationArgument,
     number: Annotated[int, typer.Argument(metavar="NUMBER", help="As 'recarga station show' lists it.")],
 ) -> None:
-    """Remove a report that fits no charge from a station's list, when you have dealt with it. It stays unbilled."""
+    """Remove a report that fits no charge from a station's list, once you have dealt with it. Nothing is billed."""
     api = stations(context)
     found = await api.get(station)
     if all(unassigned_report.number != number for unassigned_report in found.unassigned):
@@ -190,7 +190,7 @@ async def command(
         str, typer.Argument(metavar="PAYLOAD", help="JSON object, as the station's OCPP version writes it.")
     ] = "{}",
 ) -> None:
-    """Send any call of OCPP to a station, and print its response. With --json, this includes the command's status."""
+    """Send any OCPP call to a station, and print the response. --json includes the command's status."""
     try:
         parsed = orjson.loads(payload)
     except orjson.JSONDecodeError as error:
@@ -220,7 +220,7 @@ def _print(context: CommandContext, station: "Station") -> None:
 
 
 def _parse_connectors(texts: list[str] | None) -> dict[str, str]:
-    """Return the points of ``--connector`` by the connectors' numbers. Raises ``BadInput``."""
+    """Parse the values of ``--connector`` into point ids by connector number. Raises ``BadInput``."""
     points: dict[str, str] = {}
     for text in texts or []:
         number, _, point_id = text.partition("=")
@@ -252,7 +252,7 @@ async def set_card(
     concurrent: Annotated[bool, typer.Option("--concurrent", help="Let it charge at several points at once.")] = False,
     if_new: Annotated[bool, typer.Option("--if-new", help="Refuse if that would change a registered card.")] = False,
 ) -> None:
-    """Add or change a card on all nodes. --driver says who pays; what isn't given is reset."""
+    """Add or change a card on all nodes. --driver names the driver who pays; omitted options are reset."""
     if context.settings.driver is None:
         raise BadInput("bad.card_driver")
     if status.lower() not in _CARD_STATUSES:
@@ -272,7 +272,7 @@ async def set_card(
 
 
 async def delete_card(context: CommandContext, tag: TagArgument) -> None:
-    """Delete a card on all nodes. Its sessions stay."""
+    """Delete a card on all nodes. The card's sessions stay."""
     deleted = await stations(context).delete_card(tag)
     card = deleted.items[0]
     context.print_object(card, context.localizer("card_deleted", card=plain(card.id_tag)))

@@ -26,7 +26,7 @@ async def history(
         ),
     ] = None,
 ) -> None:
-    """Show what has happened at a station, oldest first. --kind card says why cards were refused."""
+    """Show a station's events, oldest first. --kind card says why cards were refused."""
     query = [("limit", str(_PAGE)), *(("kind", kind) for kind in kinds or ())]
     page = await _ask(context, station, "events", query)
     events = page["items"]
@@ -44,7 +44,7 @@ async def history(
 
 
 async def messages(context: CommandContext, station: _Station) -> None:
-    """Show a station's last OCPP messages without their secrets, oldest first. > is to the station, < from it."""
+    """Show a station's last OCPP messages without secrets, oldest first. > is to the station, < from the station."""
     found = (await _ask(context, station, "messages"))["items"]
     for message in reversed(found):
         when = context.localizer.moment(message["at_ms"], context.now_ms)
@@ -55,7 +55,7 @@ async def messages(context: CommandContext, station: _Station) -> None:
 
 
 async def uptime(context: CommandContext, station: _Station) -> None:
-    """Show how long a station was connected in the last day, week and month. Its node's downtime doesn't count."""
+    """Show how long a station was connected in the last day, week and month. The node's downtime doesn't count."""
     periods = await _ask(context, station, "uptime")
     words = context.localizer
     if context.json:
@@ -76,7 +76,7 @@ async def config(
     key: Annotated[str | None, typer.Argument(metavar="[KEY]", help="In OCPP 2.0.1: Component/Variable.")] = None,
     value: Annotated[str | None, typer.Argument(metavar="[VALUE]", help="Its new value.")] = None,
 ) -> None:
-    """Show a station's configuration or one key of it, or set a key."""
+    """Show a station's configuration or a single key, or set a key."""
     words = context.localizer
     if key is not None and value is not None:
         changed = await _ask(context, station, "configuration", body={"key": key, "value": value})
@@ -109,5 +109,5 @@ async def _ask(
 
 
 def _print(context: CommandContext, item: Any, line: str) -> None:
-    """Print a line whole, but without a station's control characters."""
+    """Print an item as JSON, or else print ``line`` untruncated, with a station's control characters replaced."""
     context.print_line(json_line(item) if context.json else "".join(c if c.isprintable() else "?" for c in line))

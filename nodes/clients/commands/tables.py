@@ -1,4 +1,4 @@
-"""Tables of the commands' text output. They fit into 80 columns and are readable without colours."""
+"""Tables of the commands' text output. The tables fit into 80 columns and are readable without colours."""
 
 from collections.abc import Iterable, Mapping
 from types import MappingProxyType
@@ -50,7 +50,10 @@ def reservations_table(
     now_ms: int,
     time_zones: Mapping[str, str | None] = MappingProxyType({}),
 ) -> Table:
-    """Return a table of reservations. ``time_zones``: those of points, by id, to show their times if they differ."""
+    """Return a table of reservations.
+
+    ``time_zones`` has the points' zones by id, for showing local times that differ.
+    """
     table = _table(localizer, "reservation", "window", "status", "kwh_price", "driver")
     for reservation in reservations:
         status = reservation.shown_status
@@ -138,13 +141,15 @@ def cards_table(cards: "Iterable[Card]", localizer: Localizer, now_ms: int) -> T
 
 
 def _price(item: "Point | Reservation", localizer: Localizer) -> Text:
-    """Return the price per kWh; below it, the name of the tariff, which may have further prices."""
+    """Return a cell with the price per kWh and, on a second line, the name of the tariff, which may have further
+    prices.
+    """
     name = "" if item.tariff_id is None else "\n" + plain(item.tariff_id.partition(".")[2].rpartition(".")[0])
     return Text(localizer.money(item.price_per_kwh_minor, item.currency) + name)
 
 
 def _table(localizer: Localizer, first: str, *others: str) -> Table:
-    """Return an empty table. Its first column holds ids, which are copied from it, so it is never truncated."""
+    """Return an empty table. The first column holds ids, which users copy, and is therefore never truncated."""
     table = Table(box=box.SIMPLE_HEAD, pad_edge=False, padding=(0, 1), show_edge=False)
     table.add_column(localizer(first), no_wrap=True)
     for key in others:

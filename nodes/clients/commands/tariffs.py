@@ -1,4 +1,4 @@
-"""``recarga tariff`` and ``recarga group``: commands for tariffs, and for groups of drivers that have their own."""
+"""``recarga tariff`` and ``recarga group``: commands for tariffs, and for groups of drivers with special tariffs."""
 
 import re
 from collections.abc import Iterable
@@ -30,7 +30,10 @@ _Drivers = Annotated[list[str], typer.Argument(metavar="DRIVER...", help="Driver
 
 
 def _api(context: CommandContext, name: str | None = None) -> "Tariffs":
-    """Return the client. A name must begin with its node's, because any of several nodes may get the request."""
+    """Return the client for tariffs.
+
+    ``name`` must begin with a node's id, because any of several nodes may get the request.
+    """
     from nodes.clients.tariff_api import Tariffs
 
     if name is not None and not is_point_id(name):
@@ -52,7 +55,7 @@ async def _show(
     ocpi: Annotated[str | None, typer.Option(metavar="VERSION", help="Print it as OCPI 2.2.1 or 2.3.0.")] = None,
     party: Annotated[str | None, typer.Option(metavar="ID", help="With --ocpi: your party, such as BR-ABC.")] = None,
 ) -> None:
-    """Show a tariff, or one of its versions."""
+    """Show a tariff, or a version of a tariff."""
     found = await _api(context, ".".join(tariff.split(".")[:2])).get(tariff, ocpi)
     if ocpi is None:
         _print(context, found)
@@ -74,7 +77,7 @@ async def _set(
     tariff: _Tariff,
     file: Annotated[Path, typer.Argument(metavar="FILE", help="The tariff in YAML or JSON: OCPI, or the short form.")],
 ) -> None:
-    """Create a tariff, or its next version. Reservations and sessions that exist keep theirs."""
+    """Create a tariff, or the next version of a tariff. Existing reservations and sessions keep their version."""
     api = _api(context, tariff)
     document = read(file)
     if not isinstance(document.data, dict):
@@ -129,7 +132,7 @@ async def _assign(
 
 
 async def _delete(context: CommandContext, tariff: _Tariff) -> None:
-    """Delete a tariff that nothing uses. Its versions stay, for bookings and bills."""
+    """Delete an unused tariff. The versions stay, for bookings and bills."""
     context.print_object(await _api(context, tariff).delete(tariff), context.localizer("site_deleted", site=tariff))
 
 
@@ -142,7 +145,7 @@ async def _quote(
     duration: Annotated[str | None, typer.Option("--for", metavar="DURATION", help="The window: 30m, 1h30m.")] = None,
     kwh: Annotated[str, typer.Option(metavar="KWH", help="The most that the car takes.")] = "40",
 ) -> None:
-    """Show your tariff at a point, and what a charge would cost. Operators name the driver with --driver."""
+    """Show your tariff at a point, and the cost of a charge. Operators name the driver with --driver."""
     quote = await _api(context).quote(
         check_point_id(point),
         start_ms=None if start is None else parse_time_ms(start, context.now_ms),
@@ -199,7 +202,7 @@ async def _points_group(
     group: _Group,
     points: Annotated[list[str] | None, typer.Argument(metavar="[POINT]...", help="Points' ids.")] = None,
 ) -> None:
-    """Replace the points that only a group's drivers may use. Without any, it has none."""
+    """Replace the points that only a group's drivers may use. Without arguments, the group has no such points."""
     api = _api(context, group)
     present = await api.group("GET", group)
     body = {"drivers": present.drivers, "points": points or []}
@@ -219,7 +222,7 @@ async def _remove_group(context: CommandContext, group: _Group, drivers: _Driver
 
 
 async def _delete_group(context: CommandContext, group: _Group) -> None:
-    """Delete a group that has no points, and that no tariff names."""
+    """Delete a group. The group must have no points, and no tariff may name the group."""
     deleted = await _api(context, group).group("DELETE", group)
     context.print_object(deleted, context.localizer("site_deleted", site=group))
 

@@ -1,4 +1,4 @@
-"""Commands for drivers about waiting lists and several days."""
+"""Commands for drivers: waiting lists, weekly reservations, and cancelling a range of days."""
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Annotated
@@ -23,7 +23,7 @@ WaitOption = Annotated[bool, typer.Option("--wait", help="If nothing is free, wa
 
 
 def waiting_api(context: CommandContext) -> "Waiting":
-    """Return the client, which ``--help`` doesn't need to import."""
+    """Return the client for waiting lists. The import is deferred, because ``--help`` doesn't need the client."""
     from nodes.clients.waiting_api import Waiting
 
     return Waiting(context.network)
@@ -63,7 +63,7 @@ async def repeat(
 
 
 async def waiting(context: CommandContext) -> None:
-    """List a driver's places in line on all nodes. To leave one, give its id to `cancel`."""
+    """List a driver's places in line on all nodes. To leave a line, give the place's id to `cancel`."""
     found = await waiting_api(context).entries(await context.driver())
     context.warn_unavailable(found.errors)
     if not found.items and not context.json:
@@ -78,9 +78,9 @@ async def cancel_days(
     last_day: Annotated[str, typer.Argument(metavar="LAST", help="The last day that is cancelled.")],
     yes: Yes = False,
 ) -> None:
-    """Cancel the reservations and places in line that begin on these local days. Trips stay.
+    """Cancel the reservations and places in line that begin on a range of local days. Trips stay.
 
-    If one is refused, the others are still cancelled, and the exit code is 4.
+    If a cancellation is refused, the other bookings are still cancelled, and the exit code is 4.
     """
     api = waiting_api(context)
     localizer = context.localizer

@@ -1,4 +1,4 @@
-"""The terminal application: its keys, and the workers that keep its panes up to date."""
+"""The terminal application: the key bindings, and the workers that keep the panes up to date."""
 
 from functools import partial
 
@@ -47,12 +47,15 @@ KEYS: tuple[tuple[str, str, str, tuple[str, ...]], ...] = (
     ("x", "reject", "key.reject", ("stations",)),
     ("d", "delete", "key.delete", ("stations",)),
 )
-"""Key, action, key of the footer's text (empty: not in the footer), and the panes in which the key is active."""
+"""The key bindings.
+
+Each has the key, the action, the key of the footer's text (empty to hide), and the panes concerned.
+"""
 
 _FILTERS = {"filter": "points", "operator-filter": "operator"}
-"""Ids of the filter lines, and their panes."""
+"""The pane of each filter line, by the filter's id."""
 _STATIONS_INTERVAL_S = 5.0
-"""Polling of the stations, while they are shown: they have no events."""
+"""Interval at which the stations are polled while shown. Stations have no events."""
 
 
 class ClientApp(BaseApp):
@@ -139,7 +142,7 @@ class ClientApp(BaseApp):
         self.call_after_refresh(self._show_all)
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """Apply a filter while it is typed."""
+        """Apply a filter while the user types."""
         if event.input.id in _FILTERS:
             self.show(_FILTERS[event.input.id])
 
@@ -227,7 +230,10 @@ class ClientApp(BaseApp):
             self.driver_actions.watch(session)
 
     def action_cancel(self) -> None:
-        """Cancel the selected reservation or entry; for a session, open its dialog, which can end it."""
+        """Cancel the selected reservation or entry.
+
+        For a session, open the dialog in which the session can be ended.
+        """
         pane = self.query_one(MinePane)
         selected = pane.selected
         if pane.selected_entry is not None:

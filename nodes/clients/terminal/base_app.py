@@ -1,4 +1,4 @@
-"""What the terminal application shows: its state, its panes and its messages."""
+"""The base class of the terminal application, which holds the state and shows the panes and messages."""
 
 from textual import work
 from textual.app import App, ComposeResult
@@ -16,16 +16,16 @@ from nodes.clients.terminal.stations_pane import StationsPane
 from nodes.clients.times import now_ms
 
 TABS = ("points", "mine", "trip", "nodes", "operator", "stations")
-"""The panes in order; the number keys select them."""
+"""The ids of the panes, in the order of the number keys."""
 _Pane = PointsPane | MinePane | TripPane | NodesPane | OperatorPane | StationsPane
 _PANE_TYPES: tuple[type[_Pane], ...] = (PointsPane, MinePane, TripPane, NodesPane, OperatorPane, StationsPane)
 _PANES = dict(zip(TABS, _PANE_TYPES, strict=True))
 _BACKGROUND = RetryPolicy(deadline_s=4.0, attempt_s=4.0)
-"""For reading in the background, which is repeated soon anyway."""
+"""Retry policy of background reads, which give up early because they are repeated soon anyway."""
 
 
 class BaseApp(App[None]):
-    """The base class of ``ClientApp``: what the actions use of it.
+    """The base class of ``ClientApp``, with the parts that the actions use.
 
     Workers write into ``state`` and then call ``show`` for the panes concerned. There are two API clients for the same
     nodes: ``network`` retries the user's requests until the normal deadline, ``quick`` gives up early.
@@ -59,7 +59,10 @@ class BaseApp(App[None]):
         return self.query_one(TabbedContent).active
 
     def show(self, *tabs: str) -> None:
-        """Redraw these panes; the operator's only while it is active, since it may have many rows."""
+        """Redraw the given panes.
+
+        The operator's pane may have many rows, and is therefore redrawn only while active.
+        """
         if not self.is_running:  # on exit, workers may still report changes while widgets are being removed
             return
         for tab in tabs:

@@ -1,4 +1,4 @@
-"""Dialog that asks for a window on a point and sends a request for it, until it succeeds or the user leaves."""
+"""Dialog that asks for a window on a point and sends a request, until the request succeeds or the user leaves."""
 
 from collections.abc import Awaitable, Callable
 from contextlib import suppress
@@ -24,22 +24,23 @@ _WAITABLE = frozenset({"site-full", "window-taken", "others-waiting"})
 
 @dataclass(frozen=True, slots=True)
 class WindowRequest:
-    """A requested window and its idempotency key. ``start_ms`` None: from now on."""
+    """A requested window, with the request's idempotency key. ``start_ms`` is None for a window from now on."""
 
     start_ms: int | None
     length_ms: int
     key: str
     is_any: bool = False
-    """For any point of the site."""
+    """Whether any point of the site will do."""
     wait: bool = False
 
 
 class BookingScreen(Dialog[T], Generic[T]):
-    """Returns the result of ``send``, or None if the user leaves.
+    """Dialog that asks for a window and passes the window to ``send``. Returns the result, or None if the user leaves.
 
-    ``start`` and ``length`` are the initial texts of the fields, ``label`` is the submit button's. ``start`` None: from now
-    on, without a field. ``zone_name``: the point's time zone. If ``send`` raises a refusal with an alternative window, a
-    button offers it. ``site_name``: offer any point of that site, as the default. ``may_wait``: offer the line.
+    ``start`` and ``length`` are the initial texts of the fields, and ``label`` is the text of the submit button. If
+    ``start`` is None, the window begins now and has no field for the start. ``zone_name`` is the point's time zone. If
+    ``send`` raises a refusal with an alternative window, a button offers the alternative. With ``site_name``, the
+    default choice is any point of the site. ``may_wait`` offers the waiting line after a refusal.
     """
 
     BINDINGS = [("escape", "leave", "")]
@@ -69,7 +70,10 @@ class BookingScreen(Dialog[T], Generic[T]):
         self._may_wait = may_wait
         self._offer: tuple[int, int] | None = None
         self._last: tuple[tuple[str, str, bool, bool], WindowRequest] | None = None
-        """Input and request of an attempt whose outcome is unknown. The same input repeats it with the same key."""
+        """Input and request of an attempt whose outcome is unknown.
+
+        Submitting the same input reuses the idempotency key.
+        """
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""

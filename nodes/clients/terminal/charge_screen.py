@@ -1,4 +1,4 @@
-"""Dialog that shows the progress of a charging session: energy, cost, time left; and its bill."""
+"""Dialog that shows the energy, cost and time left of a charging session, and finally the bill."""
 
 import asyncio
 from contextlib import aclosing
@@ -23,9 +23,10 @@ _BILL_POLL_S = 3.0
 
 
 class ChargeScreen(Dialog[None]):
-    """Shows a session until the user leaves, which does not end the session; ``s`` does.
+    """Dialog that shows a charging session. Leaving the dialog does not end the session; the key ``s`` does.
 
-    ``quick``: client with a short deadline, for the polling in the background. ``network``: client for ending the session.
+    ``quick`` is a client with a short deadline, for polling in the background. ``network`` is the client for ending the
+    session.
     """
 
     BINDINGS = [("escape", "leave", ""), ("s", "stop", "")]

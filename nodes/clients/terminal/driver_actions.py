@@ -1,4 +1,4 @@
-"""Actions of the terminal application for drivers: dialogs, API calls, and the messages that report their results."""
+"""Actions of the terminal application for drivers: dialogs, API calls, and messages about the results."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -27,13 +27,16 @@ _DEFAULT_CHARGE = "2h"
 _DRIVE_MS = 1_800_000
 """Suggested time between two stops of a trip."""
 _ALMOST_A_DAY_MS = 86_340_000
-"""A time of day means its next occurrence, so a later time is shown with its date."""
+"""Furthest time ahead that is shown without a date. A time of day alone means the next occurrence."""
 _IDENTITY_RETRY_S = 1.0
 """Pause between attempts to read the identity, each of which retries until the client's deadline."""
 
 
 class Actions:
-    """Base class: dialogs and API calls. Its coroutines run in the application's workers, since they wait for the user."""
+    """Base class of actions, with helpers for dialogs and API calls.
+
+    The coroutines wait for the user, and so run in workers.
+    """
 
     def __init__(self, app: BaseApp) -> None:
         self._app = app
@@ -50,7 +53,7 @@ class Actions:
         return await self.choose(question, ("yes", self._localizer("yes"))) == "yes"
 
     async def call(self, request: Awaitable[T]) -> T | None:
-        """Return the result of an API call. If it fails, show the error, refresh the state and return None."""
+        """Return the result of an API call. On failure, show the error, refresh the state and return None."""
         try:
             return await request
         except ClientError as error:
@@ -67,14 +70,17 @@ class Actions:
 
 
 class DriverActions(Actions):
-    """Reserve, charge, cancel, and plan trips. Public methods return at once and start a dialog or a worker."""
+    """A driver's actions: reserve, charge, cancel, plan trips.
+
+    Public methods start a dialog or a worker, and return at once.
+    """
 
     def __init__(self, app: BaseApp) -> None:
         super().__init__(app)
         self._network = app.network
 
     def reserve(self, point: Point) -> None:
-        """Ask for a window, and reserve it or wait for it."""
+        """Ask for a window, and reserve the window or join the waiting line."""
 
         async def send(request: WindowRequest) -> Reservation | Entry:
             place = any_point_like(point) if request.is_any else {"point_id": point.id}
@@ -164,7 +170,7 @@ class DriverActions(Actions):
         self._app.push_screen(screen, lambda _: self._app.live.refresh_soon(session.point_id))
 
     def cancel(self, reservation: Reservation) -> None:
-        """Cancel a reservation, or the whole trip that it belongs to, after confirmation."""
+        """Cancel a reservation, or the reservation's whole trip, after confirmation."""
         self._app.run_worker(self._cancel(reservation), group="act")
 
     async def _cancel(self, reservation: Reservation) -> None:
@@ -189,7 +195,7 @@ class DriverActions(Actions):
     # the trip's draft
 
     def add_stop(self, point: Point) -> None:
-        """Ask for a window and add it to the trip as a stop."""
+        """Ask for a window, and add a stop with this window to the trip."""
         draft = self._state.draft
         if len(draft.stops) >= STOPS_MAX:
             return
@@ -222,7 +228,7 @@ class DriverActions(Actions):
         self._show_trip()
 
     def accept_offer(self) -> None:
-        """Move the stop that failed to its next free window."""
+        """Move the failed stop to the next free window."""
         offer = self._state.draft.offer
         if offer is not None and self._state.draft.accept_offer():
             text = self._localizer("moved", window=self._localizer.span(*offer, now_ms()))
@@ -287,9 +293,10 @@ class DriverActions(Actions):
 
 
 async def resolve_user(option: str | None, network: Network, state: AppState) -> None:
-    """Set the state's identity and driver; an operator may have none. Retries until a node answers.
+    """Set the identity and the driver in ``state``. An operator may have no driver. Retries until a node answers.
 
-    ``option`` is the value of ``--driver``. Raises ``NotAllowed`` if a token is required, ``BadInput`` if ``--driver`` is.
+    ``option`` is the value of ``--driver``. Raises ``NotAllowed`` if a token is required, and ``BadInput`` if
+    ``--driver`` is required.
     """
     state.driver_id = option or ""
     while state.identity is None:

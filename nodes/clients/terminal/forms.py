@@ -29,7 +29,7 @@ class ConfirmScreen(Dialog[str]):
     AUTO_FOCUS = "Button"
 
     def __init__(self, question: str, answers: Sequence[tuple[str, str]]) -> None:
-        """``answers``: value and label of each."""
+        """Create the dialog. ``answers`` has the value and the label of each button."""
         super().__init__()
         self._question = question
         self._answers = answers
@@ -92,7 +92,10 @@ class FormScreen(Dialog[T]):
         self._values = values
         self._send = send
         self._last: tuple[Values, str] | None = None
-        """Input and key of an attempt whose outcome is unknown. The same input repeats it with the same key."""
+        """Input and key of an attempt whose outcome is unknown.
+
+        Submitting the same input reuses the idempotency key.
+        """
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""

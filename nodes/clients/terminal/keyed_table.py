@@ -1,4 +1,4 @@
-"""The table widget of the terminal application, which fits its columns to its width."""
+"""The table widget of the terminal application, which fits the columns to the available width."""
 
 from collections.abc import Mapping, Sequence
 
@@ -10,14 +10,18 @@ Cells = Sequence[Text]
 
 _NARROW = 24
 _NARROWEST = 6
-"""Widths that the column of names keeps, before other columns are left out: those that can be missed, and needed ones."""
+"""Minimum widths of the flexible column: ``_NARROW`` before optional columns are dropped, ``_NARROWEST`` before
+needed columns are.
+"""
 
 
 def fit_columns(natural: Sequence[int], flexible: int, room: int, needed: int = 1) -> tuple[int, ...]:
-    """Return the widths of the columns that fit into ``room``, from the left; ``natural`` are the widths of their contents.
+    """Return the widths of the columns that fit into ``room``, from the left. ``natural`` has the widths of the
+    contents.
 
-    The flexible column is narrowed first, then columns are left out from the right; the first ``needed`` ones only where
-    hardly anything of the flexible one would remain. No other column is narrowed: 2.79 would become 2.7.
+    The flexible column is narrowed first, then columns are left out from the right. The first ``needed`` columns are
+    left out only if hardly anything of the flexible column would remain. No other column is narrowed: 2.79 would become
+    2.7.
     """
     widths = list(natural)
     while True:
@@ -40,10 +44,10 @@ def shorten(text: Text, width: int) -> Text:
 
 
 class KeyedTable(DataTable[Text]):
-    """A table that is filled as a whole and updates only the cells that differ, so that the cursor keeps its place.
+    """A table that is filled as a whole and updates only the changed cells, so that the cursor stays in place.
 
-    Cells are ``Text``, because Textual would parse a ``str`` as markup. Column widths are measured here: where Textual 8.2
-    measures them itself, it does so after drawing, and what it has drawn until then stays on the screen.
+    Cells are ``Text``, because Textual would parse a ``str`` as markup. This class measures the column widths itself:
+    Textual 8.2 measures only after drawing, and the first drawing stays on the screen.
     """
 
     def __init__(self, name: str) -> None:

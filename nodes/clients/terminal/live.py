@@ -1,4 +1,4 @@
-"""Keeps the terminal application's state up to date: by events, and by polling for what events do not cover."""
+"""Keeps the terminal application's state up to date, by events and by polling for changes that have no event."""
 
 import asyncio
 from collections.abc import Callable, Mapping
@@ -18,17 +18,26 @@ from nodes.domain.ids import is_point_id
 _DEBOUNCE_S = 0.15
 """Delay between an event and reading: one change often causes several events."""
 _POINTS_INTERVAL_S = 15.0
-"""Polling of all points: a window begins without an event, and nodes without a broker miss events of other nodes."""
+"""Interval at which all points are polled.
+
+A window begins without an event, and nodes without a broker miss other nodes' events.
+"""
 _NODES_INTERVAL_S = 5.0
-"""Polling of the nodes, in a task of its own, so that frequent events cannot delay it."""
+"""Interval at which the nodes are polled.
+
+A separate task does this, so that frequent events cannot delay the polling.
+"""
 _BOOKINGS_INTERVAL_S = 5.0
-"""Shortest interval between two reads of the driver's bookings: events do not say whose they are."""
+"""Shortest interval between two reads of the driver's bookings.
+
+Events do not name the driver, so any event may be relevant.
+"""
 _PAST_INTERVAL_S = 120.0
-"""Polling of past bookings, which no longer change."""
+"""Interval at which past bookings are polled. Past bookings no longer change."""
 _PAST_MAX = 200
-"""Past reservations, and past sessions, that are shown."""
+"""Maximum number of past reservations, and of past sessions, that are read."""
 _SINGLE_READS_MAX = 20
-"""With more changed points than this, the whole list is read instead."""
+"""Maximum number of changed points that are read singly. For more points, the whole list is read instead."""
 
 
 class StatePart(Enum):
@@ -41,19 +50,19 @@ class StatePart(Enum):
 
 
 class LiveUpdates:
-    """Updates the state until ``run`` is cancelled, and calls ``changed`` with the part that is new.
+    """Updates the state until ``run`` is cancelled, and calls ``changed`` with each updated part.
 
-    Events only mark points as changed (``refresh_soon``). ``run`` wakes up, waits a moment for further events, and reads
-    the marked points, or all of them, from the API.
+    Events only mark points as changed (``refresh_soon``). ``run`` wakes up, waits a moment for further events, and
+    reads the marked points, or all points, from the API.
     """
 
     def __init__(self, network: Network, state: AppState, changed: Callable[[StatePart], None]) -> None:
         self.network = network
         self.state = state
         self.error: ClientError | None = None
-        """The error that interrupted the connection; None if there is one, or none was tried yet."""
+        """The error that interrupted the connection. None while connected, and before the first attempt."""
         self.url: str | None = None
-        """The node whose event stream is open."""
+        """Address of the node whose event stream is open."""
         self.tariffs: dict[str, Json] = {}
         """The summaries of the tariffs of the state's points and bookings, by id."""
         self._changed = changed
@@ -85,7 +94,7 @@ class LiveUpdates:
             await asyncio.wait(tasks)
 
     def refresh_soon(self, *point_ids: str) -> None:
-        """Have these points read again soon; without arguments, all of them."""
+        """Have the given points read again soon, or all points without arguments."""
         self._changed_points.update(point_ids)
         self._all_changed |= not point_ids
         self._wake_up.set()
@@ -175,7 +184,10 @@ class LiveUpdates:
                 await self._read_nodes()
 
     async def _read_bookings(self) -> None:
-        """Read the driver's reservations and sessions: open ones, those that have just ended, sometimes past ones."""
+        """Read the driver's waiting entries, and the open and just ended reservations and sessions.
+
+        Past bookings are read less often.
+        """
         state = self.state
         driver_id = self.state.driver_id
         now_s = asyncio.get_running_loop().time()
@@ -220,6 +232,6 @@ class LiveUpdates:
 
 
 def _missing(known: Mapping[str, Reservation | Session], listed: ListResult) -> list[str]:
-    """Return the ids that are known as unfinished and are not listed as open."""
+    """Return the ids of the bookings that are known as unfinished, but are not in the list of open bookings."""
     listed_ids = {item.id for item in listed.items}
     return [booking.id for booking in known.values() if is_unfinished(booking) and booking.id not in listed_ids]

@@ -31,7 +31,7 @@ class OperatorActions(Actions):
         super().__init__(app)
         self._operator = Operator(app.network.client)
         self._draft = empty_values(app.localizer)
-        """Input for a new point. It is kept when the form is closed, until the point has been created."""
+        """Input for a new point. The input survives closing the form, until the point has been created."""
 
     def create(self) -> None:
         """Show the form for a new point."""
@@ -116,7 +116,7 @@ class OperatorActions(Actions):
                 self._store(changed, "changed")
 
     def _store(self, point: Point, message: str) -> None:
-        """Put a changed point into the state, and show a message; ``message`` is its key."""
+        """Put a changed point into the state, and show the text with the key ``message``."""
         self._state.points[point.id] = point
         self._app.show_message(self._localizer(message, point=plain(point.name)))
         self._app.show("points", "operator")

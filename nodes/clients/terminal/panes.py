@@ -1,4 +1,4 @@
-"""Panes of the terminal application, and its status bar. ``points_pane`` holds the largest pane."""
+"""Panes and status bar of the terminal application. The largest pane is in the module ``points_pane``."""
 
 from rich.text import Text
 from textual.app import ComposeResult
@@ -56,7 +56,7 @@ class StatusBar(Horizontal):
 
 
 class MinePane(Pane):
-    """The driver's charging sessions, reservations and waiting entries. ``past``: whether past ones are shown."""
+    """Pane with the driver's charging sessions, reservations and waiting entries. ``past`` also shows past bookings."""
 
     ID = "mine-pane"
     past = False
@@ -79,7 +79,7 @@ class MinePane(Pane):
         return self._state.entries.get(self.table.selected or "")
 
     def show(self, now_ms: int) -> None:
-        """Show the present state: what waits, what is running, then what is ahead, then what is over."""
+        """Show the waiting entries, followed by the running, upcoming and past bookings."""
         localizer = self._localizer
         state = self._state
         headers = (
@@ -108,7 +108,7 @@ class MinePane(Pane):
         self.show_sheet(now_ms)
 
     def show_sheet(self, at_ms: int) -> None:
-        """Show the selected row in full: the columns may have no room for it."""
+        """Show the selected row in full, because the columns may be too narrow."""
         selected = self.selected
         localizer = self._localizer
         lines = []
@@ -190,7 +190,7 @@ class MinePane(Pane):
 
 
 class TripPane(Pane):
-    """The trip's draft, and a message about the last attempt to reserve it."""
+    """Pane with the trip's draft, and a message about the last attempt to reserve the trip."""
 
     ID = "trip-pane"
     _message = Text("")
@@ -208,7 +208,7 @@ class TripPane(Pane):
         return None if key is None else int(key)
 
     def set_message(self, text: str, style: str = "") -> None:
-        """Set the message below the stops; ``show`` draws it."""
+        """Set the message that ``show`` draws below the stops."""
         self._message = Text(text, style)
 
     def show(self, now_ms: int) -> None:
@@ -237,7 +237,7 @@ class TripPane(Pane):
 
 
 class NodesPane(Pane):
-    """The nodes, as seen by the node that answers, with the details of the selected one."""
+    """Pane with the nodes, as seen by the answering node, and the details of the selected node."""
 
     ID = "nodes-pane"
     DEFAULT_CLASSES = "split"
@@ -255,7 +255,7 @@ class NodesPane(Pane):
         self.show_sheet(at_ms)
 
     def show_sheet(self, at_ms: int) -> None:
-        """Show the selected node's details; called every second for the age of its last contact."""
+        """Show the selected node's details. Called every second, to update the age of the last contact."""
         selected = self.table.selected
         node = next((node for node in self._state.nodes if node.id == selected), None)
         show_text(self, "node-sheet", "" if node is None else self._sheet(node, at_ms))
@@ -287,9 +287,10 @@ class NodesPane(Pane):
         return self._localizer.moment(node.since_ms, at_ms) if node.since_ms else "–"
 
     def _contact_age_ms(self, node: KnownNode, at_ms: int) -> int:
-        """Return the time since a node's last contact. It never mixes two machines' clocks, which may differ.
+        """Return the time since a node's last contact, without comparing two machines' clocks, which may differ.
 
-        The age when the list was made is by the clock of the node that made it; the time since then is by ours.
+        The age at the time of the list is measured by the answering node's clock, and the time since then by this
+        machine's clock.
         """
         listed_ms = next(
             (known_node.heard_ms for known_node in self._state.nodes if known_node.self), self._state.nodes_ms
@@ -298,11 +299,11 @@ class NodesPane(Pane):
 
 
 class OperatorPane(Pane):
-    """The points with what operators change, and the full description of the selected one."""
+    """Pane for operators, with a list of points and the full description of the selected point."""
 
     ID = "operator-pane"
     is_faulty = False
-    """Whether the selected point has a fault; the key that clears it is shown only then."""
+    """Whether the selected point has a fault. The key that clears a fault is shown only then."""
 
     def compose(self) -> ComposeResult:
         """Create the widgets."""

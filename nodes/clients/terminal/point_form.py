@@ -1,4 +1,4 @@
-"""Forms of the operator's pane: their fields, and the new point or the changes that their input stands for."""
+"""Forms of the operator's pane: the fields, and the conversion of the input to a new point or to changes."""
 
 import re
 import unicodedata
@@ -39,10 +39,10 @@ _NEW_POINT_FIELDS = (
 
 
 class NewPointScreen(FormScreen[Point]):
-    """The form for a new point. Its id is derived from the name until the user types another one."""
+    """The form for a new point. The id is derived from the name until the user types another id."""
 
     def on_input_changed(self, event: Input.Changed) -> None:
-        """Store the text, and update the id if it is still the one derived from the previous name."""
+        """Store the text, and update the id if the id is still derived from the previous name."""
         identifier = self.query_one("#field-id", Input)
         is_derived = identifier.value == slug_of(self._values["name"])
         super().on_input_changed(event)
@@ -112,7 +112,7 @@ def values_of(point: Point, localizer: Localizer) -> Values:
 def change_from(point: Point, values: Values) -> PointChange:
     """Return the values that differ from the point's. Raises ``InvalidField``.
 
-    Unchanged values are not sent: another operator may have changed them in the meantime.
+    Unchanged values are not sent, so that another operator's concurrent changes are kept.
     """
     name = _parse(values, "name", _parse_name)
     price = _parse(values, "price_per_kwh", lambda text: parse_price(text, point.currency))
@@ -139,10 +139,10 @@ def _parse_name(text: str) -> str:
 
 
 def _shown_name(point: Point) -> str:
-    """Return the name as a text field holds it, without unprintable characters."""
+    """Return a point's name as shown in a text field, without unprintable characters."""
     return plain(point.name).strip()
 
 
 def _has_label(term: str) -> bool:
-    """Whether this client knows a term; newer nodes may have others, which are left as they are."""
+    """Whether this client knows a term. Newer nodes may have other terms, which are left unchanged."""
     return find_text(f"length.{term}") is not None

@@ -18,10 +18,10 @@ from nodes.clients.times import local_time, midnight_ms
 WIDE_COLUMNS = 136
 """Terminal width from which the details beside a list are wider."""
 MEDIUM_COLUMNS = 76
-"""Terminal width from which the details are beside a list; in a narrower terminal they are below it."""
+"""Terminal width from which the details are shown beside a list, instead of below the list."""
 
 CELL_MS = 600_000
-"""Duration that one character of the calendar stands for."""
+"""Duration represented by a character of the calendar."""
 _CELLS_AN_HOUR = 6
 _HOUR_MS = _CELLS_AN_HOUR * CELL_MS
 _FREE = ("·", "green")
@@ -33,7 +33,7 @@ Windows = Sequence[tuple[int, int]]
 
 
 def day_span(now_ms: int, days: int) -> tuple[int, int]:
-    """Return the period of the calendar: the next 24 hours for ``days`` 0, else the local day that many days ahead."""
+    """Return the period of the calendar: the next 24 hours if ``days`` is 0, otherwise the local day ``days`` ahead."""
     if days == 0:
         start_ms = round(local_time(now_ms).replace(minute=0, second=0, microsecond=0).timestamp() * 1000)
         return start_ms, start_ms + 24 * _HOUR_MS
@@ -71,7 +71,10 @@ def _overlaps(windows: Windows, start_ms: int) -> bool:
 
 
 class PointsPane(Pane):
-    """``day``: the day that the calendar shows, counted from today. ``free_only``: an additional filter, set by a key."""
+    """Pane for drivers, with a list of points and the selected point's details and calendar.
+
+    ``day`` is the calendar's day, counted from today. ``free_only`` is an additional filter, set by a key.
+    """
 
     ID = "points-pane"
     day = 0

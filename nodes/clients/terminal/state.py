@@ -9,9 +9,9 @@ from nodes.clients.errors import Problem
 from nodes.clients.objects import Calendar, Entry, Identity, KnownNode, Point, Reservation, Session, Station
 
 POINTS_MAX = 5_000
-"""Points that are read; filters search only these."""
+"""Maximum number of points that are read. Filters search only the points read."""
 STOPS_MAX = 20
-"""The nodes' limit for a trip."""
+"""Maximum number of stops in a trip, as enforced by the nodes."""
 
 _POWER = re.compile(r"(?:>=?|≥) ?(\d{1,4}(?:[.,]\d{1,3})?)(?: ?kw)?(?!\S)", re.ASCII)
 _FREE = ("available", "disponivel", "free", "livre")
@@ -68,14 +68,14 @@ class TripDraft:
 
     stops: tuple[StopRequest, ...] = ()
     key: str = ""
-    """Idempotency key of the last attempt, while its outcome is unknown. Any change of the stops needs a new one."""
+    """Idempotency key of the last attempt, while the outcome is unknown. Any change of the stops needs a new key."""
     failed: int | None = None
     """Index of the stop that the last attempt failed on."""
     offer: tuple[int, int] | None = None
-    """The next free window for that stop."""
+    """The next free window for the failed stop."""
 
     def add(self, stop: StopRequest) -> int:
-        """Insert a stop by its time; return its index."""
+        """Insert a stop in order of time, and return the stop's index."""
         self._set_stops(tuple(sorted((*self.stops, stop), key=lambda planned_stop: planned_stop.start_ms)))
         return self.stops.index(stop)
 
@@ -88,7 +88,7 @@ class TripDraft:
         self._set_stops(())
 
     def request_key(self) -> str:
-        """Return the idempotency key for the next attempt: the last one again, if its outcome is unknown."""
+        """Return the idempotency key for the next attempt. The last key is reused if the last outcome is unknown."""
         self.key = self.key or new_key()
         return self.key
 
@@ -122,7 +122,10 @@ class TripDraft:
 
 @dataclass(slots=True)
 class AppState:
-    """Written by the application's workers (``live``, actions) and read by its widgets, all on one event loop."""
+    """The data that the application shows.
+
+    Workers (``live``, actions) write and widgets read, all on the same event loop.
+    """
 
     points: dict[str, Point] = field(default_factory=dict)
     nodes: list[KnownNode] = field(default_factory=list)
@@ -134,13 +137,13 @@ class AppState:
     """Calendar of the selected point."""
     draft: TripDraft = field(default_factory=TripDraft)
     driver_id: str = ""
-    """Empty while unknown, and for an operator who is not a driver."""
+    """The driver's id. Empty while unknown, and for an operator who is not a driver."""
     identity: Identity | None = None
     """The token's identity; None until a node has answered."""
     stations: dict[str, Station] = field(default_factory=dict)
-    """By node and id, in the order in which they are shown. Read only while the operator looks at them."""
+    """The stations by node and id, in display order. Stations are read only while their pane is shown."""
     has_more_points: bool = False
-    """Whether the network has more than ``POINTS_MAX``."""
+    """Whether the network has more than ``POINTS_MAX`` points."""
     missing_nodes: list[str] = field(default_factory=list)
     """The nodes whose points could not be read."""
     entries: dict[str, Entry] = field(default_factory=dict)
@@ -158,7 +161,11 @@ class AppState:
         return self.driver_id or subject
 
     def is_at_home(self, point: Point) -> bool:
-        """Whether the driver may ask for any point, and wait. A partner's driver can only reserve a named point."""
+        """Whether the driver's token is valid at a point's node.
+
+        Only then may the driver ask for any point of a site, or wait in line. A partner's driver can only reserve a
+        named point.
+        """
         return self.identity is None or self.identity.nodes is None or point.node in self.identity.nodes
 
     def matching(self, wanted: PointFilter) -> list[Point]:

@@ -13,11 +13,14 @@ from nodes.clients.terminal.stations_pane import StationsPane
 
 _CONNECTORS_MIN = 2
 _CONNECTORS_MAX = 8
-"""Connectors that the form offers: a new station hasn't told yet how many it has."""
+"""Maximum number of connectors in a dialog.
+
+The form offers at least ``_CONNECTORS_MIN``, since a new station has reported no connectors yet.
+"""
 
 
 class StationActions(Actions):
-    """Actions on the station selected in its pane. Each returns at once and starts a worker."""
+    """Actions on the station selected in the stations' pane. Each action starts a worker and returns at once."""
 
     def __init__(self, app: BaseApp) -> None:
         super().__init__(app)
@@ -25,7 +28,7 @@ class StationActions(Actions):
         self._reader = Stations(app.quick)
 
     async def read(self) -> None:
-        """Read the stations, and show them."""
+        """Read and show the stations."""
         try:
             found = await self._reader.list()
         except ClientError:  # the status bar shows a lost connection
@@ -34,7 +37,7 @@ class StationActions(Actions):
         self._app.show("stations")
 
     def accept(self) -> None:
-        """Ask for the points of the station's connectors, and accept it."""
+        """Ask for the points of the station's connectors, and accept the station."""
         self._run(self._accept)
 
     def reject(self) -> None:
@@ -42,7 +45,10 @@ class StationActions(Actions):
         self._run(self._reject)
 
     def delete(self) -> None:
-        """Delete the station, after confirmation; after a second one if it may have energy to report."""
+        """Delete the station after confirmation.
+
+        A station that may have energy to report needs a second confirmation.
+        """
         self._run(self._delete)
 
     def restart(self) -> None:

@@ -12,7 +12,10 @@ from nodes.clients.terminal.widgets import Pane, show_text, text_widget
 
 
 class StationsPane(Pane):
-    """The stations of all nodes, those that wait to be accepted first, with the details of the selected one."""
+    """Pane with the stations of all nodes and the selected station's details.
+
+    Stations waiting to be accepted come first.
+    """
 
     ID = "stations-pane"
     DEFAULT_CLASSES = "split"

@@ -17,7 +17,7 @@ T = TypeVar("T")
 
 
 class WaitingActions(Actions):
-    """Its coroutines run in the application's workers."""
+    """A driver's actions on waiting lines and ranges of days. The coroutines run in the application's workers."""
 
     @property
     def _api(self) -> Waiting:
@@ -30,7 +30,7 @@ class WaitingActions(Actions):
             self._app.live.refresh_soon()
 
     async def repeat(self, point: Point) -> None:
-        """Ask for weekdays and times, reserve them, and show each day's result."""
+        """Ask for weekdays and times, make the weekly reservations, and show each day's result."""
         localizer = self._localizer
         typed = {
             "days": "mon,tue,wed,thu,fri",
@@ -56,7 +56,7 @@ class WaitingActions(Actions):
             self._report([f"{plain(day.day)}  {outcome_text(day.outcome, localizer, now_ms())}" for day in results])
 
     async def cancel_days(self) -> None:
-        """Ask for a range of days, and cancel its reservations and entries after confirmation."""
+        """Ask for a range of days, and cancel the reservations and entries in the range after confirmation."""
         localizer = self._localizer
         values = {"first_day": "tomorrow", "last_day": ""}
         fields = [Field(name, localizer(f"series.{name}")) for name in values]

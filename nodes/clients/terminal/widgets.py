@@ -1,4 +1,4 @@
-"""What the panes and dialogs of the terminal application have in common."""
+"""Base classes and helpers for the panes and dialogs of the terminal application."""
 
 from typing import ClassVar, TypeVar
 
@@ -18,12 +18,12 @@ _NAMED_NODES = 2
 
 
 def text_widget(name: str) -> Static:
-    """Return an empty widget for ``show_text``. It doesn't interpret markup, because it may show users' texts."""
+    """Return an empty widget for ``show_text``. Markup is not interpreted, because the widget may show users' texts."""
     return Static("", id=name, markup=False)
 
 
 def show_text(parent: Widget, name: str, text: str | Text) -> Static:
-    """Show a text in the widget with that id, and return the widget."""
+    """Show a text in the widget with the id ``name``, and return the widget."""
     widget = parent.query_one(f"#{name}", Static)
     widget.update(text)
     return widget
@@ -41,7 +41,7 @@ class Pane(Vertical):
 
     @property
     def table(self) -> KeyedTable:
-        """Its table."""
+        """The pane's table."""
         return self.query_one(KeyedTable)
 
     def on_data_table_row_highlighted(self) -> None:
@@ -52,7 +52,7 @@ class Pane(Vertical):
         """Show the details of the selected row, if the pane has any."""
 
     def _count_text(self, shown: int) -> str:
-        """Return how many points are shown, and which could not be read."""
+        """Return a text with the number of points shown, and the nodes whose points could not be read."""
         state = self._state
         localizer = self._localizer
         parts = [
@@ -65,7 +65,7 @@ class Pane(Vertical):
 
 
 class Dialog(ModalScreen[T | None]):
-    """A screen above the panes. It returns None if the user leaves."""
+    """Base class of modal dialogs above the panes. A dialog returns None if the user leaves."""
 
     def action_leave(self) -> None:
         """Close the dialog."""
