@@ -1,4 +1,4 @@
-"""Which columns of a table may have the times and the values of a series, and the numbers in them."""
+"""Finds the columns of a table that may hold the times and values of a series, and parses the numbers."""
 
 import re
 from collections.abc import Callable, Iterable, Sequence
@@ -49,7 +49,7 @@ _MAY_BE_FEE = re.compile("fee(?!d)|entgelt|nettarif|nettleie|networkcharge|gridt
 
 
 def layout_of(table: Table) -> Layout:
-    """Return the layout of a download; an empty one for other files."""
+    """Return the layout of the known download that a table matches, or an empty layout for other files."""
     names = [simplified(name) for name in table.header]
 
     def has(pattern: str) -> bool:
@@ -95,7 +95,7 @@ class Numbers:
                 self._mark = mark_of_all_rows or self._likely_mark(ambiguous, is_watts=is_watts)
 
     def of(self, row: Row) -> float:
-        """Return a row's number; ``nan`` if it has none. Raises ``DocumentError``."""
+        """Return a row's number, or ``nan`` if the value is missing. Raises ``DocumentError``."""
         text = row.cells[self._column]
         if text in MISSING:
             return nan
@@ -108,9 +108,10 @@ class Numbers:
         return value
 
     def _likely_mark(self, text: str, *, is_watts: bool) -> DecimalMark | None:
-        """Return the decimal mark of ``1,883`` or ``1.883`` where no other number shows it, and add a note.
+        """Guess the decimal mark of ``1,883`` or ``1.883`` when no other number shows the mark, and add a note.
 
-        No meter reports thousandths of a watt, and spreadsheets separate by semicolons where the comma is the decimal mark.
+        No meter reports thousandths of a watt, and spreadsheets separate by semicolons where the comma is the decimal
+        mark. Returns None if neither rule applies.
         """
         has_comma = "," in text
         mark: DecimalMark
@@ -136,7 +137,7 @@ class Candidates:
         self.cells = [
             [row.cells[at] for row in rows if row.cells[at] not in MISSING] for at in range(len(table.header))
         ]
-        """For each column, its cells that have a value."""
+        """The cells that have a value, for each column."""
         filled = [at for at, cells in enumerate(self.cells) if cells]
         with_times = [at for at in filled if self._has_times(at)]
         named_as_times = [at for at in filled if self.words[at] & _TIME_WORDS]
@@ -146,9 +147,10 @@ class Candidates:
         """The columns that have numbers."""
 
     def values(self, quantity: Quantity, layout: Layout, hints: Iterable[str], *, has_unit: bool) -> list[int]:
-        """Return the columns that may have the values. ``hints``: patterns that choose among those of a download.
+        """Return the columns that may hold the values.
 
-        ``has_unit``: a column states the unit of all numbers.
+        ``hints`` are patterns that choose among the value columns of a known download. ``has_unit`` says whether a
+        separate column states the unit of all numbers.
         """
         if layout.value:
             columns = [at for at in self.numbers if self.is_named(at, layout.value)]
@@ -178,19 +180,21 @@ class Candidates:
         return sorted(columns, key=telling_cells, reverse=True)
 
     def rivals(self, value: int, quantity: Quantity, layout: Layout) -> list[int]:
-        """Return the other columns that are named like a value."""
+        """Return the columns besides ``value`` whose names also fit the quantity."""
         others = [at for at in self.numbers if at != value and not self.is_fee(at)]
         if layout.value:
             return [at for at in others if self.is_named(at, layout.value)]
         return [at for at in others if self.words[at] & quantity.words or self.has_unit(at, quantity)]
 
     def fees(self, value: int) -> list[int]:
-        """Return the columns that may be fees, beside a price."""
+        """Return the columns that may be fees on top of the price in the column ``value``."""
         mentioning = [at for at in self.numbers if _MAY_BE_FEE.search(simplified(self._table.header[at]))]
         return [at for at in mentioning if at != value and not self.words[at] & (SUM_WORDS | PRICE.other_words)]
 
     def times(self, value: int) -> tuple[list[list[int]], int | None]:
-        """Return the ways to get the time of a value, each with one or two columns; and the column of the end."""
+        """Return the candidates for the time of a value, each a list of one or two columns, and the column of the
+        end time.
+        """
         header = self._table.header
         # Of tables side by side with the same header, only the value's own counts.
         begins = [at for at in self._times if header[at] == header[self._times[0]]]
@@ -229,7 +233,7 @@ class Candidates:
         return is_named_so and not self.words[at] & _START_WORDS
 
     def counts_hours(self, at: int) -> bool:
-        """Whether a column has the number of the hour in its day."""
+        """Whether a column numbers the hours of a day."""
         is_named_so = bool(self.words[at] & _HOUR_WORDS) and self.words[at].isdisjoint(UNIT_WORDS)
         return is_named_so and all(cell.isdecimal() and len(cell) <= 2 for cell in self.cells[at])
 
@@ -242,11 +246,11 @@ class Candidates:
         return bool(_MAY_BE_FEE.search(simplified(self._table.header[at]))) and self._has_only(at, FEE_WORDS)
 
     def has_unit(self, at: int, quantity: Quantity) -> bool:
-        """Whether the name of a column has a unit of that quantity."""
+        """Whether a column's name contains a unit of ``quantity``."""
         return stated_unit([self._table.header[at]], is_price=quantity is PRICE).unit is not None
 
     def varies(self, at: int) -> bool:
-        """Whether a column has several values."""
+        """Whether a column has at least two different values."""
         return any(cell != self.cells[at][0] for cell in self.cells[at])
 
     def _has_only(self, at: int, words: frozenset[str]) -> bool:

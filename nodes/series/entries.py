@@ -9,18 +9,21 @@ SHORTEST_DAY_S = 23 * HOUR_S
 
 
 class Entry(NamedTuple):
-    """A value from one time until another, in seconds since 1970."""
+    """A value with its time interval, in seconds since 1970, and its line in the file."""
 
     from_s: float
     line: int
     until_s: float
-    """The end; ``inf`` if the file doesn't state it."""
+    """The end of the interval, or ``inf`` if the file states no end."""
     value: float
     """The value; ``nan`` for an empty cell, until such entries are left out."""
 
 
 def less(entries: list[Entry], others: list[Entry]) -> list[Entry]:
-    """Return powers less the mean of other powers in each interval. Where the others have a gap, they count as 0."""
+    """Subtract from each entry's power the mean power of ``others`` in the same interval.
+
+    A gap in ``others`` counts as 0.
+    """
     starts_s = [other.from_s for other in others]
     result = []
     for entry in entries:

@@ -15,7 +15,7 @@ def has_readings(root: ET.Element) -> bool:
 
 
 def readings_of(root: ET.Element) -> Iterator[dict[str, str]]:
-    """Yield a row for each reading of energy. Raises ``ValueError`` or ``OverflowError`` for a malformed one."""
+    """Yield a row for each reading of energy. Raises ``ValueError`` or ``OverflowError`` for a malformed reading."""
     entries = root.findall("{*}entry")
     types = {_link(entry, "self"): found for entry in entries if (found := entry.find(".//{*}ReadingType")) is not None}
 

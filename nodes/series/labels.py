@@ -1,4 +1,4 @@
-"""Finds the column that tells apart rows with one time, such as those of import and of export."""
+"""Finds the column that distinguishes rows with the same time, such as rows for import and rows for export."""
 
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
@@ -10,7 +10,10 @@ from nodes.series.units import is_unit, words_of
 _KINDS_MAX = 200
 _REPEATS_MIN = 30
 _REPEATED_SHARE = 0.02
-"""Above this share of repeated times, and ``_REPEATS_MIN``, the repeats are not just those of autumn's hour."""
+"""Share of repeated times that the end of summer time can explain.
+
+Up to ``_REPEATS_MIN`` repeats are explained, too.
+"""
 
 
 class Labels(NamedTuple):
@@ -18,12 +21,15 @@ class Labels(NamedTuple):
 
     column: int
     kinds: list[str]
-    """Its texts, or their first words, in the order of the file."""
+    """The column's distinct texts, or the first words of the texts, in the order of the file."""
     distinct_rows: int
     """Number of different pairs of a time and a label."""
 
     def likeliest(self, quantity: Quantity) -> str:
-        """Return the first kind that isn't named as something else, as "Export" and "m³" are for a load."""
+        """Return the first label that doesn't name another quantity.
+
+        For a load, "Export" and "m³" name other quantities.
+        """
         units = [kind for kind in self.kinds if is_unit(kind, is_price=quantity is PRICE)]
         other_words = quantity.other_words | OTHER_MEDIA
         fitting = (kind for kind in units or self.kinds if other_words.isdisjoint(words_of(kind)))
@@ -31,7 +37,10 @@ class Labels(NamedTuple):
 
 
 def telling_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Labels | None:
-    """Return the column that best tells rows with one time apart; None if few times repeat, or no column helps."""
+    """Return the column that best distinguishes rows with the same time.
+
+    None if few times repeat, or no column helps.
+    """
     distinct_times = len(set(times))
     repeats = len(times) - distinct_times
     if repeats < min(0.4 * len(times), max(_REPEATS_MIN, _REPEATED_SHARE * len(times))):

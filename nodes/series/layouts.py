@@ -9,16 +9,16 @@ from nodes.documents.table_cells import DateOrder
 
 
 def word_set(text: str) -> frozenset[str]:
-    """Return the words of a text that separates them by spaces."""
+    """Return the set of words in a space-separated text."""
     return frozenset(text.split())
 
 
 @dataclass(frozen=True, slots=True)
 class Quantity:
-    """What a series is about."""
+    """The quantity that a series measures (price, load or solar power), with the words that identify its column."""
 
     key: str
-    """The key of a site that names the file."""
+    """The key of a site's definition that names the file for this quantity."""
     name: str
     own_column: str
     """Pattern of the column in Recarga's own format."""
@@ -59,9 +59,9 @@ FILLERS = word_set("in per unit einheit measured gemessen gemessener gemessene a
 FEE_WORDS = word_set(
     "fee fees grid network charge charges tariff surcharge gridfee entgelt netzentgelt netzentgelte nettarif nettleie aufschlag"
 )
-"""The words of a fee's name. It has no others, apart from its unit."""
+"""The words that a fee's name consists of, apart from the unit."""
 SUM_WORDS = word_set("total gesamt gesamtpreis incl inc inkl including with excl exc exkl excluding without ohne")
-"""Words that make a name which mentions fees the name of a price, as in "price incl. fees"."""
+"""Words that mark a name as a price although the name mentions fees, as "incl." does in "price incl. fees"."""
 OTHER_MEDIA = word_set("gas water wasser agua therms m3")
 """Words that name a column which is not about electricity."""
 MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges")
@@ -70,13 +70,16 @@ PART_WORDS = word_set(
     "0 1 2 3 4 t1 t2 t3 t4 f1 f2 f3 l1 l2 l3 a b c ht nt high low normal hoog laag normaal dal piek peak off offpeak shoulder "
     "day night dag nacht tag ponta cheias vazio hp hc rate tariff tarif tarief phase fase phs total gesamt sum"
 )
-"""Words that tell the rates or phases of one meter apart, and their total."""
+"""Words that distinguish a meter's rates or phases, and the total of these parts."""
 REGISTER_WORDS = word_set("zahlerstand zaehlerstand reading register counter cumulative cumulated kumuliert")
 
 
 @dataclass(frozen=True, slots=True)
 class Layout:
-    """The format of one source's downloads. A file has it if a column's name matches ``mark``, and one matches ``value``."""
+    """The format of a known source's downloads.
+
+    A file has the format if its column names match both ``mark`` and ``value``.
+    """
 
     mark: str = ""
     value: str = ""
@@ -84,9 +87,9 @@ class Layout:
     preferred: str = ""
     """Pattern that chooses among several columns that match ``value``."""
     unit: str = ""
-    """The unit that applies if the file names none."""
+    """Default unit, for a file that names no unit."""
     zone: str = ""
-    """The time zone of times that name none."""
+    """Default time zone, for times without a zone."""
     order: DateOrder | None = None
     is_stamped_at_end: bool = False
     has_footer: bool = False
@@ -121,11 +124,14 @@ AREAS = {
     "Europe/Madrid": ".*sistemaespanol.*",
     "Europe/Lisbon": ".*sistemaportugues.*",
 }
-"""The column for a site in a time zone, where a download has the prices of several countries."""
+"""Pattern of the price column for a site in each time zone, for downloads with the prices of several countries."""
 
 ZONES = {"UTC|GMT": "UTC", "CES?T|MES?Z": "Europe/Brussels", "EES?T": "Europe/Helsinki", "WES?T": "Europe/Lisbon"}
-"""Zones that a header names. Markets write CET for the time with summer time, too."""
+"""Time zones, by the pattern of their abbreviations in headers.
+
+Markets write CET even if the times follow summer time.
+"""
 
 LISTS = ("data", "results", "result", "items", "_items", "records", "multiAreaEntries", "multiIndexEntries", "today",
          "tomorrow", "nodes", "hourly")  # fmt: skip
-"""Keys of a JSON document whose lists have the rows."""
+"""Usual keys of the list of rows in a JSON document."""

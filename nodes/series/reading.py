@@ -23,7 +23,10 @@ from nodes.series.times import MONDAY, Times
 from nodes.series.units import Unit, given_unit
 
 _PLAUSIBLE_PEAK_W = 10_000_000
-"""Few sites take or make more. A higher peak usually comes from a wrong unit."""
+"""Highest peak that causes no note.
+
+Few sites consume or generate more, so a higher peak usually comes from a wrong unit.
+"""
 
 
 class Columns(NamedTuple):
@@ -46,16 +49,22 @@ class Series:
     zone: tzinfo
     """The site's time zone."""
     typical_days: int
-    """1 or 7 for a typical day or week without dates, whose entries then cover it whole; else 0."""
+    """Number of days of a typical day (1) or week (7) without dates, or 0 for a file with dates.
+
+    The entries of a typical day or week cover the whole period.
+    """
     notes: list[str]
-    """Notes for the user on what was assumed or converted."""
+    """Notes for the user about assumptions and conversions."""
     file: SeriesFile
     """The complete record by which the file was read."""
     local_zone: tzinfo | None
-    """The zone in which the file's times were read; None if they have offsets."""
+    """The zone in which the file's times were read, or None if the times have offsets."""
 
     def gaps(self) -> Iterator[tuple[Entry, Entry]]:
-        """Yield the entries before and after each gap. Some files end an interval a second early, which is none."""
+        """Yield the entries before and after each gap.
+
+        Some files end an interval a second early, which doesn't count as a gap.
+        """
         return ((before, after) for before, after in pairwise(self.entries) if before.until_s < after.from_s - 1)
 
     def error(self, entry: Entry, message: str) -> DocumentError:
@@ -143,13 +152,20 @@ def _values(table: Table, rows: list[Row], file: SeriesFile, unit: Unit, column:
 
 
 def _sum(numbers: list[float], *, is_register: bool) -> float:
-    """Return the sum of a row's cells. A rate that doesn't apply often has an empty cell, but a register is never 0 then."""
+    """Return the sum of a row's cells.
+
+    Empty cells count as 0, because a rate that doesn't apply often has an empty cell. But a register is never 0, so an
+    empty register makes the sum ``nan``.
+    """
     filled = [number for number in numbers if not isnan(number)]
     return fsum(filled if filled and not is_register else numbers)
 
 
 def _in_order(rows: list[Row], values: list[float], times: Times) -> _Stamped:
-    """Return the rows with their times as written, the oldest first. An empty row of an hour that clocks skip is left out."""
+    """Return the rows with the times as written, the oldest first.
+
+    An empty row in the hour skipped in spring is left out.
+    """
     stamped = [
         (row, written, value)
         for row, value in zip(rows, values, strict=True)
@@ -164,7 +180,10 @@ def _in_order(rows: list[Row], values: list[float], times: Times) -> _Stamped:
 
 
 def _with_autumn_in_order(stamped: _Stamped, times: Times) -> _Stamped:
-    """Put the first of each two rows before all second ones, where the hour that autumn repeats is sorted by the clock."""
+    """Restore the order of the rows in the hour that is repeated when summer time ends.
+
+    A file sorted by clock time interleaves the two hours. The first row of each time is put before all second rows.
+    """
     occurrences = Counter(written for _, written, _ in stamped)
     seen: Counter[datetime] = Counter()
 
@@ -185,7 +204,9 @@ def _with_autumn_in_order(stamped: _Stamped, times: Times) -> _Stamped:
 
 
 def _without_spacer_rows(stamped: _Stamped, notes: list[str]) -> _Stamped:
-    """Leave out the empty rows of a column that is coarser than its table, such as hours beside quarters of an hour."""
+    """Leave out the empty rows of a column with longer intervals than the table, such as hours beside quarters of
+    an hour.
+    """
     filled = [at for at, (_, _, value) in enumerate(stamped) if not isnan(value)]
     distances = Counter(
         stamped[after][1] - stamped[before][1] for before, after in pairwise(filled) if after > before + 1
@@ -235,13 +256,16 @@ def _by_starts(
 
 
 def _exclusive_end_s(from_s: float, until_s: float) -> float:
-    """Return 00:15 for an end that is written as 00:14 or 00:14:59."""
+    """Convert an inclusive end to an exclusive end: 00:14 and 00:14:59 become 00:15."""
     missing_s = (from_s - until_s) % 900
     return until_s + missing_s if missing_s in (1, 60) else until_s
 
 
 def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) -> list[Entry]:
-    """Return the entries of rows that name the end of their interval, which is as long as most are."""
+    """Return the entries of rows that are stamped with the end of the interval.
+
+    No interval is longer than the median step.
+    """
     ends_s = [-inf]
     kept: list[tuple[Row, float]] = []
     for row, written, value in stamped:
@@ -309,7 +333,10 @@ def _as_power(table: Table, columns: Columns, entries: list[Entry]) -> list[Entr
 
 
 def _closed(table: Table, columns: Columns, entries: list[Entry], times: Times) -> list[Entry]:
-    """Return a typical day or week from its first midnight to its last. The last value holds until the first row."""
+    """Extend a typical day or week to cover the period from midnight to midnight.
+
+    The last value holds until the first row.
+    """
     begin_s = MONDAY.replace(tzinfo=times.zone).timestamp()
     end_s = (MONDAY + timedelta(times.typical_days)).replace(tzinfo=times.zone).timestamp()
     entries = [entry for entry in entries if entry.from_s < end_s] or [entries[0]._replace(from_s=begin_s)]
@@ -324,10 +351,10 @@ def _closed(table: Table, columns: Columns, entries: list[Entry], times: Times) 
 
 
 def offset_at(time_s: float, zone: tzinfo) -> timedelta:
-    """Return the offset of a zone's clocks at a time."""
+    """Return a zone's offset from UTC at a time."""
     return datetime.fromtimestamp(time_s, zone).utcoffset() or timedelta()
 
 
 def time_words(time_s: float, zone: tzinfo) -> str:
-    """Return ``2026-03-02 08:00+01:00``."""
+    """Format a time for messages, such as ``2026-03-02 08:00+01:00``."""
     return datetime.fromtimestamp(time_s, zone).isoformat(" ", "minutes")

@@ -1,6 +1,6 @@
 """Fills the members of a ``SeriesFile`` that the user has left out, where the file allows exactly one answer.
 
-Otherwise the file is refused. All doubts are collected first, so that one line to paste settles them.
+Otherwise the file is refused. All doubts are collected first, so that the user can settle all by pasting a single line.
 """
 
 import json
@@ -41,18 +41,24 @@ from nodes.series.times import TIME, Times, order_of_dates, time_text, zone_in
 from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
 
 _PER_KWH_MAX = 10.0
-"""A column that is just called ``price`` is per kWh. With a typical price above this, the user is asked whether it is."""
+"""Highest typical price that a column just called ``price`` is taken to have per kWh, in a currency of low value.
+
+Above this price, the user is asked for the unit.
+"""
 _USUAL_PER_KWH_MAX = 2.0
-"""Above this, they are told how it is read."""
+"""Typical price above which the user gets a note that the column is read as per kWh."""
 _CENTS_PER_KWH_MIN = 3.0
-"""From this typical price on, the user is asked whether it is in cents, unless the currency's unit is worth little."""
+"""Typical price above which the user is asked whether the prices are in cents. Not for ``_SMALL_CURRENCIES``."""
 _SMALL_CURRENCIES = ("SEK", "NOK", "DKK", "CZK", "HUF", "JPY", "INR", "MXN", "ZAR")
 _SHORTEST_DAY = timedelta(hours=23)
 _ROWS_TIMED = 100
 _UNSTATED_MAX = {"kW": 2_000, "kWh": 500}
-"""Above these, whole numbers without a unit are more likely in W or Wh."""
+"""Largest plausible number in each unit. Larger whole numbers without a unit are more likely in W or Wh."""
 _PEAK_W_MIN = 1_000
-"""With a lower peak in a column ``power_w``, the user is asked whether it has kilowatts."""
+"""Lowest plausible peak in a column ``power_w``.
+
+Below this peak, the user is asked whether the values are kilowatts.
+"""
 _ROWS_COMPARED = 3_000
 _ALTERNATIVES_SHOWN = 12
 _PLAIN_PRICE = "(energy)?price|preis|preco|prix|prijs|precio|pris"
@@ -64,7 +70,7 @@ _ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR, "signe
 
 
 class UncertainFileError(DocumentError):
-    """A file has several readings. The message ends with YAML that chooses the likeliest."""
+    """A file can be read in several ways. The message ends with YAML that chooses the likeliest way."""
 
 
 class _Doubt(NamedTuple):
@@ -87,7 +93,7 @@ class Recognition:
         self._titles = [cell for cells in table.titles for cell in cells if cell]
         self._doubts: list[_Doubt] = []
         self.notes = list(table.warnings)
-        """Notes for the user on what was assumed."""
+        """Notes for the user about assumptions."""
         self.rows = rows_of(table, self._layout, given.footer_rows or 0)
         """The rows that are to be read."""
         if missing := given.missing:
@@ -96,7 +102,7 @@ class Recognition:
         while self.rows[1:] and _has_no_values(self.rows[0]):
             self._unit_row = self.rows.pop(0)
         self._listed: list[int] = []
-        """The columns whose totals a refusal shows."""
+        """The columns whose totals are listed in the error message for an ambiguous file."""
         self._currency = ""
         if not self.rows:
             raise self._error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
@@ -105,7 +111,7 @@ class Recognition:
         self._unit_columns = [at for at in range(len(table.header)) if self._has_units(at)]
 
     def complete(self, currency: str, *, asks_for_sign: bool = True) -> SeriesFile:
-        """Return the complete record. ``currency`` chooses among prices in several.
+        """Return the complete record. ``currency`` chooses the column if the file has prices in several currencies.
 
         Without ``asks_for_sign``, a load with values below 0 gets a note instead of a question.
         """
@@ -145,7 +151,10 @@ class Recognition:
     def _fill(
         self, key: str, best: object, doubt: str = "", alternatives: Sequence[object] = (), column: int | None = None
     ) -> None:
-        """Set a member unless the user has. With a ``doubt``, the file is refused in the end."""
+        """Set a member of the record, unless the user has set it.
+
+        A ``doubt`` causes the file to be refused in the end.
+        """
         if getattr(self._given, key) is None:
             self._file = self._file.model_copy(update={key: best})
             if doubt:
@@ -187,7 +196,10 @@ class Recognition:
         return value
 
     def _parts(self, value: int) -> int:
-        """Propose to add the columns of further rates or phases. Returns the column to which they are added."""
+        """Propose adding the columns of further rates or phases.
+
+        Returns the main column, to which the others are added.
+        """
         given = self._given
         parts = parts_with(value, self._table, self._candidates.numbers)
         if given.plus is not None or self._layout.value or len(parts) == 1:
@@ -232,7 +244,10 @@ class Recognition:
             )
 
     def _sign(self, value: int, *, asks: bool) -> None:
-        """Ask whether a load's values below 0 are fed in. Some meters rather have what is bought below 0."""
+        """Ask whether a load's values below 0 are power fed into the grid.
+
+        Some meters show purchased power as negative instead.
+        """
         if self._given.signed is not None or not any(row.cells[value].startswith(("-", "\u2212")) for row in self.rows):
             return
         lowest = min(self._numbers(value, self.rows))
@@ -243,7 +258,7 @@ class Recognition:
             self.notes.append(reason)
 
     def _all_numbers(self, column: int) -> list[float]:
-        """Return a column's numbers for a comparison; just 0 if the column has other texts."""
+        """Return a column's numbers for a comparison, or ``[0]`` if a cell is not a number."""
         with suppress(DocumentError):
             return self._numbers(column, self.rows)
         return [0]
@@ -278,7 +293,7 @@ class Recognition:
         self.notes.append(f"of its tables for the same times, the one below {self._table.place(chosen)} is read")
 
     def _choose_rows(self, value: int, times: list[int]) -> None:
-        """Ask which rows to read if the times repeat, and another column tells them apart."""
+        """Ask which rows to read if the times repeat, and another column distinguishes the rows."""
         chosen: dict[str, str] = {}
         while self._given.rows is None:
             labels = telling_labels(self.rows, [time_text(row, times) for row in self.rows], value)
@@ -377,7 +392,7 @@ class Recognition:
         self._fill("unit", best, doubt, ["kWh", "kW", "Wh", "W"], value)
 
     def _by_size(self, unit: str, value: int) -> str:
-        """Return a smaller unit in place of kW or kWh if the numbers would else be those of megawatts."""
+        """Return a smaller unit in place of kW or kWh if the numbers would otherwise amount to megawatts."""
         numbers = self._numbers(value, self.rows[:_ROWS_COMPARED])
         is_register = only_rises(numbers)
         if is_register:
@@ -419,7 +434,10 @@ class Recognition:
         self._fill("unit", best, doubt, [per_kwh.text, per_mwh, "ct/kWh"], value)
 
     def _stated_unit(self, column: int) -> Stated:
-        """Return the unit in a column's name and the cells about it; else the download's, or the one above the header."""
+        """Return the unit stated in a column's name and unit cells.
+
+        The fallback is the layout's unit, or a unit above the header.
+        """
         is_price = self._quantity is PRICE
         names = [self._table.header[column], "" if self._unit_row is None else self._unit_row.cells[column]]
         cells = self._unit_cells(column)
@@ -431,7 +449,7 @@ class Recognition:
         return stated_unit(names, [*cells, *fallback], is_price=is_price)
 
     def _has_units(self, at: int) -> bool:
-        """Whether a column states units: by its name, or because its first cell is one."""
+        """Whether a column holds units, judging by the column's name or first cell."""
         first = "".join(self._candidates.cells[at][:1])
         if not first:
             return False
@@ -531,7 +549,7 @@ class Recognition:
         return [number for number in map(numbers.of, rows) if not isnan(number)] or [0]
 
     def _name(self, at: int) -> Column:
-        """Return a column as a ``SeriesFile`` names it: by its name if that is unique, else by its number."""
+        """Return a column as a ``SeriesFile`` names it: by name if the name is unique, otherwise by number."""
         name = self._table.header[at]
         return name if name and not name.isdecimal() and self._table.header.count(name) == 1 else at + 1
 

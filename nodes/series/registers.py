@@ -1,4 +1,4 @@
-"""The energy between the readings of a meter's register, its running total."""
+"""Computes the energy between the readings of a meter's register, which is a running total."""
 
 from collections.abc import Iterator
 from itertools import pairwise
@@ -8,18 +8,24 @@ from statistics import median_low
 from nodes.series.entries import HOUR_S, SHORTEST_DAY_S, Entry
 
 _DIP_ROWS_MAX = 100
-"""A running total that falls and recovers within so many rows and an hour was misreported, and not reset."""
+"""Maximum length of a dip, in rows.
+
+A running total that recovers within so many rows and an hour was misreported, not reset.
+"""
 _COARSE_TICKS = 5
-"""A register is coarse if its usual rise between two readings is at most this many of its smallest steps."""
+"""Largest usual rise between two readings at which a register counts as coarse, in the register's smallest steps."""
 _READINGS_MIN = 20
-"""Fewer readings don't show a register's smallest step."""
+"""Minimum number of readings from which a register's smallest step can be inferred."""
 _STILL_MAX_S = 4 * HOUR_S
 """Longest time over which one step of a coarse register is spread."""
 _QUARTER_S = 900
 
 
 def only_rises(numbers: list[float]) -> bool:
-    """Whether numbers rise like a running total. They may be reset, as a day's yield is at midnight, or rarely be wrong."""
+    """Whether numbers rise like a running total.
+
+    Resets, as of a day's yield at midnight, and rare errors are tolerated.
+    """
     rises = [after - before for before, after in pairwise(numbers) if after > before]
     falls = [(before, after) for before, after in pairwise(numbers) if after < before]
     if rises and not falls and min(numbers) > 100 * max(rises):  # even in a few rows
@@ -92,7 +98,10 @@ def _with_ticks_spread(energies: list[Entry], tick: float) -> list[Entry]:
 
 
 def _by_quarters(energies: list[Entry]) -> list[Entry]:
-    """Join the intervals that begin in one quarter of an hour. A step within seconds would else be a huge power."""
+    """Join the intervals that begin in the same quarter of an hour.
+
+    A step within seconds would otherwise be a huge power.
+    """
     result: list[Entry] = []
     for entry in energies:
         last = result[-1] if result else None

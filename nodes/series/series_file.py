@@ -18,53 +18,66 @@ _Size = Annotated[float, Field(ge=0, le=1_000_000, allow_inf_nan=False)]
 
 
 class SeriesFile(BaseModel):
-    """How a file of prices, load or solar power is read. What is left out is recognised (docs/reference/series_files.md)."""
+    """Settings for reading a file of prices, load or solar power.
+
+    Omitted settings are recognised (docs/reference/series_files.md).
+    """
 
     model_config = ConfigDict(extra="forbid", frozen=True, strict=True, defer_build=True)
 
     file: Annotated[str, Field(min_length=1)]
-    """The file, relative to the one that names it."""
+    """Path of the file, relative to the file that contains this setting."""
     column: Column | None = None
     """The column with the values: its name, or its number from 1."""
     plus: _Columns | None = None
-    """Columns that are added to ``column``, such as a second rate or further phases. They have its unit."""
+    """Columns that are added to ``column``, such as a second rate or further phases. All have the same unit."""
     minus: _Columns | None = None
-    """Columns that are subtracted, such as a meter's export. They have the unit of ``column``."""
+    """Columns that are subtracted from ``column``, such as a meter's export. All have the same unit."""
     signed: bool | None = None
-    """Of a load: whether values below 0 are what the site's existing solar power feeds in."""
+    """Whether a load's values below 0 are power that the site's existing solar plant feeds in. Only for a load."""
     unit: str | None = None
-    """Of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh`` in each interval; or such as ``EUR/MWh`` and ``ct/kWh``."""
+    """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh`` per interval; or such as ``EUR/MWh`` and
+    ``ct/kWh``.
+    """
     rows: dict[str, str] | None = None
-    """Only rows whose cells in these columns are or begin with these words are read, such as those of one meter."""
+    """Filter for rows, such as for a single meter.
+
+    A row is read if its cells in these columns equal or begin with these words.
+    """
     header_line: Annotated[int, Field(ge=0, le=2_000)] | None = None
-    """The line with the columns' names; 0 if the file has none."""
+    """Number of the line with the columns' names, or 0 if the file has no header."""
     footer_rows: Annotated[int, Field(ge=0)] | None = None
     """Number of rows at the end that are left out."""
     missing: Annotated[list[str], Field(max_length=100)] | None = None
-    """Texts that stand for a missing value, besides the usual ones such as ``NaN``."""
+    """Texts that stand for a missing value, besides the usual texts such as ``NaN``."""
     records: str | None = None
-    """Of JSON: the path to the list of rows, such as ``energy.values``."""
+    """Path to the list of rows in a JSON file, such as ``energy.values``."""
     day_columns: Annotated[list[Column], Field(min_length=2, max_length=2)] | None = None
-    """Of a table with a row for each day: the first and the last of the columns that divide the day into equal intervals."""
+    """The first and the last of the columns that divide the day into equal intervals, in a table with a row for
+    each day.
+    """
     time_column: Column | Annotated[list[Column], Field(min_length=1, max_length=3)] | None = None
-    """The column with the time; or those with date and time of day; or with month, day and hour."""
+    """The column with the time.
+
+    May also be two columns with date and time of day, or three with month, day and hour.
+    """
     time_is: Literal["start", "end"] | None = None
-    """Whether that time is the start or the end of its interval."""
+    """Whether the time in ``time_column`` is the start or the end of the interval."""
     end_column: Column | None = None
-    """The column with the end, beside one with the start."""
+    """The column with the end of each interval, if ``time_column`` has the start."""
     time_zone: Annotated[str, AfterValidator(_known_zone)] | None = None
-    """Of times without an offset. Default: the zone that the header names, else the site's."""
+    """Time zone of times without an offset. Default: the zone named in the header, otherwise the site's zone."""
     date_order: DateOrder | None = None
     """Whether the day or the month comes first in ``04/05/2026``."""
     running_total: bool | None = None
     """Whether the values are a meter's running total, whose differences are the energy."""
     fees: dict[str, str] | None = None
-    """Of prices: columns that are added, each with its unit."""
+    """Columns with fees that are added to the price, each with its unit. Only for prices."""
     vat: Annotated[float, Field(ge=0, le=100)] | None = None
-    """Of prices: the percentage of VAT that they include. It is taken out."""
+    """Percentage of VAT included in the prices. The VAT is taken out. Only for prices."""
     scale: _Size = 1
     """A factor for all values."""
     kwp: _Size | None = None
-    """Of solar power: the size of your plant. The values are scaled to it from ``file_kwp``."""
+    """Size of your solar plant in kWp. The values are scaled from ``file_kwp`` to this size. Only for solar power."""
     file_kwp: Annotated[_Size, Field(gt=0)] | None = None
-    """Of solar power: the size of the plant in the file. PVGIS and PVWatts state it."""
+    """Size in kWp of the plant that the file describes. PVGIS and PVWatts state the size. Only for solar power."""

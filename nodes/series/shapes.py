@@ -1,4 +1,4 @@
-"""Gives a table the shape that series have: a header, and a row for each interval."""
+"""Brings a table into the shape of a series: a header, and a row for each interval."""
 
 import re
 from collections import Counter
@@ -23,7 +23,7 @@ def _is_time(cell: str) -> bool:
 
 
 def numbered_header(rows: list[Row]) -> Row | None:
-    """Return a header for rows that have none: the columns' numbers, above the first row with a time."""
+    """Return a header for a table without a header: the columns' numbers, above the first row with a time."""
     timed = [row for row in rows if len(row.cells) > 1 and any(map(_is_time, row.cells))]
     if not timed or 3 * len(timed) < sum(any(row.cells) for row in rows):
         return None
@@ -34,16 +34,20 @@ def numbered_header(rows: list[Row]) -> Row | None:
 
 @dataclass(frozen=True, slots=True)
 class _DaysTable(Table):
-    """A table with a row for each day, shown with a row for each interval. Each keeps the line of its day."""
+    """Presents a table with a row per day as a table with a row per interval.
+
+    Each interval keeps the line number of the day.
+    """
 
     days: Table | None = None
     date_column: int = 0
     interval_columns: range = field(default=range(0))
 
     def rows(self) -> Iterator[Row]:
-        """Yield the date, the interval's start, its value, and what tells days with one date apart.
+        """Yield a row for each interval, with the date, the start, the value and a label.
 
-        That is the text of the day's other cells, or else of the last row without a date, which begins a section.
+        The label distinguishes days with the same date. The label is the text of the day's other cells, or else of the
+        last row without a date, which begins a section.
         """
         assert self.days is not None
         columns = self.interval_columns
@@ -66,7 +70,10 @@ def _text_of(cells: list[str]) -> str:
 
 
 def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
-    """Return a table whose rows are days as one with a row for each interval; any other as it is. Raises ``DocumentError``."""
+    """Convert a table with a row per day to a row per interval.
+
+    Other tables are returned unchanged. Raises ``DocumentError``.
+    """
     rows = list(islice(table.without_broken_rows().rows(), _FIRST_ROWS))
     if file.day_columns is None:
         columns = _interval_columns(table, rows)

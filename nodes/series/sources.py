@@ -1,4 +1,7 @@
-"""The table in a file of a series: CSV and workbooks as they are, JSON, XML and OMIE's reports as a row for each value."""
+"""Reads the file of a series as a table.
+
+CSV files and workbooks are tables already. JSON, XML and OMIE's reports are converted to a row for each value.
+"""
 
 import re
 from collections.abc import Callable, Iterator
@@ -27,14 +30,17 @@ _FindHeader = Callable[[list[Row]], Row | None]
 _FOR_ALL_ROWS = ("unit", "currency")
 _DEPTH_MAX = 10
 _BYTES_MAX = 32 * 1024 * 1024
-"""Of a file of prices, load or solar power, unpacked. Reading takes up to 37 times its size in memory."""
+"""Maximum unpacked size of a file of prices, load or solar power. Reading takes up to 37 times the size in memory."""
 _ROWS_MAX = 600_000
-"""Of such a file: a year in minutes, or 17 in quarters of an hour. Each takes about 1 kB of memory."""
+"""Maximum number of rows: a year in minutes, or 17 years in quarters of an hour.
+
+Each row takes about 1 kB of memory.
+"""
 _FIRST_ROWS = 2_000
 _HOURS = 24
 _LISTS_SHOWN = 10
 _METER_ID_CHARS_MIN = 22
-"""A number that is longer than any value names a column."""
+"""Number of characters from which a number counts as a column's name, such as a meter's id. No value is so long."""
 _TIME_FORMAT = re.compile(r"\W*($|dd|yy|mm\W|tt\W|hh)", re.IGNORECASE)
 """Matches the cell that a row of units has in the column of times: nothing, or a format such as ``dd.mm.yyyy``."""
 
@@ -198,7 +204,7 @@ def _lists_of_rows(data: object, path: str, records: str | None) -> list[tuple[P
 
 
 def _lists_in(data: object, at: Path, may_have_rows: Callable[[Path], bool]) -> Iterator[tuple[Path, list[_Object]]]:
-    """Yield the lists of objects, wherever they are nested."""
+    """Yield the lists of objects at any depth of a JSON document, each with its path."""
     if may_have_rows(at) and isinstance(data, list) and data and all(isinstance(item, dict) for item in data):
         yield at, data
     elif isinstance(data, dict | list) and len(at) < _DEPTH_MAX:
@@ -208,7 +214,7 @@ def _lists_in(data: object, at: Path, may_have_rows: Callable[[Path], bool]) -> 
 
 
 def _flat(item: _Object, depth: int = 0) -> _Object:
-    """Return an object with ``entryPerArea.SE3`` for what is nested in it."""
+    """Flatten an object: nested members get dotted names, such as ``entryPerArea.SE3``."""
     flat = dict(item)
     for key, value in item.items():
         if isinstance(value, dict) and depth < _DEPTH_MAX:
@@ -260,7 +266,10 @@ def _text(element: ET.Element, name: str) -> str:
 
 
 def _rows_of(period: ET.Element, *, fills: bool) -> Iterator[_Object]:
-    """Yield a period's rows. ``fills``: its curve type leaves out a price that is the same as the one before."""
+    """Yield the rows of an ENTSO-E period.
+
+    ``fills`` says that the curve type omits a price which equals the previous price.
+    """
     start, end = (datetime.fromisoformat(_text(period, f"timeInterval/{{*}}{name}")) for name in ("start", "end"))
     resolution = re.fullmatch(r"PT([1-9]\d*)([MH])", _text(period, "resolution"))
     if resolution is None:

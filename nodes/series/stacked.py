@@ -1,4 +1,4 @@
-"""Tables that stand one below the other in a file, each under the same header."""
+"""Finds stacked tables in a file: several tables below each other, each under the same header."""
 
 from bisect import bisect
 from collections.abc import Sequence

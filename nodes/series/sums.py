@@ -1,4 +1,6 @@
-"""Finds the columns that are parts of one quantity, such as a meter's two rates or three phases, and their totals."""
+"""Finds the columns that are parts of a single quantity, such as a meter's two rates or three phases, and sums
+columns.
+"""
 
 import re
 from collections.abc import Callable, Sequence
@@ -33,7 +35,10 @@ def _stem(name: str) -> list[str]:
 
 
 def without_double_counting(parts: list[int], numbers_of: NumbersOf) -> list[int]:
-    """Return the one of three or more columns that is the total of the others; if there is none, all."""
+    """Return only the total column if one of three or more columns is the total of the others.
+
+    Otherwise return all ``parts``.
+    """
     totals = {at: fsum(numbers_of(at)) for at in parts}
     half = fsum(totals.values()) / 2
     whole = [at for at, total in totals.items() if isclose(total, half, rel_tol=_TOTAL_TOLERANCE)]

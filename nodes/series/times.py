@@ -1,4 +1,4 @@
-"""The times of a series: their zone, the hours in which clocks change, and typical days and weeks without dates."""
+"""Reads the times of a series, handling time zones, clock changes, and typical days and weeks without dates."""
 
 import re
 from collections import Counter
@@ -16,22 +16,25 @@ from nodes.series.series_file import SeriesFile
 
 CLOCK = re.compile(r"\d{1,2}:\d{2}(:\d{2})?( ?[AaPp][Mm])?")
 CLOCKS = re.compile(rf"(?P<clock>{CLOCK.pattern})( ?[-\u2013] ?{CLOCK.pattern})?")
-"""A time of day, or a range of them."""
+"""Matches a time of day, or a range of two times."""
 TIME = re.compile(
     r"\d{4}([-/.])\d\d?\1\d|\d\d?([-/.])\d\d?\2\d\d|\d{8}[:T]\d|\D{0,30}\d\d?:\d\d"
     r"|(\w+\.?,? )?(\d\d?\.?[- ](de )?[^\W\d]{3,9}\.?[- ](de )?\d\d|[^\W\d]{3,9}\.? \d\d?,? \d{4}\b)"
 )
 """Matches the beginning of a cell with a date or a time of day."""
 MONDAY = datetime(2024, 1, 8)  # noqa: DTZ001 - by the site's clocks
-"""A typical day or week is read as if it began then. No clocks change in that week."""
+"""The nominal start of a typical day or week. No clocks change in the week that begins on this day."""
 _WEEKDAYS = ("monday montag segunda", "tuesday dienstag terca", "wednesday mittwoch quarta", "thursday donnerstag quinta",
              "friday freitag sexta", "saturday samstag sabado", "sunday sonntag domingo")  # fmt: skip
 _TYPICAL = re.compile(rf"(?P<days>[^\d]*){CLOCKS.pattern}")
 _OF_PVGIS = re.compile(r"(\d{8}):(\d\d)\d\d")
-"""A time of PVGIS, in UTC. The minutes are those of the satellite's image, and the value stands for its hour."""
+"""Matches a time of PVGIS, in UTC.
+
+The minutes tell when the satellite's image was taken, but the value is for the whole hour.
+"""
 _SECOND = timedelta(seconds=1)
 _TYPICAL_YEAR = 2023
-"""The year of times that have only a month, a day and an hour. Like their files, it has no leap day."""
+"""The year assumed for times that have only a month, a day and an hour. Like such files, the year has no leap day."""
 
 
 def weekdays(text: str) -> list[int]:
@@ -74,18 +77,21 @@ class Times:
         self.has_local = False
         """Whether a time without an offset was read."""
         self._offsets: dict[str, int] = {}
-        """The offsets that are neither the site's nor UTC, each with the first line that has it."""
+        """The offsets that are neither the site's nor UTC, each with the line of the first occurrence."""
 
     @property
     def notes(self) -> Iterator[str]:
-        """Notes for the user on what was assumed or converted."""
+        """Notes for the user about assumptions and conversions."""
         if self.has_local and self._is_zone_assumed:
             yield f"its times name no time zone, and are read as {self.zone}; for another, set time_zone beside file"
         for offset, line in list(self._offsets.items())[:1]:
             yield f"its times have the offset {offset} ({self._table.place(line)}), and are converted to {self._site_zone}"
 
     def written(self, row: Row, columns: list[int] | None = None) -> list[datetime]:
-        """Return a row's time as it is written: one, or in a typical week one for each of its weekdays."""
+        """Return a row's time as written.
+
+        The list has a single time, or in a typical week a time for each of the row's weekdays.
+        """
         columns = columns or self._columns
         text = time_text(row, columns)
         typical = _TYPICAL.fullmatch(text) if self.typical_days else None
@@ -105,11 +111,11 @@ class Times:
             raise self._table.error(row.line, columns[0], str(error)) from None
 
     def is_skipped(self, time: datetime) -> bool:
-        """Whether clocks leave that time out when summer time begins."""
+        """Whether a local time is skipped when summer time begins."""
         return time.tzinfo is None and self._seconds(time, 1) < self._seconds(time, 0)
 
     def is_repeated(self, time: datetime) -> bool:
-        """Whether a start or an end with that time occurs twice when summer time ends."""
+        """Whether a local time occurs twice, as a start or an end, when summer time ends."""
         if time.tzinfo is not None:
             return False
         return any(self._seconds(moment, 1) > self._seconds(moment, 0) for moment in (time, time - _SECOND))
@@ -134,7 +140,7 @@ class Times:
     def end_s(self, time: datetime, after_s: float = -inf) -> float:
         """Return the earliest moment after ``after_s`` that a written end can mean.
 
-        When clocks change, it has several meanings: by the offset before the change, or by the one after it.
+        When clocks change, an end is ambiguous: the offset before the change or the offset after the change may apply.
         """
         if time.tzinfo is not None:
             return time.timestamp()
@@ -151,7 +157,7 @@ class Times:
 
 
 def time_text(row: Row, columns: list[int]) -> str:
-    """Return the time that one column has, or a date and a time of day, or a month, a day and an hour."""
+    """Return a row's time as text. ``columns`` hold the whole time, or date and time of day, or month, day and hour."""
     cells = [row.cells[at] for at in columns]
     if len(cells) == 3:
         return f"{_TYPICAL_YEAR}-{cells[0]}-{cells[1]} {cells[2]}:00"
@@ -179,9 +185,10 @@ def zone_in(header: str) -> str | None:
 
 
 def order_of_dates(texts: list[str]) -> DateOrder | None:
-    """Return the order of day and month that a date shows, or else the only one in which the days are consecutive.
+    """Return the order of day and month in dates, or None if the order is ambiguous.
 
-    The first days of consecutive months would look like that too, so it takes several rows a day.
+    If no date shows the order, the only order that makes the days consecutive is chosen. The first days of consecutive
+    months would look consecutive too, so this rule needs several rows a day.
     """
     shown = date_order(texts)
     if shown or not re.match(r"\d\d?[-/]", texts[0]):

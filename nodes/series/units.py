@@ -1,4 +1,4 @@
-"""The unit of a column, from whole words in its name and in the cells that state it."""
+"""Recognises a column's unit, from whole words in the column's name and in unit cells."""
 
 import re
 import unicodedata
@@ -16,7 +16,7 @@ _WATTS = re.compile(
     r"(?i:(?:(?P<prefix>k|m|kilo|mega)\s?)?w(?:atts?)?(?P<hours>[\s·*-]?(?:h|hours?|stunden?))?)"
     rf"(?:(?!{_LETTER})|(?<=h)(?=[A-Z]))"
 )
-"""``kWh`` however it is written: ``K Wh``, ``energyKWh``, ``kilowatt-hours``."""
+"""Matches a unit of power or energy in any spelling, such as ``K Wh``, ``energyKWh`` and ``kilowatt-hours``."""
 _BRACKETS = re.compile(r"[(\[]([^)\]]*)[)\]]")
 _SIGNS = {"c€": "eurocent", "R$": "brl", "US$": "usd", "$": "dollar", "€": "eur", "£": "gbp", "¢": "cent", "/": "per"}
 _SYNONYMS = {"euro": "eur", "euros": "eur", "pro": "per", "je": "per", "por": "per"}
@@ -32,34 +32,34 @@ _KNOWN = UNIT_WORDS.union(
     word_set("net netto gross brutto vat tax mwst ust t co2 ac min 15min 30min hh interval"),
     *(quantity.words | quantity.general_words for quantity in (PRICE, LOAD, SOLAR)),
 )
-"""Words that may stand in a unit, or beside it in its brackets."""
+"""Words that may stand in a unit, or beside the unit within brackets."""
 _MULTIPLIER = re.compile(r"x?10+|0+1|x|k|m|thousands?|tsd|mio|centi|milli|giga")
 _INTERVALS = word_set("15 30 15min 30min hh interval")
 
 
 class Unit(NamedTuple):
-    """How a column's numbers become prices per kWh, or watts."""
+    """A unit, with the factor that converts a column's numbers to prices per kWh, watts or watt-hours."""
 
     factor: float
     text: str
-    """The unit as ``SeriesFile.unit`` takes it."""
+    """The unit as written in ``SeriesFile.unit``."""
     currency: str | None = None
     is_energy: bool = False
-    """Whether the product is watt-hours in an interval."""
+    """Whether the converted numbers are watt-hours per interval."""
 
 
 class Stated(NamedTuple):
-    """What a file says about a unit."""
+    """The unit that a file states, if any, and any doubt about the unit."""
 
     unit: Unit | None
     doubt: str = ""
-    """Why the unit is only the likeliest reading; empty if it is certain."""
+    """The reason why the unit is only the likeliest interpretation. Empty if the unit is certain."""
 
 
 class _Part(NamedTuple):
     words: list[str]
     is_strict: bool
-    """Whether it stands in brackets or in a cell for the unit, so that each of its words has to be known."""
+    """Whether the words stand in brackets or in a unit cell, so that every word has to be known."""
 
 
 def words_of(name: str) -> list[str]:
@@ -79,7 +79,10 @@ def words_of(name: str) -> list[str]:
 
 
 def stated_unit(names: Sequence[str], cells: Sequence[str] = (), *, is_price: bool) -> Stated:
-    """Return the unit in a column's names, and in cells that hold only a unit. If they disagree, the last is likeliest."""
+    """Return the unit stated in a column's names and in unit cells.
+
+    If the statements disagree, the last is likeliest.
+    """
     parts = [_Part(words_of(_BRACKETS.sub(" ", name)), is_strict=False) for name in names]
     parts += [_Part(words_of(text), is_strict=True) for name in names for text in _BRACKETS.findall(name)]
     parts += [_Part(words_of(cell), is_strict=True) for cell in cells]
@@ -104,7 +107,7 @@ def given_unit(table: Table, text: str, *, is_price: bool) -> Unit:
 
 
 def _power_unit(parts: list[_Part]) -> Stated:
-    """Return the last unit of power or energy in the parts, with a doubt if a word near it may change its meaning."""
+    """Return the last unit of power or energy in the parts, with a doubt if a nearby word may change the meaning."""
     names: list[str] = []
     unknown: list[str] = []
     has_brackets = any(part.is_strict and not _POWER_UNITS.keys().isdisjoint(part.words) for part in parts)
@@ -162,7 +165,9 @@ def _price_unit(parts: list[_Part]) -> Stated:
 
 
 def _with_cents(words: list[str]) -> list[str]:
-    """Spell out ``c`` and ``p`` where they are cents and pence: alone, or as in ``price_c_per_kwh``, but not in ``Zone C``."""
+    """Replace ``c`` and ``p`` by ``cent`` where the letter means cents or pence: alone, or as in
+    ``price_c_per_kwh``, but not in ``Zone C``.
+    """
     if words in (["c"], ["p"]):
         return ["cent"]
     spelled = list(words)
@@ -175,7 +180,10 @@ def _with_cents(words: list[str]) -> list[str]:
 
 
 def _doubt(unknown: list[str], units: list[str]) -> str:
-    """Return why a unit is doubtful: a word is unknown, or the units differ. Empty if it isn't."""
+    """Return why a unit is doubtful: a word is unknown, or the units differ.
+
+    Returns an empty text if there is no doubt.
+    """
     if unknown:
         return f"its unit has the unknown word {found(unknown[0])}"
     different = list(dict.fromkeys(units))
