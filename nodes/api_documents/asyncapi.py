@@ -177,7 +177,7 @@ CHANNELS: tuple[Channel, ...] = (
         {"valid_until_ms": EXAMPLE_MS + 60_000},
     ),
 )
-"""In the order of the document."""
+"""All documented channels, in the order of the document."""
 
 
 _MQTT_BINDING = "0.2.0"
@@ -219,7 +219,7 @@ def asyncapi_document() -> bytes:
 
 
 class _Draft7(DescribedJsonSchema):
-    """JSON Schema draft 07, as AsyncAPI uses it: ``items`` may be a list."""
+    """Generates JSON Schema draft 07, which AsyncAPI uses. In this draft, ``items`` may be a list."""
 
     def tuple_schema(self, schema: TupleSchema) -> JsonSchemaValue:
         made = super().tuple_schema(schema)

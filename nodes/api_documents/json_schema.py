@@ -1,7 +1,7 @@
-"""JSON Schema of models, with the docstrings of their fields as descriptions.
+"""JSON Schema of models, with the fields' docstrings as descriptions.
 
-pydantic's own option for that, ``use_attribute_docstrings``, reads the source whenever the models are imported: 0.1 s of
-every command.
+pydantic's own option ``use_attribute_docstrings`` reads the source whenever the models are imported, which would add
+0.1 s to every command.
 """
 
 import ast
@@ -15,7 +15,10 @@ from pydantic_core.core_schema import ModelSchema
 
 
 class DescribedJsonSchema(GenerateJsonSchema):
-    """A ``schema_generator`` for ``model_json_schema``. A description that a field has itself takes precedence."""
+    """A ``schema_generator`` for ``model_json_schema`` that describes fields by their docstrings.
+
+    A field's explicit ``description`` takes precedence.
+    """
 
     def model_schema(self, schema: ModelSchema) -> JsonSchemaValue:
         """See ``GenerateJsonSchema.model_schema``."""

@@ -14,7 +14,10 @@ from nodes.runtime.assembly import Settings
 from nodes.runtime.process import running
 
 _EXAMPLE_MS = 1_793_610_000_000
-"""A node's own document has times of the next day."""
+"""A fixed time for the examples of the committed document.
+
+The examples that a running node serves are for the next day.
+"""
 
 
 def openapi_document() -> bytes:
