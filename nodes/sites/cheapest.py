@@ -27,13 +27,13 @@ Such a long charge probably fills the battery.
 _SPARE_MAX_S = _HOUR_S
 """Maximum spare time. Batteries slow down when nearly full, and on a full connection no car can make up for that."""
 _MANY_CARS = 60
-"""With more cars than this, plans end at half hours, so that the program grows linearly and not quadratically."""
+"""Number of cars above which plans end at half hours, so that the program grows linearly and not quadratically."""
 _DEVIATIONS = 3.0
 """Standard deviations by which a busy day exceeds the expected energy. They weigh most where few cars come."""
 _BUSY_MIN = 1.5
 """Minimum ratio of a busy day's energy to the expected energy, since arrivals are not independent of each other."""
 _CERTAINTY = 0.9
-"""Weight of an expected car's savings, relative to those of a car that is present."""
+"""Weight of an expected car's savings, relative to a present car's savings."""
 _RECENT_S = 2 * _HOUR_S
 """Period of recent arrivals that is extrapolated if no past day is similar.
 
@@ -149,7 +149,7 @@ def _due_s(car: Car, now_s: float, spare_share: float = 1.0, *, is_rounded: bool
 
 
 def _plan(situation: ModelSituation, cars: list[Car], headroom: Headroom) -> _Plan:
-    """Return the plan for these cars. ``headroom`` already includes what the other cars take."""
+    """Return the cheapest plan for ``cars``. ``headroom`` already includes the other cars' power."""
     now_s = situation.now_s
     prices = situation.prices
     demand = situation.demand

@@ -94,7 +94,7 @@ def _advice(slot: Slot, safe_a: int) -> Iterator[str]:
 
 
 def _safeguard(slot: Slot, safe_a: int) -> str:
-    """Return what protects the fuses from a station that ignores its limits."""
+    """Return advice on protecting the fuses from a station that ignores limits."""
     least_a = max(MIN_CURRENT_A, ceil(slot.min_w / slot.ampere_w))
     if safe_a >= least_a:
         return f"limit its hardware to {safe_a} A: the fuses hold that at all points at once"

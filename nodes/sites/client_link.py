@@ -23,7 +23,7 @@ class ClientLink(Link):
         self._forget_later()
 
     def refresh(self, now_ms: int) -> None:
-        """Note an arrival or a departure, and also a client that has missed its deadline."""
+        """Note an arrival, a departure, or a client's missed deadline."""
         super().refresh(now_ms)
         if self.due_ms is not None and self.due_ms <= now_ms:
             self._step(Event.FAILED)

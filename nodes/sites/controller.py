@@ -63,7 +63,7 @@ class SiteController:
         self._is_stopped = False
 
     def stop(self) -> None:
-        """Stop the controller, so that it sends and writes nothing more."""
+        """Stop the controller. Nothing more is sent or written."""
         self._is_stopped = True
         if self._timer is not None:
             self._timer.cancel()
@@ -77,7 +77,7 @@ class SiteController:
         self.links[slot.id] = (StationLink if slot.has_station else ClientLink)(slot, self)
 
     def remove(self, slot: Slot) -> None:
-        """Remove a point from the site, cancel its tasks and withdraw its warning."""
+        """Remove a point from the site, cancel the point's tasks and withdraw the point's warning."""
         del self.slots[slot.id], self.links[slot.id]
         for task, owner in self._tasks.items():
             if owner is slot:
@@ -223,7 +223,7 @@ class SiteController:
         return safety.count(slot.allotment, slot.max_w, slot.loads)
 
     def _in_use(self, slot: Slot) -> Count:
-        """Return a point's count, raised to what its meter shows if the point seems to exceed its limit."""
+        """Return a point's counted power, raised to the metered power if the point seems to exceed the limit."""
         counted = self._counted(slot)
         shown = slot.usage.shown
         if shown is None or not slot.usage.is_exceeding:

@@ -18,9 +18,9 @@ from nodes.sites.schedulers import SCHEDULERS, cheapest, fair
 from nodes.sites.situation import Car, ModelSituation, Scheduler, Situation
 
 TIME_LIMIT_S = 2.0
-"""Real-time limit for one decision.
+"""Real-time limit for a scheduler's decision.
 
-It is a hundred times what a linear program takes, and short compared with a station's reaction.
+The limit is a hundred times as long as a linear program takes, and short compared with a station's reaction.
 """
 _PAUSE_S = 600.0
 """How long a scheduler is skipped after it took too long. The pause quadruples with each further timeout in a row."""
@@ -132,7 +132,7 @@ def _fall_back(situation: Situation, reason: str) -> Decision:
 
 
 def _copy(situation: Situation) -> Situation:
-    """Return a copy of the situation, so that a scheduler can't change the data that its result is checked against."""
+    """Return a copy of the situation, so that a scheduler can't change the data used for checking the result."""
     ahead = [(from_s, tuple(limits_w)) for from_s, limits_w in situation.limits_ahead]
     now_s, period_s, cars, limits_w, _, prices, past, free_points = situation
     copy = Situation(now_s, period_s, list(cars), list(limits_w), ahead, list(prices), list(past), free_points)

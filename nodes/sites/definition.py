@@ -1,4 +1,4 @@
-"""The definition of a site, as a points file and ``PUT /v1/sites/{id}`` give it, and what makes one invalid."""
+"""The definition of a site, as given by a points file or ``PUT /v1/sites/{id}``, and the validation of definitions."""
 
 import re
 from collections.abc import Collection, Iterator
@@ -186,7 +186,7 @@ class ScheduledLimitDefinition(ModelOf[Definition, ScheduledLimit, _definition_f
 
 
 class CurveStepDefinition(ModelOf[Definition, CurveStep, _definition_field]):
-    """A step of a weekly curve. It holds until the next one starts."""
+    """A step of a weekly curve. A step holds until the next step starts."""
 
 
 class MeterDefinition(ModelOf[Definition, Meter, _definition_field]):
@@ -194,7 +194,10 @@ class MeterDefinition(ModelOf[Definition, Meter, _definition_field]):
 
 
 class PriceDefinition(ModelOf[Definition, Price, _definition_field]):
-    """What the site pays for energy until the next price. `start`, in RFC 3339, may stand for `start_ms`."""
+    """The site's purchase price of energy, valid until the next price.
+
+    `start`, in RFC 3339, may stand for `start_ms`.
+    """
 
     price: float = Field(
         ge=-MAX_PRICE_MINOR, le=MAX_PRICE_MINOR, description="per kWh, in the currency", examples=[0.31]
@@ -210,7 +213,10 @@ _Price = Annotated[PriceDefinition, BeforeValidator(_with_start_ms)]
 
 
 class SiteDefinition(ModelOf[Definition, Site, _definition_field]):
-    """Charging points of one node at one place. With `limit_w`, `limit_a` or both, they share a grid connection."""
+    """A site: charging points of a node at the same place.
+
+    With `limit_w`, `limit_a` or both, the points share a grid connection.
+    """
 
     id: str | None = Field(None, description="if given, the site's id, with or without the node's")
     name: Annotated[str, Field(min_length=1, max_length=200), _CHECKS["name"]] | None = None
@@ -347,7 +353,7 @@ NEEDS_AMPERES = "the site has no limit_a, so its phases aren't counted; give thi
 
 
 def _share_findings(site: Site) -> Iterator[Finding]:
-    """Yield a finding for each circuit that can't hold its reserved shares, or the minimum of one of its points."""
+    """Yield a finding for each circuit that can't carry the reserved shares, or a point's minimum power."""
     limits = SiteLimits(site)
     reserved_w = [0.0] * len(limits.rows)
     least_w = [0.0] * len(limits.rows)

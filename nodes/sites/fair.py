@@ -112,9 +112,9 @@ def _serve(headroom: Headroom, cars: Sequence[Car], now_s: float) -> None:
 
 
 def _share_steadily(headroom: Headroom, cars: list[Car], planned: list[Car]) -> None:
-    """Give cars equal shares, but keep the power of cars that are near their share.
+    """Give cars equal shares, but leave a car's power unchanged if the power is near the share.
 
-    The planned cars pool their shares.
+    The shares of the planned cars are pooled.
     """
     shares = equal_shares(headroom, cars + planned)
     bands = []

@@ -21,7 +21,7 @@ if TYPE_CHECKING:
     from nodes.api.request_handler import RequestHandler
 
 POWER_KINDS = (ReadSession, FollowPower, Meter)
-"""The kinds of request about a session that involve its share of a site's power."""
+"""The kinds of request that involve a session's share of a site's power."""
 
 
 class SitesFeature(SiteRegistry, Feature):

@@ -95,7 +95,7 @@ class SiteLimits:
         return self._loads[wiring]
 
     def at(self, time_s: float, meter: MeterValue | None = None) -> Watts:
-        """Return what the points may take in each row at that time."""
+        """Return the power available to the points in each row of limits, at the time ``time_s``."""
         return self._connection_at(time_s, meter, is_firm=False) + self._circuits_w
 
     def firm_from(self, time_s: float, meter: MeterValue | None = None) -> Watts:
@@ -130,9 +130,9 @@ class SiteLimits:
         return changes
 
     def reason(self, time_s: float, meter: MeterValue | None = None) -> str:
-        """Return what sets the connection's limit at that time.
+        """Return the cause of the connection's limit at the time ``time_s``.
 
-        One of ``connection``, ``grid_limit``, ``schedule``, ``meter``, ``meter_stale``, ``load`` and ``solar``.
+        The causes are ``connection``, ``grid_limit``, ``schedule``, ``meter``, ``meter_stale``, ``load`` and ``solar``.
         """
         stretch = self._stretch_at(time_s)
         rated_w = self._on_connection(self.site.limit_w, self.site.limit_a)

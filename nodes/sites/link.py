@@ -1,4 +1,4 @@
-"""What the links to stations and to HTTP clients have in common: sessions, readings, and which grant is next."""
+"""Base class of the links to stations and to HTTP clients. Tracks sessions, readings, and the next grant."""
 
 import asyncio
 from abc import ABC, abstractmethod
@@ -57,13 +57,13 @@ class Link(ABC):
     def __init__(self, slot: Slot, site: Site) -> None:
         self.slot = slot
         self.due_ms: int | None = None
-        """For a station, when a call is repeated. For an HTTP client, the deadline to ask or to acknowledge."""
+        """The time at which a call to a station is repeated, or an HTTP client's deadline to ask or to acknowledge."""
         self._site = site
         self._clock = site.clock
 
     @abstractmethod
     def send(self, counts: dict[str, Count], now_ms: int) -> None:
-        """Send the point the limit that is due, if that limit fits."""
+        """Send the point's pending limit, if the limit fits within the site's limits."""
 
     def refresh(self, now_ms: int) -> None:
         """Note an arrival or a departure."""

@@ -29,7 +29,7 @@ class State(Enum):
 
 
 class Event(Enum):
-    """What happens to a link."""
+    """An event in a link's state machine."""
 
     CONNECTED = auto()
     DISCONNECTED = auto()

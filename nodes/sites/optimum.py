@@ -59,7 +59,7 @@ def changes(steps: Sequence[tuple[float, object]], from_s: float, until_s: float
 
 
 class Tiers(NamedTuple):
-    """What energy costs in an interval: ``cost`` up to ``surplus_w``, and ``premium`` more for the rest."""
+    """The two-tier price of energy in an interval: ``cost`` up to ``surplus_w``, and ``premium`` more for the rest."""
 
     cost: float
     surplus_w: float = 0.0
@@ -78,7 +78,7 @@ class Peak(NamedTuple):
     per_kw: float
     free_w: float
     others_w: Sequence[float]
-    """What the site takes besides the stays, in each interval."""
+    """The site's load besides the stays, in each interval."""
 
 
 class LinearProgram:
@@ -96,13 +96,16 @@ class LinearProgram:
         self._values: list[float] = []
 
     def row(self, upper: float, *, is_equation: bool = False) -> int:
-        """Add a row whose sum is at most ``upper``, or exactly that; return its number."""
+        """Add a constraint row whose sum is at most ``upper``, or equal with ``is_equation``.
+
+        Returns the row's number.
+        """
         self.row_lower.append(upper if is_equation else -inf)
         self.row_upper.append(upper)
         return len(self.row_upper) - 1
 
     def column(self, cost: float, upper: float, coefficients: Mapping[int, float], lower: float = 0.0) -> int:
-        """Add a variable with its coefficients by row; return its number."""
+        """Add a variable with coefficients by row, and return the variable's number."""
         self.objective.append(cost)
         self.lower.append(lower)
         self.upper.append(upper)

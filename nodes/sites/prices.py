@@ -20,7 +20,7 @@ class Prices:
     steps: list[tuple[float, float]]
     """Pairs of a time and the price per kWh from then on."""
     until_s: float
-    """The end of the last price; ``inf`` for a tariff that lists only its changes."""
+    """The end of the last price, or ``inf`` for a tariff that lists only changes."""
     zone: tzinfo
     """The site's time zone, for messages."""
     notes: tuple[str, ...] = ()

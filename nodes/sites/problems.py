@@ -1,4 +1,4 @@
-"""Describes the problems of a site and its points for an operator, with their remedies."""
+"""Describes the problems of a site and its points for an operator, with remedies."""
 
 from collections.abc import Mapping, Sequence
 

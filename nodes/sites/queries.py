@@ -1,4 +1,4 @@
-"""Loads sites, and what their points were allotted."""
+"""Loads sites, and the allotments of the sites' points."""
 
 from typing import NamedTuple
 

@@ -1,4 +1,4 @@
-"""``/v1/sites``: points that share a grid connection, and what changes its limit."""
+"""``/v1/sites``: the routes for sites (points that share a grid connection), grid limits and meter values."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -61,7 +61,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
 
     @api.get("", "listSites", "List the sites of a node", OPERATORS, SiteList)
     async def list_sites(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """Those of its points file, too."""
+        """Returns all sites of the node, including the sites defined in the points file."""
 
         def answer() -> Answer:
             return ok({"items": [_site_json(node, site) for site in sites.all()]})
@@ -70,15 +70,17 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
 
     @api.get("/{id}", "getSite", "Get a site", OPERATORS, SiteAnswer, "unknown-site")
     async def get_site(http: HttpRequest, site_id: _SitePath) -> Response:
-        """The response can be edited and sent back with `PUT`."""
+        """Returns a site's definition and grid limits. The response can be edited and sent back with `PUT`."""
         return await _run(handler, sites, http, site_id, lambda site: _site_answer(node, site))
 
     @api.get(
         "/{id}/power", "getSitePower", "Get how a site shares its power", OPERATORS, SitePowerAnswer, "unknown-site"
     )
     async def get_site_power(http: HttpRequest, site_id: _SitePath) -> Response:
-        """Counted power is the most that the points may be drawing. Measured power follows from their readings, and
-        is a minute or two old.
+        """Returns the site's present limits, and the power of each circuit and point.
+
+        Counted power is the most that the points may be drawing. Measured power is calculated from the meter readings,
+        and is a minute or two old.
         """
         return await _run(handler, sites, http, site_id, lambda site: ok(power.state(_limited(site).id)))
 
@@ -86,8 +88,10 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
 
     @api.put("/{id}", "putSite", "Create or replace a site", OPERATORS, SiteAnswer, "body-too-large", "record-changed")
     async def put_site(http: HttpRequest, site_id: _SitePath, body: SiteBody, if_version: IfVersion = None) -> Response:
-        """Replaces the whole definition; grid limits stay. The points must exist, belong to the site's node, and be in no
-        other site. Each entry of `errors` names a member that is wrong.
+        """Replaces the site's whole definition. Grid limits stay.
+
+        The points must exist, belong to the site's node, and be in no other site. Each entry of `errors` names a member
+        that is wrong.
         """
         site = site_from(body, _whole_id(node, site_id))
         if isinstance(site, list):
@@ -99,7 +103,10 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
 
     @api.delete("/{id}", "deleteSite", "Delete a site", OPERATORS, SiteAnswer, "unknown-site")
     async def delete_site(http: HttpRequest, site_id: _SitePath) -> Response:
-        """Returns it as it was. Its points are no longer limited. A site of the points file returns at the next start."""
+        """Deletes the site, and returns the last definition.
+
+        The site's points are no longer limited. A site defined in the points file is created again at the next start.
+        """
 
         def answer(site: Site) -> Answer:
             sites.define((), deleted=[site.id])
@@ -109,15 +116,18 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
 
     @api.post("/{id}/meter", "pushSiteMeter", "Report the building's load", OPERATORS, SiteMeterAnswer, "unknown-site")
     async def push_site_meter(http: HttpRequest, site_id: _SitePath, body: SiteMeterBody) -> Response:
-        """For a site with `meter`. The points get what this leaves of the limit, for `max_age_s`; after that, and after a
-        restart of the node, the firm limit. A value that is older than the last one is ignored.
+        """Reports the load of everything but the site's points. Only for a site with `meter`.
+
+        For `max_age_s`, the points get the limit minus this load. After this time, and after a restart of the node, the
+        points get the firm limit. A value older than the previous value is ignored.
         """
         return await _run(handler, sites, http, site_id, lambda site: _push(node, sites, site, body), body)
 
     @api.put("/{id}/limits/{name}", "putGridLimit", "Set a grid limit", OPERATORS, SiteAnswer, "unknown-site")
     async def put_grid_limit(http: HttpRequest, site_id: _SitePath, name: _LimitPath, body: GridLimitBody) -> Response:
-        """Lowers the limit of the grid connection for some time, and replaces a grid limit of the same name. Where several
-        are in force, the lowest holds. Survives a restart.
+        """Lowers the limit of the grid connection for some time, and replaces a grid limit of the same name.
+
+        Where several grid limits are in force, the lowest holds. Grid limits survive a restart.
         """
         return await _run(
             handler,
@@ -138,7 +148,7 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         "not-found",
     )
     async def delete_grid_limit(http: HttpRequest, site_id: _SitePath, name: _LimitPath) -> Response:
-        """One that is over needn't be deleted."""
+        """Deletes a grid limit before its end. A grid limit that is over needn't be deleted."""
         return await _run(handler, sites, http, site_id, lambda site: _lift(node, sites, site, name))
 
     return api.router
@@ -151,13 +161,18 @@ def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, po
 
     @api.get("/{id}/check", "getSiteCheck", "Get what a site's stations do", OPERATORS, SiteCheckAnswer, "unknown-site")
     async def get_site_check(http: HttpRequest, site_id: _SitePath) -> Response:
-        """The node learns this in checks and in normal operation, and keeps it over restarts."""
+        """Returns the findings on how each station accepts, reports and obeys limits.
+
+        The node gathers the findings in checks and in normal operation, and keeps the findings over restarts.
+        """
         return await _run(handler, sites, http, site_id, findings)
 
     @api.post("/{id}/check", "checkSite", "Check a site's stations", OPERATORS, SiteCheckAnswer, "unknown-site")
     async def check_site(http: HttpRequest, site_id: _SitePath) -> Response:
-        """Sets each station's limits again, asks for its readings, and cuts its car to the minimum until the meter shows that.
-        No limit is raised. Repeat `GET` while `is_running`: for 10 seconds to 4 minutes.
+        """Starts a check of how the site's stations obey limits.
+
+        The check sets each station's limits again, asks for readings, and cuts the car to the minimum until the meter
+        shows the cut. No limit is raised. Repeat `GET` while `is_running` is true, which lasts 10 seconds to 4 minutes.
         """
 
         def begin(site: Site) -> Answer:

@@ -38,7 +38,7 @@ Lowering = Callable[[Allotment], Allotment]
 
 
 class Outcome(Enum):
-    """What became of a limit that was to be sent."""
+    """The outcome of an attempt to send a limit."""
 
     ACCEPTED = "accepted"
     REFUSED = "refused"
@@ -48,7 +48,7 @@ class Outcome(Enum):
 
 
 class Count(NamedTuple):
-    """The most that a point may draw from now on. It only falls."""
+    """The maximum power that a point may draw, as a function of time from now on. The power never rises."""
 
     loads: Loads
     lasting_w: float
@@ -68,7 +68,7 @@ def is_managed(allotment: Allotment) -> bool:
 
 
 def floor_w(allotment: Allotment, max_w: int) -> int:
-    """Return what a point counts with apart from its grants."""
+    """Return the power that a point is counted with regardless of grants."""
     return max_w if allotment.default_w is None or allotment.disobeys else allotment.default_w
 
 
@@ -97,7 +97,7 @@ def with_grant(allotment: Allotment, grant: Grant) -> Allotment:
 
 
 def after_call(allotment: Allotment, grant: Grant, outcome: Outcome) -> Allotment:
-    """Return what may be in force when a call has ended. One that was accepted frees nothing yet: see ``followed``."""
+    """Return the allotment after a call has ended. An accepted call frees no power yet: see ``followed``."""
     if outcome in (Outcome.REFUSED, Outcome.NOT_SENT):
         return _keeping(allotment, lambda other_grant: other_grant != grant)
     return _keeping(
@@ -111,7 +111,7 @@ def followed(allotment: Allotment, number: int) -> Allotment:
 
 
 def after_end(allotment: Allotment, has_ended: Callable[[str], bool]) -> Allotment:
-    """Return what may be in force without the sessions that are known to have ended."""
+    """Return the allotment without the grants of sessions known to have ended."""
     return _keeping(allotment, lambda grant: not has_ended(grant.session_id))
 
 
@@ -127,7 +127,10 @@ def fits(before: Count, after: Count, others: Sequence[Count], lowest: Lowest, n
 
 
 def left(limits_w: Sequence[float], counts: Iterable[Count], time_ms: float) -> list[float]:
-    """Return what is left of each limit at that time; negative: it may be exceeded."""
+    """Return the remaining power under each limit at ``time_ms``.
+
+    A negative value means that the limit may be exceeded.
+    """
     left_w = list(limits_w)
     for counted in counts:
         if watts := counted.at(time_ms):

@@ -28,7 +28,7 @@ def least_laxity(situation: Situation) -> dict[str, float]:
 
 
 def equal_share(situation: Situation) -> dict[str, float]:
-    """Give all cars the same power. If that is less than their minimum, those that came last wait."""
+    """Give all cars the same power. If the power doesn't suffice for every car's minimum, the latest arrivals wait."""
     headroom = Headroom(situation)
     for group in by_priority(situation.cars):
         cars = [car for car in group if not car.min_w or headroom.give(car, car.min_w)]

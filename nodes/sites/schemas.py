@@ -19,7 +19,11 @@ _Current = Annotated[float, Field(ge=-MAX_CURRENT_A, le=MAX_CURRENT_A, strict=Tr
 
 
 class GridLimitBody(Body):
-    """`limit_w`, `limit_a` or both, from `start` or `start_ms` (default: now) until `end` or `end_ms`."""
+    """A temporary limit of the grid connection.
+
+    The limit is `limit_w`, `limit_a` or both, and lasts from `start` or `start_ms` (default: now) until `end` or
+    `end_ms`.
+    """
 
     limit_w: Annotated[int, Field(ge=0, le=MAX_SITE_POWER_W, strict=True), IN_WATTS] | None = None
     limit_a: Annotated[float, Field(ge=0, le=MAX_CURRENT_A, strict=True)] | None = None
@@ -49,7 +53,7 @@ class GridLimitBody(Body):
 
 
 class SiteMeterBody(Body):
-    """What everything but the site's points takes from the grid connection; negative: a surplus."""
+    """The load on the grid connection from everything but the site's points. A negative load is a surplus."""
 
     power_w: Annotated[float, Field(ge=-MAX_SITE_POWER_W, le=MAX_SITE_POWER_W, strict=True)] | None = Field(
         default=None, description="watts; without `currents_a`, taken to be spread evenly on the phases"
@@ -75,7 +79,7 @@ class SiteMeterBody(Body):
 
 
 class SiteAnswer(ModelOf[AnswerModel, Site, response_field_without_range]):
-    """A site: its definition, and the grid limits that aren't over."""
+    """A site, with the definition and the grid limits that aren't over."""
 
     warnings: list[str] | None = Field(default=None, description="after `PUT`: when its tariff has no price, if so")
     version: Version = None
@@ -95,7 +99,10 @@ class SiteMeterAnswer(AnswerModel):
 
 
 class CircuitPower(AnswerModel):
-    """One limit of a site, in watts. On a phase, amperes are these watts divided by the site's voltage."""
+    """A limit of a site, with the power drawn, in watts.
+
+    For a phase's amperes, divide the watts by the site's voltage.
+    """
 
     name: str | None = Field(description="null: the grid connection")
     phase: Phase | None = Field(description="null: all phases together")
@@ -105,7 +112,7 @@ class CircuitPower(AnswerModel):
 
 
 class PointPower(AnswerModel):
-    """A point of a site."""
+    """The power state of a site's point."""
 
     point_id: str
     station_id: str | None
@@ -119,14 +126,14 @@ class PointPower(AnswerModel):
 
 
 class SiteProblem(AnswerModel):
-    """What an operator has to know."""
+    """A problem at a site that needs an operator's attention."""
 
     point_id: str | None
     text: str
 
 
 class PointFindings(AnswerModel):
-    """What a point's station has shown of itself, in English."""
+    """The findings on how a point's station behaves, in English."""
 
     point_id: str
     station_id: str
@@ -139,7 +146,7 @@ class PointFindings(AnswerModel):
 
 
 class SiteCheckAnswer(AnswerModel):
-    """What is known of a site's stations."""
+    """The findings on a site's stations."""
 
     site: str
     is_running: bool = Field(description="whether a check is under way")
@@ -147,7 +154,7 @@ class SiteCheckAnswer(AnswerModel):
 
 
 class SitePowerAnswer(AnswerModel):
-    """How a site shares its power."""
+    """The present distribution of a site's power."""
 
     site: str
     as_of_ms: Millis

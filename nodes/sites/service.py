@@ -61,7 +61,7 @@ class PowerControl:
         self._left = {allotment.id: allotment for allotment in node_actor.recovered(queries.load).allotments}
         """Allotments of points without a slot.
 
-        A point that has left its site stays here until its station's limits are removed.
+        A point removed from a site stays here until the limits at the station are removed.
         """
         self._releasing: dict[str, asyncio.Task[None]] = {}
         self._is_running = False
@@ -99,7 +99,7 @@ class PowerControl:
         return self._state(controller).site(slots, problem)
 
     def findings(self, site_id: str) -> Json:
-        """Return what is known of the stations of a site that exists, and whether they are being checked."""
+        """Return the findings on the stations of an existing site, and whether a check is running."""
         controller = self.controllers[site_id]
         is_running = any(isinstance(link, StationLink) and link.is_checking for link in controller.links.values())
         points = findings_of(controller.slots.values(), controller.limits.rows)
@@ -176,7 +176,7 @@ class PowerControl:
         return link.watch if isinstance(link := self._link(point_id), StationLink) else None
 
     def on_car_stopped(self, point_id: str) -> None:
-        """Handle a station's report that the car draws no power although it is allowed to."""
+        """Handle a station's report that the car draws no power although allowed to."""
         if (controller := self.by_point.get(point_id)) is not None:
             controller.on_car_stopped(controller.slots[point_id])
 
@@ -210,7 +210,7 @@ class PowerControl:
         return SiteState(controller.limits, controller.meter, controller.counts(), self._clock.now_ms())
 
     def _on_site(self, site_id: str) -> None:
-        """Bring a site's controller in line with its definition, its grid limits and its meter."""
+        """Update a site's controller to match the site's definition, grid limits and meter."""
         if not self._is_running:
             return
         site = _if_limited(self._sites.get(site_id))

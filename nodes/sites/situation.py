@@ -1,7 +1,8 @@
-"""What a scheduler is given and what it returns. A scheduler of your own needs only this module.
+"""The input and output of a scheduler. A scheduler of your own needs only this module.
 
 Power is in watts, energy in watt-hours, time in seconds since 1970. Limits are data: a limit in W is one entry of
-``limits_w``, a limit in A is three (amperes times volts, for each phase). A car's ``loads`` say which entries it uses.
+``limits_w``, a limit in A is three (amperes times volts, for each phase). A car's ``loads`` say which entries the car
+uses.
 """
 
 from collections.abc import Callable, Mapping, Sequence
@@ -21,9 +22,9 @@ class Car(NamedTuple):
     departure_s: float | None = None
     """When the car leaves; ``None`` if that is not known."""
     needed_wh: float | None = None
-    """Energy that the car still needs; ``None`` if that is not known.
+    """Energy that the car still needs, or ``None`` if unknown.
 
-    At 0 the car has what its driver asked for, but would take more.
+    At 0 the car has the energy that the driver asked for, but would take more.
     """
     charged_wh: float = 0.0
     given_w: float = 0.0
@@ -104,7 +105,9 @@ class Headroom:
         self._periods_per_hour = 3600 / situation.period_s
 
     def useful_w(self, car: Car) -> float:
-        """Return the most that a car can use until the next decision: its maximum, or less if it is nearly done."""
+        """Return the highest power that a car can use until the next decision: the maximum, or less for a nearly
+        full car.
+        """
         needed_wh = car.needed_wh
         if needed_wh is None or needed_wh <= 0:
             return car.max_w

@@ -1,4 +1,4 @@
-"""A point of a site as its controller sees it, and what the controller needs of charging stations."""
+"""The controller's state for each point of a site, and the controller's interface to charging stations."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -23,7 +23,7 @@ _AC_MAX_W = 44_000
 
 
 class Hindrance(Enum):
-    """What is wrong at a connector although its station has accepted its limits."""
+    """A problem at a connector whose station has accepted the limits."""
 
     NO_READINGS = auto()
     NO_START = auto()
@@ -50,7 +50,7 @@ class Wiring(NamedTuple):
 
 
 class Share(NamedTuple):
-    """What a session gets: ``power_w`` now, and ``tail_w`` from ``until_ms`` on."""
+    """A session's share of the power: ``power_w`` now, and ``tail_w`` from ``until_ms`` on."""
 
     power_w: int
     until_ms: int | None
@@ -69,7 +69,7 @@ class Share(NamedTuple):
 
 @dataclass(slots=True, eq=False)
 class Slot:
-    """The state of one point in its site's controller. Only ``allotment`` survives a restart."""
+    """The state of a point in the site's controller. Only ``allotment`` survives a restart."""
 
     point: Point
     wiring: Wiring
@@ -84,7 +84,7 @@ class Slot:
     session: Session | None = None
     """The session that can draw power."""
     wanted: Share | None = None
-    """The share from the last decision. It is sent as soon as it fits."""
+    """The share from the last decision, which is sent as soon as there is room."""
     began_ms: int = 0
     """When the controller learned of the session."""
     since_ms: int = 0
@@ -102,14 +102,14 @@ class Slot:
     """Number of refused calls since the station last accepted a call."""
     hindrance: Hindrance | None = None
     had_enough: bool = False
-    """Whether the session had the energy that its driver wants, at its last reading."""
+    """Whether the session had reached the driver's wanted energy at the last reading."""
     supply_w: int | None = None
     """The power that a session under a tariff was last told of (``supply_change``)."""
     problem: str | None = None
     """The last problem that was reported for the point."""
 
     def keep(self, allotment: Allotment) -> bool:
-        """Replace the allotment, and write it. Returns whether it differs."""
+        """Replace and store the allotment. Returns whether the allotment has changed."""
         if allotment == self.allotment:
             return False
         self.allotment = allotment
@@ -127,7 +127,7 @@ class Slot:
 
     @property
     def traits(self) -> Traits:
-        """What is known of the point's station."""
+        """The observed traits of the point's station."""
         return self.allotment.traits
 
     @property
@@ -214,7 +214,7 @@ class Slot:
         return grants[-1] if grants and self.session is not None and grants[-1].session_id == self.session.id else None
 
     def share(self, now_ms: int) -> Share:
-        """Return the share that the session was last told, as it applies from ``now_ms`` on."""
+        """Return the share last granted to the session, as applicable from ``now_ms`` on."""
         if (grant := self.grant) is None:
             return Share.of(self.allotment.default_w or 0)
         if grant.until_ms is not None and grant.until_ms <= now_ms:
@@ -230,7 +230,7 @@ class Slot:
         return 0 if self.stopped is not None else max(0, session.wanted_wh - session.energy_wh)
 
     def has_just_enough(self) -> bool:
-        """Whether the last reading is the one that completes the energy that the driver wants."""
+        """Whether the last reading has just completed the driver's wanted energy."""
         had_enough = self.had_enough
         self.had_enough = self.needed_wh == 0
         return self.had_enough and not had_enough
@@ -244,7 +244,7 @@ class Stations(Protocol):
     """The charging stations of a node."""
 
     def place_of(self, point_id: str) -> tuple[str, int] | None:
-        """Return the station and connector of a point, if it has one."""
+        """Return the station and connector of a point, or None for a point without a station."""
 
     def is_ready(self, station_id: str) -> bool:
         """Whether a station takes calls."""
@@ -271,7 +271,7 @@ class Stations(Protocol):
         """Have the station's settings read again before the next default, and the failed settings tried again."""
 
     async def release(self, station_id: str, connector: int) -> Outcome:
-        """Remove all limits of a connector that has left its site."""
+        """Remove all limits of a connector that no longer belongs to a site."""
 
     def warn(self, station_id: str, text: str | None, former: str | None) -> None:
         """Replace a warning about a station."""

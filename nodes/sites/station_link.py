@@ -1,4 +1,4 @@
-"""The link to a point with a station: calls that set its limits, and the wait until its car has followed them."""
+"""The link to a point with a station. Sends the calls that set limits, and waits until the car has followed."""
 
 from collections.abc import Callable, Coroutine
 from functools import partial
@@ -15,7 +15,7 @@ from nodes.sites.station_watch import BLIND_MS, StationWatch
 from nodes.sites.usage import Reading
 
 RETRY_MS = (5_000, 20_000, 60_000, 300_000, 900_000)
-"""Pauses after calls that were not accepted. The last one is repeated."""
+"""Pauses after successive unaccepted calls. The last pause is repeated."""
 _REFUSALS_MAX = 3
 """Number of refused grants after which a station gets its grants as defaults.
 
@@ -54,7 +54,7 @@ class StationLink(Link):
         self.is_checking = False
         self._stations = site.stations
         self._needs_default = self._needs_grant = True
-        """Whether the station's limit may differ from the last one sent, so that it has to be sent again."""
+        """Whether the station's limit may differ from the last limit sent, and so has to be sent again."""
         self._failures = self._excesses = self._backlog_until_ms = 0
         self._check_w: int | None = None
         """The limit to which a check cuts the car."""
@@ -180,7 +180,9 @@ class StationLink(Link):
             self._excesses = 0
 
     def _distrust(self) -> None:
-        """Count the point with its maximum, and resend its profiles, because the station may only have lost them."""
+        """Count the point at full power, and resend the profiles, because the station may only have lost the
+        profiles.
+        """
         self.slot.change(disobeys=True)
         self.slot.learn(has_obeyed=False, followed_s=None)
         self._needs_default = True

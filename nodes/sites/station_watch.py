@@ -21,7 +21,7 @@ _FREE = ("Available", "Reserved", "Finishing", "Unavailable")
 A reading would look like a sign that a transaction whose end was lost is still running.
 """
 _UNEXPLAINED = {"Other": ENDS_AT_ZERO, "EnergyLimitReached": ENDS_AT_ZERO, "StoppedByEV": 1, "Local": 1, "Timeout": 1}
-"""Stop reasons that may mean that a station ended a charge because of its limit, each with its weight.
+"""Weights of the stop reasons which suggest that a station ended a charge because of a limit.
 
 The reasons with weight 1 can also be caused by drivers.
 """
@@ -34,7 +34,7 @@ class StationWatch:
         """Create the watch. ``repeat`` is called to send the session's limit again."""
         self._repeat = repeat
         self.asked_w: float | None = None
-        """The power that the station has reported since it was last asked for a reading."""
+        """The power reported by the station since the last request for a reading."""
         self._slot = slot
         self._site = site
         self._clock = site.clock
@@ -51,7 +51,7 @@ class StationWatch:
             self._site.spawn(self._run, self._slot)
 
     async def ask(self, *, if_it_answers: bool = False) -> bool:
-        """Have the station report its readings now. Returns whether it will."""
+        """Ask the station to report readings now. Returns whether the station has agreed."""
         self.asked_w = None
         is_useless = self._status in _FREE or (if_it_answers and self._slot.traits.answers_trigger is False)
         if is_useless or not self._slot.is_online:

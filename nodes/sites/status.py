@@ -1,4 +1,4 @@
-"""What operators and drivers are shown of a site's power, as JSON data."""
+"""The state of a site's power as JSON data, for operators and drivers."""
 
 from collections.abc import Mapping, Sequence
 from enum import StrEnum
@@ -27,11 +27,11 @@ class PointState(StrEnum):
     UNMANAGED = "UNMANAGED"
     """The point has accepted no limit, and counts with its maximum."""
     DISOBEYING = "DISOBEYING"
-    """The point refuses or exceeds its limits, and counts with its maximum."""
+    """The point refuses or exceeds limits, and is counted at full power."""
     NOT_RESUMING = "NOT_RESUMING"
     """The car takes nothing although it is offered power, either after a pause or from the start."""
     UNVERIFIED = "UNVERIFIED"
-    """The station gives no readings, so nothing shows whether it keeps its limit."""
+    """The station gives no readings, so nothing shows whether the limit is kept."""
 
 
 _OF_LIMIT = {
@@ -84,7 +84,7 @@ class SiteState:
         }
 
     def site(self, slots: Sequence[Slot], scheduler_problem: str | None) -> Json:
-        """Return the state of the site, its circuits and its points."""
+        """Return the state of the site, including circuits and points."""
         site = self._limits.site
         measured = [Count(slot.loads, _measured_w(slot) or 0) for slot in slots]
         measured_w = safety.left([0.0] * len(self._left_w), measured, self._now_ms)

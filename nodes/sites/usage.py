@@ -8,7 +8,7 @@ from typing import NamedTuple
 _TOLERANCE = 1.1
 """Factor by which a limit in amperes allows more power at the highest permitted voltage (EN 50160)."""
 _STANDBY_W = 150.0
-"""Power that a station, or a car that isn't charging, may draw."""
+"""Standby power that a station or an idle car may draw."""
 _IDLE_A = 2.0
 """Lowest current that counts as charging. A lower current may be reactive."""
 _CHOOSY_A = 11.0
@@ -20,7 +20,7 @@ _LONGEST_WINDOW_S = 600.0
 _STEPS = 10
 """Number of register steps that complete a window. Steps that the offered power would have caused count too."""
 _MARGIN_A = 1.5
-"""Current that a car is offered beyond its use. If the car takes half of this margin, it is offered more again."""
+"""Current offered to a car beyond the present use. If the car takes half of this margin, the offer rises again."""
 _NOT_RESUMING_S = 300.0
 _PROBE_S = 900.0
 """Pause before a car that has taken nothing is offered power again.
@@ -31,7 +31,7 @@ _LONGEST_PAUSE_S = 4 * 3_600.0
 
 
 class Reading(NamedTuple):
-    """What a point's meter shows."""
+    """A reading of a point's meter."""
 
     stamp_ms: int
     """The time of the reading, by the meter's clock."""
@@ -53,7 +53,7 @@ class Shown(NamedTuple):
 
 
 class Verdict(Enum):
-    """What a window of readings shows about whether the car keeps its limit."""
+    """The verdict from a window of readings on whether the car keeps the limit."""
 
     EXCEEDS = "exceeds"
     FOLLOWS = "follows"
@@ -75,7 +75,7 @@ class _Window:
 
 
 class Usage:
-    """Tracks the power that one session draws, and how much power is worth offering to its car."""
+    """Tracks the power drawn by a session, and how much power is worth offering to the car."""
 
     def __init__(self, ampere_w: float, phases: int, max_w: int) -> None:
         """Create the tracker of one session.
@@ -101,7 +101,7 @@ class Usage:
         """Divisor for the register: 1,000 if its watt-hours are labelled as kWh."""
         self._window: _Window | None = None
         self._step_wh = 1_000
-        """The register's resolution, as far as its values show it."""
+        """The register's resolution, as inferred from the readings."""
         self._unused_wh = 0.0
         """Allowed energy that the last window didn't use. A late reading moves energy into the next window."""
         self._phase_share = 1.0
@@ -117,7 +117,7 @@ class Usage:
 
     @property
     def is_exceeding(self) -> bool:
-        """Whether the last readings show that the car takes more than it may."""
+        """Whether the last readings show the car taking more power than allowed."""
         return self._has_exceeded or self._over_s < inf
 
     def shows_more(self, limit_w: float) -> bool:
@@ -129,7 +129,7 @@ class Usage:
         return self.most_w(now_s, 0), self.least_w, self.is_not_resuming, self.is_exceeding
 
     def most_w(self, now_s: float, min_w: float) -> float:
-        """Return the most power that is worth offering. A car that takes nothing gets its minimum now and then."""
+        """Return the highest power worth offering. A car that takes nothing is offered the minimum now and then."""
         if self._cap_w == 0 and now_s < self._probe_s:
             return 0.0
         return max(self._cap_w, min_w, self.least_w, 2 * _MARGIN_A * self._ampere_w)
