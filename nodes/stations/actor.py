@@ -51,7 +51,7 @@ from nodes.util.backoff import backoff
 
 HEARTBEAT_S = 300
 PENDING_S = 10
-"""Boot retry interval of a station that isn't accepted, and so the time until it learns that it has been accepted."""
+"""Boot retry interval of an unaccepted station, and so the longest delay until the station learns of being accepted."""
 _WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
 _LOST = "a message was unreadable, and any energy that it reports is lost. See the station's history"
 _VALUES_AT_ONCE = 1_000
@@ -94,13 +94,16 @@ _REQUESTED_BY = {
     "SignedUpdateFirmware": ("SignedFirmwareStatusNotification",),
     "PublishFirmware": ("PublishFirmwareStatusNotification",),
 }
-"""By command, the messages that a station sends as a result. A pending station may send them too (2.0.1, B02.FR.09)."""
+"""The messages that a station sends as a result of each command.
+
+These are allowed even from a pending station (2.0.1, B02.FR.09).
+"""
 _TRIGGERS = ("TriggerMessage", "ExtendedTriggerMessage")
 _TRIGGERED_AS = {
     "StatusNotification": ("StatusNotification", "NotifyEvent"),
     "FirmwareStatusNotification": ("FirmwareStatusNotification", "SignedFirmwareStatusNotification"),
 }
-"""By triggered message, the actions under which the station may send that message."""
+"""The actions under which a station may send each triggered message."""
 
 
 class StationHost(Protocol):
@@ -197,7 +200,7 @@ class StationActor:
         history = history or StationHistory(registry, node_actor.journal, store, clock)
         self.recorder = Recorder(history, registry, self.connectors, self.cards, clock)
         self.report_readers: dict[int, Callable[[Json], None]] = {}
-        """By request id, the callback that receives the parts of the request's ``NotifyReport``."""
+        """The callbacks that receive the parts of a ``NotifyReport``, by request id."""
         self.status_ms = 0
         """When the station last reported the state of a connector whose state was unknown."""
         self.has_booted = False
@@ -208,7 +211,7 @@ class StationActor:
         The node is no certificate authority, so the operator has the request signed by one.
         """
         self._last_connection: Connection | None = None
-        """The last connection, kept after it has ended because calls that arrived on it may still be waiting."""
+        """The last connection, which is kept after closing because calls received earlier may still be waiting."""
         self._requested: set[str] = set()
         """Actions that the station has been asked to send on this connection."""
         self._registry = registry
@@ -295,7 +298,7 @@ class StationActor:
             self.warnings.warn_of_harmless(f"{name} was accepted, although it deviates from OCPP: {error.description}")
 
     async def answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
-        """Answer a call that fits its schema. Raises ``CallFailed`` and ``TryLater``."""
+        """Answer a station's valid call. Raises ``CallFailed`` and ``TryLater``."""
         try:
             return await self._answer_in_turn(dialect, action, payload)
         except UnreadableTime as error:
@@ -382,7 +385,7 @@ class StationActor:
 
     @property
     def may_be_charging(self) -> bool:
-        """Whether the station's reports indicate a running transaction, including one that has no session yet."""
+        """Whether the station's reports indicate a running transaction, with or without a session."""
         running = (transaction.connector for transaction in self.record.pending if transaction.ended_ms is None)
         is_pending = any(connector is not None and self.status.get(connector) != "Available" for connector in running)
         return is_pending or any(status in IN_USE for status in self.status.values())

@@ -65,7 +65,7 @@ class AppTags:
         self._store(station_id, [app_tag for app_tag in self._of(station_id) if app_tag.id_tag != id_tag])
 
     def on_used(self, station_id: str, point_id: str, id_tag: str | None, transaction_id: str | None) -> None:
-        """Bind an app tag to the transaction that has begun with it, so that the tag can't begin another."""
+        """Bind an app tag to the transaction begun with the tag, so that the tag can't begin another transaction."""
         for tag in self._of(station_id):
             is_it = (tag.id_tag, tag.point_id) == (id_tag, point_id)
             point = self._node_actor.point(point_id) if is_it else None

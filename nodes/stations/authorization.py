@@ -22,7 +22,7 @@ from nodes.stations.pending import STANDBY_WH
 from nodes.stations.registry import StationRegistry, card_answer
 
 BACKLOG_MS = 900_000
-"""Time after connecting within which a station has sent everything that it stored while offline."""
+"""Time after connecting within which a station has sent all messages stored while offline."""
 _CALLED_OFF_MS = 900_000
 """How long a transaction may still follow from a start by app. Stations wait a few minutes for a car."""
 _SAME_CAR_MS = 10_000
@@ -38,7 +38,7 @@ _PARENT_CHARS = 16
 
 
 class Authorization:
-    """Authorizes cards at one station, and determines who pays for each transaction."""
+    """Authorizes cards at a station, and determines the payer of each transaction."""
 
     def __init__(
         self,
@@ -61,7 +61,7 @@ class Authorization:
         self._shown_ms: dict[str, int] = {}
         """When each card was last shown."""
         self._named: dict[str, tuple[str, str]] = {}
-        """By point, the id of the last reservation that was sent to the station, and the parent id sent with it."""
+        """The id of the last reservation sent to the station, and the accompanying parent id, by point."""
 
     def may_be_backlog(self, at_ms: int) -> bool:
         """Whether a report with this time may come from the station's offline backlog.

@@ -52,14 +52,14 @@ class StationStates:
         These points count as occupied, whatever the connector's state was before.
         """
         self._recovered: dict[tuple[str, tuple[str, int] | None], StationState | None] = {}
-        """The states that an earlier process has left, by point and its connector."""
+        """The states left by an earlier process, by point and connector."""
         self._unreported: set[str] = set()
         """Stations of an earlier process that have neither booted nor been asked for their connectors' states."""
         self._writing: set[str] = set()
         self._waiting: set[str] = set()
         """Points whose state change is delayed by the rate limit."""
         self._rested_s: dict[str, float] = {}
-        """By point: the process time from which it may change ``_CHANGES_AT_ONCE`` times again."""
+        """The process time from which each point may change ``_CHANGES_AT_ONCE`` times again."""
 
     def start(self) -> None:
         """Recover the points' states at the node's start, and give known stations a grace period to reconnect."""
@@ -103,7 +103,7 @@ class StationStates:
             self.update(point.id)
 
     def on_status(self, point_id: str) -> None:
-        """Update a point from its connector's state, discarding what late readings have shown."""
+        """Update a point from the connector's state, discarding any state inferred from late readings."""
         if (timer := self._flowing.pop(point_id, None)) is not None:
             timer.cancel()
         self.update(point_id)

@@ -37,7 +37,7 @@ class Bays:
         billed.
         """
         self.statuses: dict[str, StatusReport] = {}
-        """By point, the last status report on this connection."""
+        """The last status report on this connection, by point."""
         self._connectors = connectors
         self._cards = cards
         self._clock = clock

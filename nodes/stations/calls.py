@@ -1,4 +1,4 @@
-"""Calls from a node to its stations, and the tasks that make them."""
+"""Calls from a node to stations, and the tasks that make the calls."""
 
 import asyncio
 from collections.abc import Callable, Coroutine
@@ -25,7 +25,7 @@ class StationCalls:
         self._is_closed = False
 
     def close(self) -> None:
-        """Close all connections. Stations keep what they measure until they can connect again."""
+        """Close all connections. Stations buffer measurements until the next connection."""
         self._is_closed = True
         for actor in self.actors.values():
             if actor.connection is not None:

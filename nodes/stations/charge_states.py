@@ -40,16 +40,19 @@ class ChargeStates:
         0: this process hasn't heard the station. None: the station has sent a message on the present connection.
         """
         self.last_reported: dict[str, str] = {}
-        """By transaction, the last ``chargingState`` (2.0.1) since the node started; empty if no report had a state."""
+        """The last ``chargingState`` (2.0.1) of each transaction since the node started.
+
+        Empty if no report had a state.
+        """
         self._connectors = connectors
         self._clock = clock
         self._suspended: dict[int, StatusReport] = {}
-        """By connector, the last status if it is a suspension, which may have overtaken the transaction's start."""
+        """The last status of each suspended connector. The status may have overtaken the transaction's start."""
         self._origin_ms = clock.now_ms() - round(1000 * clock.monotonic_s())
         """The civil time at process time 0, without the steps forward that no report has shown yet."""
 
     def on_connected(self, heard_ms: int) -> None:
-        """Note that the station has a new connection, and when it was last heard before."""
+        """Note a station's new connection. ``heard_ms`` is the time of the last message before the connection."""
         if self.silent_ms is None:
             self.silent_ms = heard_ms
 

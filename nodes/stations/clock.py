@@ -42,7 +42,7 @@ _STANDBY_W = 100
 
 
 class StationClock:
-    """Compares the times in one station's reports with their arrival."""
+    """Compares the times in a station's reports with the arrival times."""
 
     def __init__(self, connectors: Connectors, cards: Authorization, warnings: StationWarnings, clock: Clock) -> None:
         self._connectors = connectors

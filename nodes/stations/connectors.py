@@ -1,4 +1,4 @@
-"""The connectors of one station: their states, their charging points, and commands to those points."""
+"""The connectors of a station: states, assigned charging points, and commands to the points."""
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import (
@@ -30,11 +30,11 @@ _PAUSE_S = (0.2, 3.2)
 IN_USE = ("Charging", "SuspendedEV", "SuspendedEVSE", "Occupied")
 """States of a connector that may have a transaction."""
 CHARGING = ("Charging", "SuspendedEV", "SuspendedEVSE")
-"""States of a connector that has a transaction. OCPP 2.0.1 has none of them."""
+"""States of a connector with a transaction. OCPP 2.0.1 has no such states."""
 IDLE = ("Available", "Reserved", "Preparing", "Finishing", "Unavailable")
 """States of a connector that has no transaction."""
 _OF_EVSE = ("Occupied", "Reserved", "Available", "Faulted", "Unavailable")
-"""States of an EVSE by priority: an EVSE has the first of these states that any of its plugs has."""
+"""States of an EVSE by priority. An EVSE has the first state in this list that any plug has."""
 _PLUGS_MAX = 16
 _WAITED_MS = 20_000
 """Minimum age of a start by app before a return to ``Available`` ends its session.
@@ -44,7 +44,7 @@ Stations wait longer than this for a car, so an earlier return belongs to the pr
 
 
 class Connectors:
-    """Tracks the states and faults of one station's connectors, and sends commands to their points."""
+    """Tracks the states and faults of a station's connectors, and sends commands to the connectors' points."""
 
     def __init__(
         self, station_id: str, registry: StationRegistry, node_actor: NodeActor, clock: Clock, ask: Ask
@@ -94,7 +94,7 @@ class Connectors:
         )
 
     def status_of(self, point_id: str) -> str | None:
-        """Return the state of a point's connector, if it has reported one."""
+        """Return the reported state of a point's connector, or None without a report."""
         connector = self.number_of(point_id)
         return None if connector is None else self.status.get(connector)
 

@@ -11,9 +11,9 @@ _LOWEST_V = 100
 """Voltage for estimating the least power from a current. No grid and no car battery has a lower voltage."""
 _TOLERANCE_WH = 500
 _TOLERANCE_SHARE = 0.1
-"""By how much a register may count less than the power readings add up to: this share plus ``_TOLERANCE_WH``.
+"""Share by which a register may fall short of the summed power readings, in addition to ``_TOLERANCE_WH``.
 
-Many stations only estimate their power.
+Many stations only estimate power.
 """
 
 

@@ -37,7 +37,7 @@ It is lower than the limit per address, so that one station doesn't lock out the
 _CHECKS_MAX = 4
 """Maximum number of concurrent password checks.
 
-It is below the bursts above, so that many stations behind one address can connect at once.
+The number is below the bursts above, so that many stations behind the same address can connect at once.
 """
 _WARNINGS = RateLimit(per_s=0.1, burst=20)
 """Rate limit on logging refused connections, because stations retry every few seconds."""
@@ -65,7 +65,7 @@ class StationEndpoint:
         self._refused = refused
         self._clock = clock
         self._reading: dict[str, asyncio.Future[None]] = {}
-        """By station, a future that is done when the station's last connection has been read to its end."""
+        """Futures that complete when a station's last connection has been read to the end, by station."""
         self._rates = RateLimiter(clock, names_max=10_000)
         self._checks = asyncio.Semaphore(_CHECKS_MAX)
 

@@ -43,13 +43,13 @@ class _Doubt:
     """The connector state that raised the doubt. None: the station has booted or reconnected."""
     is_asked: bool = False
     silent_s: int = 0
-    """For how long the station has been connected without reporting a reading."""
+    """Time for which the station has been connected without reporting a reading."""
     interval_s: float = 0
     """Time between the last two readings, if the station took the last reading after the doubt arose."""
 
 
 class ForgottenCharges:
-    """Watches active sessions that their stations seem to have forgotten, and ends those sessions."""
+    """Watches and ends active sessions that the station seems to have forgotten."""
 
     def __init__(self, calls: StationCalls, clock: Clock) -> None:
         self._calls = calls
@@ -156,7 +156,7 @@ def _interval_s(doubt: _Doubt, before_ms: int) -> float:
 
 
 async def _end(actor: StationActor, point: Point, session: Session, since_ms: int) -> None:
-    """End a session without a ``stop_reason``, so that it stays open."""
+    """End a session without a ``stop_reason``, which leaves the session open to later reports."""
     assert session.transaction_id is not None
     ended_ms = max(since_ms, session.metered_ms or 0)
     async with actor.turn:

@@ -1,4 +1,4 @@
-"""All stations of a node: their connections, and the components that their events go to."""
+"""All stations of a node: the connections, and the components that receive the stations' events."""
 
 import secrets
 from collections.abc import Callable, Iterable, Sequence
@@ -52,7 +52,7 @@ __all__ = ["CALL_TIMEOUT_S", "PLUG_IN_S", "QUIET_MS", "RESERVE_AHEAD_MS", "Stati
 QUIET_MS = 10_000
 """Time after which a silent station counts as ready to take calls. A station that reconnects needn't boot."""
 _REPORT_S = 5.0
-"""How long a station may take to send a state that it was asked for."""
+"""How long a station may take to send a requested state."""
 
 
 class StationGateway(StationCalls):
@@ -343,7 +343,7 @@ class StationGateway(StationCalls):
         return self.actors[station_id]
 
     def on_ready(self, station: Station) -> None:
-        """Bring a station up to date after it has connected and been accepted, or after its operator has changed it."""
+        """Bring a station up to date after connection and acceptance, or after a change by the operator."""
         if (actor := self.actors.get(station.id)) is not None:
             self._sampling.on_ready(actor)
         for connector in station.connectors:

@@ -48,7 +48,7 @@ class _OfStation:
 
 
 class StationHistory:
-    """The history of all stations: their events, and the periods in which they were connected."""
+    """The history of all stations: events and periods of connection."""
 
     def __init__(self, registry: StationRegistry, journal: Journal, store: Store, clock: Clock) -> None:
         self.started_ms = clock.now_ms()

@@ -32,14 +32,14 @@ _REPEAT_S = 2.0
 
 @dataclass(slots=True)
 class _Told:
-    """What a station has been told about a point."""
+    """The instructions that a station has received about a point."""
 
     is_inoperative: bool | None = False
     """Whether the connector was switched off. None: unknown, because the station refused or its answer was lost."""
     session_id: str | None = None
     """The session that the station was told to begin."""
     reservation: tuple[str, int, int] | None = None
-    """The reservation that the station holds: its id, its number at the station, and its expiry time."""
+    """The reservation held by the station: the id, the number at the station, and the expiry time."""
     has_old_card: bool = False
     """Whether the card of ``reservation`` may have been changed or deleted."""
     may_have_forgotten: bool = False
@@ -51,7 +51,9 @@ class _Told:
 
 
 class Instructions:
-    """Compares each point with what its station has been told, and sends the differences, one call at a time."""
+    """Compares each point with the instructions that the station has received, and sends the differences, one call
+    at a time.
+    """
 
     def __init__(
         self,
@@ -75,11 +77,11 @@ class Instructions:
         self._app_tags = app_tags
         self._told: dict[str, _Told] = {}
         self._is_outdated: dict[str, bool] = {}
-        """For each point that is being updated, whether the point has changed again meanwhile."""
+        """Whether the point has changed again during the update, for each point being updated."""
         self._maybe_started: dict[str, str] = {}
-        """By point, the last session whose start the station may have received."""
+        """The last session whose start the station may have received, by point."""
         self._repeated: dict[str, tuple[str, float]] = {}
-        """By point, the last session that its driver has started again, and the process time of the repeated start."""
+        """The last session that the driver has started again, and the process time of the repeated start, by point."""
 
     def on_recovered(self, point_id: str, session_id: str) -> None:
         """Note that an earlier process of the node may have sent the start of a session."""
@@ -218,7 +220,7 @@ class Instructions:
             await self._drop(point, session)
 
     def await_plug_in(self, point: Point, session: Session) -> None:
-        """End a session that was started by app unless its station begins it in time."""
+        """Set a timer that ends a session started by app, unless the station begins the charge in time."""
         self._calls.later(PLUG_IN_S, partial(self._end_wait, point, session))
 
     async def _end_wait(self, point: Point, session: Session) -> None:

@@ -91,9 +91,9 @@ class Matcher:
         self._node_actor = node_actor
         self._store = store
         self._sample_ids: dict[str, tuple[str, str]] = {}
-        """By point: the session that was sampled last, and the id that the sample had."""
+        """The last sampled session, and the transaction id in the sample, by point."""
         self._knows_ids = False
-        """Whether the station has used a transaction id that the node gave it."""
+        """Whether the station has used a transaction id issued by the node."""
 
     async def match(self, report: TransactionReport) -> list[Match]:
         """Return the matches of a report.
@@ -148,7 +148,7 @@ class Matcher:
         return session.transaction_id if name is None or is_ambiguous else name
 
     def sample_id(self, session: Session) -> str | None:
-        """Return the id that a session's last sample had, if it is known."""
+        """Return the transaction id in a session's last sample, if known."""
         session_id, name = self._sample_ids.get(session.point_id, (None, None))
         return name if session_id == session.id else None
 
@@ -291,7 +291,7 @@ class Matcher:
         return None
 
     def _of_samples(self, report: TransactionReport, point: Point | None, former: Session | None = None) -> Match:
-        """Match samples that name no running charge to the charge that runs at their connector."""
+        """Match samples that name no running charge to the charge running at the samples' connector."""
         session = None if point is None else self._running(point)
         if session is not None and session is not former:
             if report.transaction_id is not None:
@@ -474,7 +474,9 @@ def _as_samples(report: TransactionReport, session: Session) -> Match:
 
 
 def _before_end(closed: Session, report: TransactionReport) -> tuple[TransactionReport, _Readings]:
-    """Split a report into what was taken before a closed charge's end, and readings that its bill doesn't have."""
+    """Split a report into the part from before a closed charge's end, and the readings missing from the charge's
+    bill.
+    """
     ended_ms = max(closed.ended_ms or 0, closed.metered_ms or 0)
     stop_wh = closed.meter_stop_wh or 0
     if report.stop_wh is not None:

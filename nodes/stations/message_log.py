@@ -39,7 +39,10 @@ class MessageLog:
 
     def __init__(self) -> None:
         self._entries: list[tuple[int, bool, int, str | bytes]] = []
-        """For each message, oldest first: the time, whether the node sent it, its full size, and its text."""
+        """The messages, oldest first.
+
+        Each has the time, whether the node was the sender, the full size, and the text.
+        """
         self._bytes = 0
 
     def add(self, at_ms: int, data: str | bytes, is_sent: bool, stations: int) -> None:

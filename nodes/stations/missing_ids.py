@@ -20,7 +20,7 @@ from nodes.stations.connectors import IN_USE, Connectors
 from nodes.stations.pending import STANDBY_WH
 
 NO_IDS = ("-1", "0")
-"""Transaction ids that stations send if they never received the real id."""
+"""Placeholder transaction ids, sent by stations that never received the real id."""
 _CHARGE_WH = 100_000
 """Register value that meters which count each charge from 0 seldom exceed."""
 _CLOCK_MS = 60_000

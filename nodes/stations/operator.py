@@ -88,7 +88,7 @@ class StationOperator:
         return _unknown(station_id) if station is None else Answer(200, orjson.dumps(self._json(station)))
 
     async def with_refused_cards(self, station_id: str) -> Answer:
-        """Return a station with the cards that it has refused last."""
+        """Return a station with the most recently refused cards."""
         refused = await self._gateway.history.read(station_id, (EventKind.CARD,), _REFUSED_CARDS)
         if (station := self._registry.find(station_id)) is None:
             return _unknown(station_id)
@@ -279,7 +279,7 @@ class StationOperator:
         return Answer(200, orjson.dumps(record_json(card.at(self._clock.now_ms()))))
 
     async def delete_card(self, id_tag: str) -> Answer:
-        """Delete a card, and return it as it was."""
+        """Delete a card, and return the deleted card."""
         card = self._registry.card(id_tag)
         if card is None or card.is_app:
             return problem(UNKNOWN_CARD, f"this node knows no card {id_tag}")
@@ -327,7 +327,7 @@ class StationOperator:
             await self._registry.save(replace(station, **_new_password(station, new_hash, status)))
 
     def _restart_for_password(self, actor: StationActor) -> None:
-        """Restart a station that needs a restart to use its new password, unless that may end or lose a charge."""
+        """Restart a station to activate a new password, unless a restart may end or lose a charge."""
         is_in_use = actor.may_be_charging or self._point_in_use(actor) is not None
         if is_in_use or is_delivering(actor, self._clock.now_ms()):
             actor.warnings.warn(NEEDS_RESTART)
@@ -335,7 +335,7 @@ class StationOperator:
             self._gateway.send_later(actor.id, actor.dialect.restart())
 
     async def _boot_again(self, station_id: str) -> None:
-        """Trigger a boot so that a station learns its new registration, unless the station knows it already."""
+        """Trigger a boot to tell a station of a new registration, unless the station knows the registration already."""
         actor = self._gateway.actors.get(station_id)
         if actor is not None and actor.knows is not actor.record.registration:
             await self._gateway.call(station_id, _BOOT)

@@ -16,7 +16,7 @@ _SIGNED_MAX = 3
 
 
 def joined(before: PendingTransaction | None, transaction_id: str, report: TransactionReport) -> PendingTransaction:
-    """Return a pending transaction with one more report merged into it."""
+    """Merge a further report into a pending transaction, and return the result."""
     if before is None and report.phase is Phase.UPDATED and report.id_tag is None and not report.signed:
         readings = tuple(sorted(set(report.readings)))  # the usual sample, without the copies below
         return PendingTransaction(

@@ -45,7 +45,7 @@ _RELINKED_MS = 10_000
 
 @dataclass(slots=True)
 class _Known:
-    """What this process has read of a station's settings."""
+    """The settings that this process has read from a station."""
 
     turn: asyncio.Lock = field(default_factory=asyncio.Lock)
     """Lock that is held while a default profile is set and other profiles are cleared."""

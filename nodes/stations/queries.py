@@ -69,6 +69,6 @@ def find_online_times(connection: Connection, station_id: str) -> tuple[list[Onl
 
 
 def find_archived_readings(connection: Connection, session_id: str) -> ArchivedReadings | None:
-    """Return what is left of a session's readings, if they were archived."""
+    """Return the summary that remains of a session's archived readings, or None if the readings weren't archived."""
     query = select(ArchivedReadingsRow).where(ArchivedReadingsRow.id == session_id)
     return first_record(connection, ArchivedReadings, query)

@@ -124,7 +124,7 @@ class Recorder:
         self.add(EventKind.COMMAND, action, *why)
 
     def on_invalid(self, action: str, payload: object, error: CallFailed) -> None:
-        """Record a message that was refused because it violates OCPP."""
+        """Record a message that was refused for violating OCPP."""
         self.add(EventKind.MESSAGE, action, error.code, "" if has_secret(payload) else error.description)
 
     def on_not_accepted(self, action: str, payload: Json) -> None:
@@ -133,7 +133,7 @@ class Recorder:
             self._on_card(payload, None)
 
     def on_answered(self, action: str, payload: Json, response: Json) -> None:
-        """Record the events in a call that fits its schema and has been answered."""
+        """Record the events in a valid, answered call."""
         if action in _WITH_CARDS:
             card = response.get("idTagInfo") or response.get("idTokenInfo")
             if card is not None and card["status"] != "Accepted":

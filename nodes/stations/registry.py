@@ -54,7 +54,7 @@ class LatePayer(Protocol):
     """A company that may have consented to a charge at an earlier time."""
 
     async def payer(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
-        """Return the driver who pays for a charge that began at that time, if any."""
+        """Return the paying driver of a charge that began at ``began_ms``, if any."""
 
 
 class StationRegistry:
@@ -73,13 +73,13 @@ class StationRegistry:
         """Create the registry. ``random_bytes`` returns the given number of unpredictable bytes."""
         self.stations = {station.id: station for station in stations}
         self.unknown: dict[str, Station] = {}
-        """Stations that no operator has stored, in the order in which they first connected."""
+        """Stations that no operator has stored, in the order of first connection."""
         self.cards: dict[str, Card] = {}
         self._deletions: dict[str, tuple[CardDeletion, ...]] = {}
         self.erased_cards: set[str] = set()
         """Hashes of the cards of erased drivers."""
         self.connectors: dict[str, tuple[str, int]] = {}
-        """Station and connector of each point that has one."""
+        """Station and connector of each point with a station."""
         self.closed: set[str] = set()
         """Points whose station may not charge."""
         self.on_point: Observers[[str]] = Observers()
@@ -99,7 +99,7 @@ class StationRegistry:
         self._random_bytes = random_bytes
         self._by_driver: dict[str, str] = {}
         self._verified: dict[str, bytes] = {}
-        """By station, the digest of a password that has matched.
+        """The digest of each station's last verified password.
 
         This cache matters after a restart, when a thousand stations connect at once.
         """
@@ -114,7 +114,7 @@ class StationRegistry:
                     self._by_driver.setdefault(card.driver_id, card.id_tag)
 
     def find(self, station_id: str) -> Station | None:
-        """Return a station, also one that nobody has accepted."""
+        """Return a station, even if nobody has accepted the station."""
         return self.stations.get(station_id) or self.unknown.get(station_id)
 
     def welcome(self, station_id: str, connected: Iterable[str], forget: Callable[[str], object]) -> Station:
@@ -186,7 +186,7 @@ class StationRegistry:
         await self._journal.flushed(self._journal.register(replace(card, is_deleted=True, deletions=deletions)))
 
     def delete_app_cards(self) -> None:
-        """Delete the cards that earlier versions made for apps, without keeping who held them."""
+        """Delete the cards that earlier versions made for apps, without keeping a record of the holders."""
         for card in [card for card in self.cards.values() if card.is_app]:
             del self.cards[card.id_tag]
             self._journal.register(replace(card, is_deleted=True))

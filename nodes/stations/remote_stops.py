@@ -36,7 +36,7 @@ class _Stop:
     """Whether an attempt, or the pause after it, is under way."""
     was_accepted: bool = False
     is_unknown: bool = False
-    """Whether the station has said that it has no such transaction."""
+    """Whether the station has reported the transaction as unknown."""
     reading_wh: int = 0
     """The session's reading after the last attempt, even if that reading isn't billed."""
 
@@ -55,7 +55,7 @@ class RemoteStops:
         """The unconfirmed stops, by point."""
 
     def is_pending(self, point_id: str) -> bool:
-        """Whether a point has a stop that its station hasn't confirmed."""
+        """Whether a point has a stop that the station hasn't confirmed."""
         return point_id in self._stops
 
     def end_pause(self, point_id: str) -> None:

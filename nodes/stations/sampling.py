@@ -1,6 +1,6 @@
-"""Sets up what stations measure: the energy register everywhere, and in sites frequent readings with currents.
+"""Configures stations' measurements: the energy register everywhere, and in sites frequent readings with currents.
 
-The node reads a setting first, and only adds what is missing. These are all the settings that it changes by itself.
+The node reads a setting first, and only adds missing parts. The node changes no other settings by itself.
 """
 
 from collections import Counter, defaultdict, deque
@@ -42,7 +42,7 @@ Some stations lose settings in every boot.
 
 @dataclass(slots=True)
 class _Known:
-    """What this process knows of a station's settings."""
+    """This process's knowledge of a station's measurement settings."""
 
     has_register: bool = False
     """Whether the register was set up since the station's last boot. A boot may reset the setting."""
@@ -66,11 +66,11 @@ class Sampling:
         self._known: defaultdict[str, _Known] = defaultdict(_Known)
 
     def forget(self, station_id: str) -> None:
-        """Forget what is known of a station's settings, so that all settings are tried again."""
+        """Forget the cached state of a station's settings, so that all settings are tried again."""
         self._known.pop(station_id, None)
 
     def on_boot(self, station_id: str) -> None:
-        """Note that a station has booted, so that its register is set up again."""
+        """Note a station's boot, so that the register is set up again."""
         self._known[station_id].has_register = False
 
     def on_ready(self, actor: StationActor) -> None:
@@ -171,7 +171,7 @@ class Sampling:
 
 
 def _warn(link: SettingCalls, failed: dict[Setting, str], measurand: str) -> None:
-    """Tell the operator what is left to set, or withdraw that warning."""
+    """Warn the operator of the settings that must be made by hand, or withdraw the warning."""
     problem = f"it isn't set up for readings of {measurand}"
     link.actor.warnings.withdraw(problem)
     for setting, value in failed.items():
@@ -182,7 +182,7 @@ def _warn(link: SettingCalls, failed: dict[Setting, str], measurand: str) -> Non
 
 
 def _for_register(setting: Setting, value: str) -> str:
-    """Return the value that a setting needs so that the register is reported, keeping what the operator has set."""
+    """Return the value that a setting needs for the register to be reported, keeping the operator's own additions."""
     if setting is _ENABLED:
         return "true" if value.lower() == "false" else value
     if setting is _INTERVAL:

@@ -33,7 +33,7 @@ def _meter_key(text: str) -> str:
 
 
 class StationBody(Body):
-    """What the operator decides about a station."""
+    """The settings of a station that an operator chooses."""
 
     registration: Annotated[Registration, BeforeValidator(_upper)] | None = None
     connectors: dict[Annotated[str, Field(pattern=r"^[1-9][0-9]{0,2}$")], PointId] | None = Field(
@@ -68,7 +68,7 @@ class StationBody(Body):
     @field_validator("connectors", mode="before")
     @classmethod
     def _count_first(cls, given: object) -> object:
-        """Reject too many connectors early, because Pydantic would validate all entries before it counts them."""
+        """Reject too many connectors early, because Pydantic would validate all entries before counting."""
         if isinstance(given, dict) and len(given) > _CONNECTORS_MAX:
             raise ValueError(f"expected at most {_CONNECTORS_MAX} connectors")
         return given
@@ -147,7 +147,7 @@ class CommandBody(Body):
 
 
 class CommandStatus(StrEnum):
-    """What became of a command."""
+    """The outcome of a command to a station."""
 
     ANSWERED = "ANSWERED"
     FAILED = "FAILED"
@@ -156,7 +156,7 @@ class CommandStatus(StrEnum):
 
 
 class CommandAnswer(AnswerModel):
-    """The station's response."""
+    """The station's response to a command."""
 
     id: str
     status: CommandStatus
@@ -184,11 +184,11 @@ class CardBody(Body):
 
 
 class CardAnswer(ModelOf[AnswerModel, Card, response_field]):
-    """A card."""
+    """A registered card, with which a driver charges at stations."""
 
 
 class ListedCard(CardAnswer):
-    """A card in a list."""
+    """A card in a list, with the version and the state at the stations."""
 
     version: Version = None
     stations_behind: int = Field(default=0, description="stations that have yet to drop it from cache and local list")
@@ -203,7 +203,7 @@ class CardPage(AnswerModel):
 
 
 class ReadingAnswer(AnswerModel):
-    """What was measured at one moment. null: it wasn't sent."""
+    """The values measured at a moment. A value is null if the station didn't send it."""
 
     at_ms: Millis
     energy_wh: int | None = Field(description="since the session's start; also null if the register is implausible")
@@ -214,7 +214,7 @@ class ReadingAnswer(AnswerModel):
 
 
 class StateAnswer(AnswerModel):
-    """A state as it is billed. It lasts until the next one."""
+    """A session's state, as billed. A state lasts until the next state begins."""
 
     at_ms: Millis
     state: Literal["charging", "idle", "paused"] = Field(
@@ -223,7 +223,7 @@ class StateAnswer(AnswerModel):
 
 
 class ArchivedAnswer(AnswerModel):
-    """Where a session's readings are."""
+    """The archive file that holds a session's readings."""
 
     file: str = Field(description="in the archive of the point's node")
     count: int

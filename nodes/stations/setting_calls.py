@@ -45,7 +45,10 @@ class SettingCalls:
         return ""
 
     async def read(self, *settings: Setting) -> dict[Setting, str]:
-        """Return the values of those settings that the station shows. Raises ``TimeoutError`` and ``Disconnected``."""
+        """Return the values of the given settings, as far as the station shows them.
+
+        Raises ``TimeoutError`` and ``Disconnected``.
+        """
         if not self.is_16:
             results = await self._accepted("get", {setting: setting.address for setting in settings})
             return {setting: str(result.get("attributeValue", "")) for setting, result in results.items()}
@@ -60,7 +63,7 @@ class SettingCalls:
         return values
 
     async def write(self, values: Mapping[Setting, str]) -> list[Setting]:
-        """Change settings, and return those that were accepted. Raises ``TimeoutError`` and ``Disconnected``."""
+        """Change settings, and return the accepted settings. Raises ``TimeoutError`` and ``Disconnected``."""
         if not self.is_16:
             items = {setting: setting.address | {"attributeValue": value} for setting, value in values.items()}
             return list(await self._accepted("set", items))
@@ -73,7 +76,7 @@ class SettingCalls:
         return accepted
 
     async def _accepted(self, verb: str, items: dict[Setting, Json]) -> dict[Setting, Json]:
-        """Get or set variables in one call, or one by one if that call fails. Returns the accepted results."""
+        """Get or set variables in a single call, or separately if the call fails. Returns the accepted results."""
         results: dict[Setting, Json] = {}
         try:
             response = await self.send(f"{verb.title()}Variables", {f"{verb}VariableData": list(items.values())})

@@ -19,7 +19,9 @@ _OTHER_CURVES = {
     "secp256k1": ("3056301006072a8648ce3d020106052b8104000a03420004", 128),
     "brainpoolP256r1": ("305a301406072a8648ce3d020106092b240303020801010703420004", 128),
 }
-"""By OCMF's name of a curve: the DER prefix before the coordinates, and their number of hexadecimal digits."""
+"""The DER prefix before a key's coordinates, and the coordinates' length in hexadecimal digits, by OCMF's name of
+the curve.
+"""
 _PLAIN_CHARS = 512
 """Maximum length of ``plain_data`` in OCPI."""
 
@@ -62,7 +64,7 @@ def _checked(value: SignedValue, meter_keys: Sequence[str]) -> Json:
 
 
 def _verify(record: str | None, keys: Sequence[str]) -> tuple[Verdict, str | None, str | None]:
-    """Return the verdict, its reason, and the key that has verified the record."""
+    """Verify a record's signature. Returns the verdict, the reason, and the matching key."""
     if record is None:
         return Verdict.NOT_CHECKED, "its format is not OCMF", None
     if not keys:

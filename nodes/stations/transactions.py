@@ -1,8 +1,8 @@
-"""Turns what one station reports of its transactions into sessions of its points.
+"""Turns a station's transaction reports into sessions of the station's points.
 
-A transaction is *pending*, and stored with its station, until its point and an accepted card are known, or until it
-charges without a card. Then the transaction becomes a session. In both cases it is on disk before the station is
-answered.
+A transaction is *pending*, and stored with the station, until the point and an accepted card are known, or until
+charging begins without a card. Then the transaction becomes a session. In both cases the transaction is on disk before
+the station is answered.
 """
 
 from dataclasses import replace
@@ -57,7 +57,7 @@ reported.
 
 
 class Transactions:
-    """Records the transactions of one station. The station's reports come one at a time."""
+    """Records the transactions of a station. The station's reports are handled sequentially."""
 
     def __init__(
         self,
@@ -70,7 +70,7 @@ class Transactions:
         clock: Clock,
     ) -> None:
         self.stopping: dict[str, str] = {}
-        """By point, the last session that a card has stopped. The session lasts until the cable is pulled."""
+        """The last session stopped by a card, by point. The session lasts until the cable is pulled."""
         self.unassigned = Unassigned(connectors, registry, warnings)
         self.matcher = Matcher(connectors, cards, node_actor, store)
         self._station_clock = StationClock(connectors, cards, warnings, clock)
@@ -108,10 +108,7 @@ class Transactions:
         await self.record(report, may_begin=False)
 
     def id_at_station(self, session: Session) -> str | None:
-        """Return the id that the station itself uses for a session's transaction.
-
-        It may differ from the id that the node gave.
-        """
+        """Return the station's own id for a session's transaction, which may differ from the id issued by the node."""
         return self.matcher.id_at_station(session)
 
     def id_in_samples(self, session: Session) -> str | None:
@@ -189,7 +186,10 @@ class Transactions:
     def _keep_readings(
         self, session: Session, known: PendingTransaction, report: TransactionReport, *, is_new: bool = False
     ) -> int:
-        """Add a report's readings and signed values to the journal, with those that were pending. Returns their segment."""
+        """Add a report's readings and signed values to the journal, together with any pending values.
+
+        Returns the journal's segment.
+        """
         readings = readings_for(session, report, known.readings, is_new=is_new)
         self._power_of(session).add(readings)
         keep_s = self._node_actor.config.keep_history_s
@@ -305,7 +305,7 @@ class Transactions:
     async def _go_on(
         self, point: Point, session: Session, known: PendingTransaction, report: TransactionReport
     ) -> CardAnswer | None:
-        """Add a report to its session. Returns whether its card may charge."""
+        """Add a report to a running session. Returns whether the report's card may charge."""
         if session.transaction_id and session.transaction_id != known.id:
             known = replace(known, id=session.transaction_id)
         card = self._check(report, point)
@@ -334,7 +334,7 @@ class Transactions:
     async def _beginning(
         self, point: Point, known: PendingTransaction, report: TransactionReport
     ) -> tuple[BeginTransaction, CardAnswer | None]:
-        """Return the command that begins a transaction, and whether its card may charge."""
+        """Return the command that begins a transaction, and whether the transaction's card may charge."""
         driver_id, is_theirs = self._cards.payer(point, known, is_shown=report.card_use is CardUse.SHOWN)
         if driver_id.startswith(UNKNOWN_DRIVER) and known.refused_driver is None:
             driver_id = await self._cards.late_payer(point, known) or driver_id
@@ -434,7 +434,7 @@ class Transactions:
 
 
 def _with_known(report: TransactionReport, known: PendingTransaction) -> TransactionReport:
-    """Return a report with the connector, card and readings that are known of its transaction."""
+    """Return a report completed with the transaction's known connector, card and readings."""
     return replace(report, connector=known.connector, id_tag=known.id_tag, readings=known.readings)
 
 

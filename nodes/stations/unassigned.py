@@ -35,7 +35,7 @@ class Unassigned:
         self._registry = registry
         self._warnings = warnings
         self._drafts: dict[int | None, UnassignedReport] = {}
-        """By connector: readings whose register hasn't moved yet. They aren't stored."""
+        """Draft reports whose register hasn't moved yet, by connector. Drafts aren't stored."""
         self._last_number = 0
 
     def keep(self, name: str, report: TransactionReport, cause: UnassignedCause, former: Session | None) -> None:
@@ -103,7 +103,10 @@ class Unassigned:
         self._store([*entries, replace(entry, number=number)])
 
     def forget_billed(self, session: Session) -> None:
-        """Remove entries that a session's bill now includes. Their readings had overtaken the session's reports."""
+        """Remove the entries that a session's bill now includes.
+
+        The entries' readings had overtaken the session's reports.
+        """
         station = self._connectors.record
         start_wh = session.meter_start_wh
         stop_wh = session.meter_stop_wh

@@ -12,7 +12,7 @@ CONNECTION_REFUSED = "a connection was refused"
 MAKE_LENIENT = "Make the station lenient to accept it"
 NEEDS_RESTART = "it uses its new password only after a restart. Restart it when nobody charges"
 CARD_REMAINS = "a blocked or deleted card may still charge here offline"
-"""Parts of warnings that are withdrawn when their cause is gone."""
+"""Parts of the texts of warnings that are withdrawn when the cause is gone."""
 _WITHDRAWN = (CONNECTION_REFUSED, MAKE_LENIENT, NEEDS_RESTART, CARD_REMAINS)
 _LOG_EVERY_MS = 60_000
 """Minimum interval for logging warnings about messages.
@@ -71,7 +71,7 @@ class StationWarnings:
         self._warnings[kind] = _Warning(_printable(text), self._clock.now_ms())
 
     def withdraw(self, part: str) -> None:
-        """Forget the warnings that contain that text."""
+        """Forget the warnings whose text contains ``part``."""
         self._warnings = {kind: warning for kind, warning in self._warnings.items() if part not in warning.text}
 
     def warn(self, text: str) -> None:

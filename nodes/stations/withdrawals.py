@@ -36,9 +36,9 @@ The station may be busy, or may reconnect every minute.
 _POLLS_WARNED = 360
 """After this many polls, an hour, the operator is warned that ClearCache still waits for the station's reports."""
 _REVIEWED_AT_ONCE = 5_000
-"""Number of cards that are reviewed in one step, which takes about 10 ms."""
+"""Number of cards reviewed in a step, which takes about 10 ms."""
 _ENTRIES_MAX = 20
-"""Maximum number of entries per ``SendLocalList``. A station that takes fewer gets the entries one by one."""
+"""Maximum number of entries per ``SendLocalList``. A station with a lower limit gets the entries separately."""
 _TOKEN_TYPES = ("Central", "eMAID", "KeyCode", "Local", "MacAddress", "ISO15693", "ISO14443")
 """The token types for which a card is removed.
 
@@ -69,10 +69,10 @@ class CardWithdrawals:
         }
         self._last = max([0, *self._numbers.values(), *(station.withdrawal for station in registry.stations.values())])
         self._plans: dict[str, object] = {}
-        """By station, a token that identifies the latest planned attempt. A newer plan replaces the token."""
+        """A token that identifies the latest planned attempt, by station. A newer plan replaces the token."""
         self._busy: set[str] = set()
         self._polls: Counter[str] = Counter()
-        """By station: how often its ``ClearCache`` was postponed."""
+        """How often ``ClearCache`` was postponed, by station."""
         self._is_planned = False
         self._unreviewed: list[str] = []
 
@@ -129,7 +129,7 @@ class CardWithdrawals:
         return sum(station.withdrawal < number for station in accepted)
 
     def stations_with(self, card_digests: Collection[str]) -> list[str]:
-        """Return the accepted stations that may still have one of these erased cards."""
+        """Return the accepted stations that may still have any of the given erased cards."""
         last = max(map(self._numbers.__getitem__, self._erased(card_digests)), default=0)
         seen = (station for station in self._registry.stations.values() if station.last_seen_ms is not None)
         return sorted(
@@ -152,7 +152,7 @@ class CardWithdrawals:
         ]
 
     def on_ready(self, station_id: str) -> None:
-        """Send a station the withdrawals that it has missed, if the station takes calls."""
+        """Send a station the missed withdrawals, if the station takes calls."""
         actor = self._calls.actors.get(station_id)
         if actor is not None and self._is_behind(actor):
             self._plan(actor, 0)
@@ -236,9 +236,9 @@ class CardWithdrawals:
         return True
 
     async def _may_clear(self, link: SettingCalls, *, has_cache: bool) -> bool:
-        """Whether ``ClearCache`` is safe, because the station has delivered its reports.
+        """Whether ``ClearCache`` is safe, because the station has delivered all reports.
 
-        A station that doesn't say that it has a cache must also be idle.
+        A station that doesn't confirm having a cache must also be idle.
         """
         actor = link.actor
         is_overdue = has_cache and self._polls[actor.id] >= _POLLS_MAX

@@ -31,7 +31,7 @@ _Limit = Annotated[int, Query(ge=1, le=200)]
 
 
 class StationEventPage(AnswerModel):
-    """Events, newest first."""
+    """A page of stations' events, newest first."""
 
     items: list[StationEventAnswer]
     next_cursor: str | None
@@ -50,17 +50,17 @@ class StationMessage(AnswerModel):
 
 
 class StationMessages(AnswerModel):
-    """Messages, newest first."""
+    """A station's last OCPP messages, newest first."""
 
     items: list[StationMessage]
 
 
 class UptimePeriod(ModelOf[AnswerModel, Uptime, response_field]):
-    """How a period that ends now divides."""
+    """A station's online time, offline time and node downtime, in a period that ends now."""
 
 
 class StationUptime(AnswerModel):
-    """The last 24 hours, 7 days and 30 days."""
+    """A station's uptime in the last 24 hours, 7 days and 30 days."""
 
     day: UptimePeriod
     week: UptimePeriod
@@ -138,7 +138,7 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
     async def list_all_events(
         http: HttpRequest, kinds: _Kinds = None, cursor: _Cursor = None, limit: _Limit = 50, asked: AskedNode = None
     ) -> Response:
-        """With `kind=card`: the cards that were refused, and why."""
+        """Returns a page of events, newest first. `kind=card` lists the refused cards, with the reasons."""
         return await run(http, asked, None, lambda: events(None, kinds, cursor, limit))
 
     @api.get(
@@ -157,7 +157,10 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         limit: _Limit = 50,
         asked: AskedNode = None,
     ) -> Response:
-        """The last 100 of each kind. They survive restarts, once an operator has stored the station."""
+        """Returns a page of the station's events, newest first.
+
+        The last 100 events of each kind are kept. Events survive restarts, once an operator has stored the station.
+        """
         return await run(http, asked, station_id, lambda: events(station_id, kinds, cursor, limit))
 
     @api.get(
@@ -169,7 +172,10 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         "unknown-station",
     )
     async def list_messages(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
-        """Up to 100, in both directions, since the node's start."""
+        """Returns up to 100 messages in both directions, newest first.
+
+        Only messages since the node's start are kept.
+        """
 
         async def read() -> Json:
             return {"items": gateway.actor(station_id).recorder.messages.shown()}
@@ -185,7 +191,10 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         "unknown-station",
     )
     async def get_uptime(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
-        """How long it was connected. Nothing is known of it while its node is down, so that time is told apart."""
+        """Returns how long the station was connected in the last day, week and month.
+
+        A station's state is unknown while the node is down, so the node's downtime is reported separately.
+        """
 
         async def read() -> Json:
             return {name: record_json(uptime) for name, uptime in (await gateway.history.uptimes(station_id)).items()}
@@ -203,7 +212,10 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
         "station-refused",
     )
     async def get_configuration(http: HttpRequest, station_id: _StationPath, asked: AskedNode = None) -> Response:
-        """Asks the station, which has 30 s to respond, and in OCPP 2.0.1 another 30 s for its report."""
+        """Asks the station for its settings.
+
+        The station has 30 s to respond, and in OCPP 2.0.1 another 30 s for the report.
+        """
         return await handler.answer_at(http, asked, lambda: configuration.read(station_id))
 
     @api.post(
@@ -219,7 +231,10 @@ def station_history_router(handler: RequestHandler, gateway: StationGateway) -> 
     async def change_configuration(
         http: HttpRequest, station_id: _StationPath, body: ConfigurationBody, asked: AskedNode = None
     ) -> Response:
-        """Responds when the station has. If that refuses, `station_status` of the problem has its word."""
+        """Sends the new value to the station, and waits for the response.
+
+        If the station refuses, `station_status` in the problem has the station's status.
+        """
         return await handler.answer_at(http, asked, lambda: configuration.change(station_id, body.key, body.value))
 
     return api.router

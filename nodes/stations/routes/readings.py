@@ -1,4 +1,4 @@
-"""``/v1/sessions/{id}/readings`` and ``/signed-values``: what a session's meter has reported."""
+"""``/v1/sessions/{id}/readings`` and ``/signed-values``: a session's meter readings and signed values."""
 
 import asyncio
 from collections.abc import Awaitable, Callable
@@ -90,7 +90,10 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
 
     @api.get("/{id}/readings", "getReadings", "Get a session's readings", DRIVERS, ReadingsAnswer, "unknown-session")
     async def get_readings(session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
-        """Of a run of equal readings, the first and the last are kept. Drivers can only get their own."""
+        """Returns the session's meter readings and states, oldest first.
+
+        Only the first and the last of a run of equal readings are kept. Drivers can only read their own sessions.
+        """
         return await handler.answer(http, lambda: ask(http, session_id, driver_id, "readings", readings))
 
     @api.get(
@@ -104,8 +107,10 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     async def get_signed_values(
         session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None, form: _Format = "json"
     ) -> Response:
-        """Verified with the station's `meter_keys`, or without any with the key that it has sent. Drivers can only get their
-        own.
+        """Returns the values that the session's meter has signed, each with a verdict.
+
+        Signatures are verified with the station's `meter_keys`, or, if there are none, with the key that the station
+        has sent. Drivers can only read their own sessions.
         """
         response = await handler.answer(http, lambda: ask(http, session_id, driver_id, "signed-values", signed_values))
         if form == "json" or response.status_code != 200:

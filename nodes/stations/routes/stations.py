@@ -32,7 +32,10 @@ _CardPath = Annotated[str, Path(alias="id", pattern=ID_TAG_PATTERN, examples=["0
 
 
 class _CardConvertor(PathConvertor):
-    """A card's identifier in a path. It may contain slashes (Base64), which are decoded before the route is found."""
+    """Matches a card's identifier in a path.
+
+    An identifier may contain slashes (Base64), which are decoded before routing.
+    """
 
     regex = ".*[^/]"
 
@@ -43,7 +46,7 @@ register_url_convertor("card", _CardConvertor())
 def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRouter:
     """Return the routes for stations and cards.
 
-    Each route concerns one node, because a station connects to the node that owns its points.
+    Each route concerns a single node, because a station connects to the owner of the station's points.
     """
     api = Operations("stations", "/v1")
     node = handler.node
@@ -51,7 +54,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
 
     @api.get("/stations", "listStations", "List the stations of this node", OPERATORS, StationList)
     async def list_stations(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """Also those that have connected and wait to be accepted (`PENDING`)."""
+        """Returns all stations, including stations that have connected and wait to be accepted (`PENDING`)."""
 
         async def answer() -> Answer:
             return ok({"items": [station async for station in operator.each_station()]})
@@ -60,7 +63,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
 
     @api.get("/stations/{id}", "getStation", "Get a station", OPERATORS, StationAnswer, "unknown-station")
     async def get_station(http: HttpRequest, station_id: StationPath, asked: AskedNode = None) -> Response:
-        """Its connectors have the state that it reported last."""
+        """Returns the station, with the last reported state of each connector."""
         return await handler.answer_at(http, asked, lambda: operator.with_refused_cards(station_id))
 
     @api.put(
@@ -79,8 +82,10 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         asked: AskedNode = None,
         if_version: IfVersion = None,
     ) -> Response:
-        """Members that are left out stay as they are; a new station is accepted. A connected station gets a new password by
-        OCPP, and learns that it is accepted when it asks again, after ten seconds at most.
+        """Creates or changes a station. Omitted members stay unchanged, and a new station is accepted by default.
+
+        A connected station gets a new password by OCPP. A station learns of being accepted when it asks again, after
+        ten seconds at most.
         """
 
         async def answer() -> Answer:
@@ -115,12 +120,14 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         ] = False,
         asked: AskedNode = None,
     ) -> Response:
-        """Returns it as it was. Its sessions stay, and its points are free for another station. A connected station has 30 s to
-        show that it responds. If it connects again, it is a new station (`PENDING`).
+        """Deletes the station, and returns the last state.
 
-        `reports-outstanding`: the end of one of its sessions is missing. Or it has points and was ever connected, and is
-        offline, isn't accepted, doesn't respond, has a connector in use, or has connected or reported a transaction in the
-        last 10 s.
+        The sessions stay, and the points become free for another station. A connected station has 30 s to show that it
+        responds. A deleted station that connects again is a new station (`PENDING`).
+
+        The response is `reports-outstanding` if the end of a session of the station is missing. It is also
+        `reports-outstanding` if a station with points was ever connected, and now is offline, isn't accepted, doesn't
+        respond, has a connector in use, or has connected or reported a transaction in the last 10 s.
         """
         return await handler.answer_at(http, asked, lambda: operator.delete(station_id, is_forced=force))
 
@@ -138,7 +145,10 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         number: Annotated[int, Path(ge=1, examples=[1])],
         asked: AskedNode = None,
     ) -> Response:
-        """Removes the entry of `unassigned` with that number, if it is still there. Its energy stays unbilled."""
+        """Removes the entry of `unassigned` with the given number, if the entry still exists.
+
+        The energy stays unbilled.
+        """
         return await handler.answer_at(http, asked, lambda: operator.dismiss(station_id, number))
 
     @api.post(
@@ -153,9 +163,12 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     async def command_station(
         http: HttpRequest, station_id: StationPath, body: CommandBody, asked: AskedNode = None
     ) -> Response:
-        """Any call of a central system, such as `Reset`, `UnlockConnector` or `GetConfiguration`, with its payload as the
-        station's OCPP version writes it. Responds when the station has, within 30 s of the sending. Before, the command
-        waits up to 90 s for the responses to earlier ones. A node that passes the request on waits 60 s.
+        """Sends any call of a central system, such as `Reset`, `UnlockConnector` or `GetConfiguration`, and returns the
+        result.
+
+        The payload must have the form of the station's OCPP version. The station has 30 s to respond. Before being
+        sent, the command waits up to 90 s for the responses to earlier commands. A node that forwards the request waits
+        60 s.
         """
         return await handler.answer_at(http, asked, lambda: operator.command(station_id, body.action, body.payload))
 
@@ -183,7 +196,7 @@ def _add_card_routes(api: Operations, handler: RequestHandler, operator: Station
         ] = (),
         asked: AskedNode = None,
     ) -> Response:
-        """Sorted by identifier."""
+        """Returns a page of the node's cards, sorted by identifier."""
 
         async def answer() -> Answer:
             return ok(operator.cards(cursor or "", limit, q, driver_id, id_tag))
@@ -201,7 +214,10 @@ def _add_card_routes(api: Operations, handler: RequestHandler, operator: Station
         if_new: Annotated[bool, Query(description="refuse if that would change a registered card")] = False,
         if_version: IfVersion = None,
     ) -> Response:
-        """Upper and lower case are the same. Takes effect at once, also for stations that ask."""
+        """Stores a card at the node. The identifier is not case-sensitive.
+
+        The change takes effect at once, also for stations that ask about the card.
+        """
         card = Card(
             id_tag=canonical_tag(id_tag),
             driver_id=body.driver_id,
@@ -220,5 +236,9 @@ def _add_card_routes(api: Operations, handler: RequestHandler, operator: Station
 
     @api.delete("/cards/{id:card}", "deleteCard", "Delete a card", OPERATORS, CardAnswer, "unknown-card", "card-in-use")
     async def delete_card(http: HttpRequest, id_tag: _CardPath, asked: AskedNode = None) -> Response:
-        """Returns it as it was. Its sessions stay. A charge that began before and is reported later is billed to its driver."""
+        """Deletes the card, and returns the last state.
+
+        The card's sessions stay. A charge that began before the deletion and is reported later is billed to the card's
+        driver.
+        """
         return await handler.answer_at(http, asked, lambda: operator.delete_card(id_tag))
