@@ -26,9 +26,9 @@ from nodes.stations.registry import StationRegistry
 ASK_S = 4.0
 """Time limit of a real-time authorisation. Stations wait for 10 seconds or more."""
 _OTHERS_S = 0.5
-"""Time that the other parties have to claim a card after one party has allowed it.
+"""Time left for the other parties to claim a card after the first party has allowed the card.
 
-The limit is short, so that a party that is down delays no driver.
+The limit is short, so that an unreachable party delays no driver.
 """
 _REFUSALS = {"EXPIRED": CardStatus.EXPIRED}
 _REMEMBERED_MAX = 20_000
@@ -81,7 +81,7 @@ class PartyCards:
         return bool(self._parties.by_name)
 
     def card(self, id_tag: str, station_id: str | None) -> Card | None:
-        """See ``OtherCards.card``. A charge that runs keeps its card through a restart."""
+        """See ``OtherCards.card``. The card of a running charge stays known through a restart."""
         if not self._parties.by_name:
             return None
         if (station_id, id_tag) not in self._decided:
@@ -105,7 +105,7 @@ class PartyCards:
                 await self._keep(presentation, await self._decide_known(presentation))
 
     async def ask_all(self, presentation: CardPresentation) -> None:
-        """Ask all parties that send drivers about a card that nobody else claims."""
+        """Ask all parties that send drivers about an unclaimed card."""
         place = self._place_of(presentation)
         senders = [party for name, party in self._parties.by_name.items() if self._parties.sends_drivers(name)]
         if place is None or not senders:

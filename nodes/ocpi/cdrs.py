@@ -38,7 +38,7 @@ class Cdrs:
         return replace(entry, cdr_location=place, updated_ms=self._parties.next_time_ms(entry.partner))
 
     async def json(self, stored: StoredCdr, version: str) -> Json:
-        """Return OCPI's CDR. A credit has the location of the CDR that it cancels."""
+        """Return a CDR in OCPI's form. A credit has the location of the cancelled CDR."""
         entry, bill, consent, credited = stored
         tariff = None if bill.tariff_id is None else await self._tariffs.find(bill.tariff_id)
         cdr = CdrFormat(version, self._publication.own_id).cdr(orjson.loads(orjson.dumps(bill)), tariff)

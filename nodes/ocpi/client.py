@@ -43,7 +43,7 @@ class Reply(NamedTuple):
 
     @property
     def is_of_receiver(self) -> bool:
-        """Whether a hub hasn't reached the one client that the call is for."""
+        """Whether the failure concerns only the call's receiver: a hub hasn't reached this client."""
         return self.status in _OF_RECEIVER
 
     @property

@@ -76,7 +76,7 @@ class Commands:
         self._spawn = spawn
         self._rates = RateLimiter(clock, PARTNERS_MAX)
         self._answers: dict[tuple[str, str], asyncio.Future[str]] = {}
-        """By command and session: the station's next answer."""
+        """Futures for the station's next answer, by command and session."""
         stations.instructions.on_start_answered.add(lambda *answer: self._on_answer("start", *answer))
         stations.instructions.stops.on_answered.add(lambda *answer: self._on_answer("stop", *answer))
 

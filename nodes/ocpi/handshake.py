@@ -36,7 +36,7 @@ class Handshake:
         self._tariffs = tariffs
 
     def credentials(self, secret: str) -> Json:
-        """Return the node's credentials for the party that calls with that token."""
+        """Return the node's credentials object for the party whose token is ``secret``."""
         own_id = self._tariffs.party or NO_PARTY
         name = (self._tariffs.catalog.company or own_id)[:_NAME_CHARS_MAX]
         role = {"role": "CPO", **party_members(own_id), "business_details": {"name": name}}
@@ -105,7 +105,10 @@ class Handshake:
         return self.credentials(secret)
 
     async def _with_endpoints(self, party: Party, versions_url: str, wanted: tuple[str, ...]) -> Party:
-        """Return a party with the first wanted version that it offers, and with the endpoints that the node calls."""
+        """Ask a party for versions and endpoints.
+
+        Returns the party with the first offered version of ``wanted``, and the endpoints to call.
+        """
         offered = read(Versions, {"versions": await self._data(party, "GET", versions_url)}).versions
         urls = {offer.version: offer.url for offer in offered}
         version = next((version for version in wanted if version in urls), None)

@@ -1,4 +1,4 @@
-"""Finds who pays for a charge that a station reports late, when its card is no longer accepted."""
+"""Finds the payer of a charge that a station reports late, when the card is no longer accepted."""
 
 from dataclasses import replace
 
@@ -12,7 +12,7 @@ from nodes.ports import Clock
 from nodes.store.journal import Journal
 
 _CLOCK_ERROR_MS = 60_000
-"""By its station's clock, a charge may seem to begin this long before its authorisation."""
+"""Tolerance for stations' clocks: a charge may seem to begin this long before the authorisation."""
 
 
 class LateConsent:

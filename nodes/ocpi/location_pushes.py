@@ -1,4 +1,4 @@
-"""Sends one party the published locations, and the tariffs that their connectors name."""
+"""Pushes the published locations, and the tariffs named by the connectors, to a party."""
 
 from dataclasses import dataclass, field
 from hashlib import sha256
@@ -19,14 +19,14 @@ from nodes.responses.record_json import Json
 _UNUSED_TARIFFS = ""
 """Special key in the queue of tariffs: delete the unused tariffs. All other keys identify locations."""
 _SINGLE_EVSES_MAX = 5
-"""Maximum number of changed EVSEs that are sent one by one. With more, the whole location is sent."""
+"""Maximum number of changed EVSEs that are sent separately. With more, the whole location is sent."""
 _GONE = (404, 405, 501)
 """Responses to a deletion after which nothing is left to do: the tariff is unknown, or the party deletes none."""
 
 
 @dataclass(slots=True)
 class _Known:
-    """What one receiver on the party's platform has confirmed since the node's start."""
+    """The tariffs and locations that a receiver on the party's platform has confirmed since the node's start."""
 
     prices: set[Price] = field(default_factory=set)
     digests: dict[str, list[bytes]] = field(default_factory=dict)
@@ -34,9 +34,9 @@ class _Known:
 
 
 class LocationPushes:
-    """Pushes locations and their tariffs to one party.
+    """Pushes locations and tariffs to a party.
 
-    Tariffs have a queue of their own, so that a failing tariff holds back no point's status.
+    Tariffs have a separate queue, so that a failing tariff holds back no point's status.
     """
 
     def __init__(

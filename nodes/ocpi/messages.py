@@ -46,7 +46,7 @@ def time_ms(text: str) -> int:
 
 
 def time_text(at_ms: int) -> str:
-    """Return a DateTime of OCPI with milliseconds, so that two changes in one second differ."""
+    """Format a time as OCPI's DateTime. Milliseconds are included, so that two changes within a second differ."""
     return (_EPOCH + at_ms * _MILLISECOND).isoformat(timespec="milliseconds").replace("+00:00", "Z")
 
 

@@ -1,4 +1,4 @@
-"""The outgoing pushes to one party. Each module has its own queue, so that no module waits for another."""
+"""The outgoing pushes to a party. Each module has a separate queue, so that no module waits for another."""
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.ocpi import Party, PartyState
@@ -28,7 +28,7 @@ _OF_ALL_CALLS = (0, 401, 429)
 _ATTEMPTS_IN_ORDER = 5
 """Number of failures of any kind after which a CDR is set aside. A party may hang on one particular CDR."""
 _SET_ASIDE_MAX = 200
-"""With this many CDRs set aside, the party as a whole is failing, and later CDRs wait."""
+"""Maximum number of CDRs set aside. At this number, the party as a whole counts as failing, and later CDRs wait."""
 
 
 class Outbox:

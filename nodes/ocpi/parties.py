@@ -104,7 +104,7 @@ class Parties:
         return self._agreements.get(name).accepts_drivers
 
     def holder_of(self, owner: str) -> str | None:
-        """Return the name of the connected platform that has a party's id as its own."""
+        """Return the name of the connected platform whose hub or provider has the id ``owner``, if any."""
         connected = (party for party in self.by_name.values() if party.state is PartyState.CONNECTED)
         return next((party.id for party in connected if owner in (party.hub, *party.providers)), None)
 

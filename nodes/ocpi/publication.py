@@ -1,4 +1,4 @@
-"""The published locations, and the state of their points as outside parties see it."""
+"""The published locations, and the points' states as shown to outside parties."""
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
@@ -59,7 +59,7 @@ class Publication:
         self.locations: dict[str, PublishedLocation] = {}
         """The published locations by id in upper case, oldest first."""
         self.places: dict[str, tuple[str, Evse]] = {}
-        """By point: the key of its location, and its EVSE."""
+        """The location's key and the EVSE of each published point, by point id."""
         self.holders: dict[str, str] = {}
         """The id of the point that holds each unique name from ``names_of``."""
         self.on_changed: Observers[[str]] = Observers()
@@ -139,7 +139,7 @@ class Publication:
         return [key for key in self.locations if earliest_ms <= self._location_ms.get(key, 0) < until_ms]
 
     def prices_for(self, name: str) -> dict[Price, int]:
-        """Return the prices that a party's drivers pay at published points, each with its ``last_updated``."""
+        """Return the prices for a party's drivers at published points, each with the time for ``last_updated``."""
         prices = self._price_ms.items()
         catalog = self._tariffs.catalog
         return {price.for_party(catalog, name): max(since_ms, self._renewed_ms) for price, since_ms in prices}
@@ -249,9 +249,9 @@ class Publication:
 
 
 def names_of(evse: Evse) -> list[str]:
-    """Return an EVSE's ids that must be unique, each prefixed with its kind.
+    """Return an EVSE's ids that must be unique, each prefixed with the kind of id.
 
-    A removed EVSE releases its ``evse_id`` for a successor.
+    The ``evse_id`` of a removed EVSE is left out, and so is free for a successor.
     """
     evse_id = None if evse.is_removed else orjson.loads(evse.members).get("evse_id")
     return [f"uid {evse.uid.upper()}", *([f"evse_id {evse_id.upper().replace('*', '')}"] if evse_id else [])]

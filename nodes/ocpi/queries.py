@@ -30,7 +30,7 @@ _ENTRY = PartnerBillRow.__table__.c
 
 
 class Loaded(NamedTuple):
-    """The OCPI records that the node loads at its start and keeps in memory."""
+    """The OCPI records that are loaded at the node's start and kept in memory."""
 
     parties: list[Party]
     locations: list[PublishedLocation]
@@ -84,7 +84,7 @@ def find_token(connection: Connection, key: str) -> PushedToken | None:
 
 
 def list_tokens(connection: Connection, uid: str, types: Sequence[str], limit: int) -> list[PushedToken]:
-    """Return the tokens with this uid and one of these types that date from their parties' last registrations."""
+    """Return the tokens with a given uid and any of ``types``, pushed since each party's last registration."""
     party = PartyRow.__table__.c
     is_current = party.id == _TOKEN.partner, party.registration == _TOKEN.registration
     found = select(PushedTokenRow).where(_TOKEN.uid == uid, _TOKEN.type.in_(types), *is_current)
@@ -160,7 +160,7 @@ def list_cdrs_of_bills(connection: Connection, partner: str, bill_ids: Sequence[
 
 
 def find_cdr_after(connection: Connection, partner: str, sequence: int) -> StoredCdr | None:
-    """Return the CDR that follows the one with that sequence number."""
+    """Return a party's next CDR after the sequence number ``sequence``, if any."""
     return next(iter(_stored_cdrs(connection, _entries(partner).where(_ENTRY.sequence == sequence + 1))), None)
 
 

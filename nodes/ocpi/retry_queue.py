@@ -1,4 +1,4 @@
-"""A set of objects that are due at one module of one party, and the task that sends them."""
+"""A queue of objects due at a single module of a party, with the task that sends the objects."""
 
 import asyncio
 import logging
@@ -139,7 +139,7 @@ class RetryQueue:
         return backoff(*_RETRY_S, self._failures - 1)
 
     def retry_later(self, key: str, problem: str) -> None:
-        """Note that an object has failed, and send it again behind the others."""
+        """Record an object's failure, and queue the object again behind the others."""
         if self.problem is None:
             _log.warning("%s: %s; this is tried again", self._name, problem)
         former = self.failing.get(key) or Failure(problem, self._clock.now_ms(), 0)

@@ -55,7 +55,10 @@ _HubClients = Annotated[
 
 
 class HubClientsBody(Body):
-    """The providers behind a hub. With an empty list, the party acts only for the providers of its own credentials."""
+    """The providers behind a hub.
+
+    With an empty list, the party acts only for the providers in the party's own credentials.
+    """
 
     hub_clients: _HubClients
 
@@ -110,7 +113,7 @@ class DisplayText(Body):
 
 
 class GeoLocation(Body):
-    """Degrees as text, with five to seven decimals."""
+    """A position in degrees, written as text with five to seven decimals."""
 
     latitude: Annotated[str, Field(pattern=r"^-?[1-8]?[0-9]\.[0-9]{5,7}$", max_length=10)]
     longitude: Annotated[str, Field(pattern=r"^-?(1[0-7][0-9]|[1-9]?[0-9])\.[0-9]{5,7}$", max_length=11)]
@@ -142,7 +145,7 @@ class Business(Body):
 
 
 class RegularHours(Body):
-    """Local times of one weekday; 1 is Monday. Hours past midnight are published as two periods."""
+    """Opening hours on a weekday, in local time; 1 is Monday. Hours past midnight are published as two periods."""
 
     weekday: Annotated[int, Field(strict=True, ge=1, le=7)]
     period_begin: _TimeOfDay
@@ -150,7 +153,7 @@ class RegularHours(Body):
 
 
 def _within_days(hours: list[RegularHours]) -> list[RegularHours]:
-    """Split hours at midnight, because OCPI's periods end after they begin."""
+    """Split opening hours at midnight, because an OCPI period must end later on the day on which it begins."""
     split = []
     for period in hours:
         if period.period_begin < period.period_end:
@@ -164,7 +167,7 @@ def _within_days(hours: list[RegularHours]) -> list[RegularHours]:
 
 
 def _in_utc(text: str) -> str:
-    """Return a time with an offset as OCPI writes it, in UTC."""
+    """Convert a time with an offset to UTC, as OCPI requires. Other times are returned unchanged."""
     return time_text(time_ms(text)).replace(".000Z", "Z") if re.search(r"[T ].*[+-]", text) else text
 
 
@@ -176,7 +179,7 @@ class ExceptionalPeriod(Body):
 
 
 class Hours(Body):
-    """When a location is open."""
+    """The opening hours of a location."""
 
     twentyfourseven: StrictBool
     regular_hours: Annotated[list[RegularHours], AfterValidator(_within_days)] | None = None
@@ -205,7 +208,7 @@ class EnvironmentalImpact(Body):
 
 
 class EnergyMix(Body):
-    """Where the energy comes from."""
+    """The sources and environmental impact of a location's energy."""
 
     is_green_energy: StrictBool
     energy_sources: list[EnergySource] | None = None
@@ -228,7 +231,7 @@ _EVSE_ID = r"^[A-Za-z]{2}\*?[A-Za-z0-9]{3}\*?[Ee][A-Za-z0-9][A-Za-z0-9*]{0,30}$"
 
 
 class ConnectorBody(Body):
-    """A socket or cable. Its tariff is the point's."""
+    """A socket or cable of an EVSE. The point's tariff applies."""
 
     id: _Id
     standard: Annotated[str, _one_of(_STANDARDS)]
@@ -241,7 +244,7 @@ class ConnectorBody(Body):
 
 
 class EvseBody(Body):
-    """A point to publish as an EVSE. Ids, capabilities and connector derive from the point, unless they are given."""
+    """A point to publish as an EVSE. Omitted ids, capabilities and connectors are derived from the point."""
 
     point_id: PointId
     uid: _Id | None = Field(default=None, description="it never changes")
@@ -260,9 +263,9 @@ class EvseBody(Body):
 
 
 class LocationBody(Body):
-    """A location to publish: points at one address.
+    """A location to publish: points at the same address.
 
-    Coordinates and time zone default to the values of the first point that has them.
+    Coordinates and time zone each default to the first value found among the points.
     """
 
     name: Annotated[Text, _text(255)] | None = None

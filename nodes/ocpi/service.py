@@ -1,4 +1,4 @@
-"""The parts of a node that deal with outside parties, and their tasks."""
+"""Builds the OCPI components of a node, and runs the background tasks."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Coroutine, Iterator, Sequence
@@ -88,7 +88,7 @@ class Ocpi:
             self._observe()
 
     def start(self) -> None:
-        """Start the tasks, and send each party everything that it may lack."""
+        """Start the tasks, and send each party all possibly missing data."""
         self._is_running = True
         self._groups = self._groups_of_parties()
         for name in self.parties.by_name:

@@ -34,13 +34,14 @@ class _Progress:
     """The last page's link to the next page. Without links, pages are requested by offset."""
     last_page: object = None
     flaw: str | None = None
-    """What was wrong with the first token that couldn't be read."""
+    """The error in the first unreadable token."""
 
 
 class TokenPull:
-    """Reads all tokens after the node's start or the party's registration, and from then on the tokens that have changed.
+    """Pulls a party's tokens: all tokens after the node's start or the party's registration, and later only changed
+    tokens.
 
-    The keys of its queue are the ids that are asked on the party's platform: its hub's, or else those of its providers.
+    The queue's keys are the ids to ask on the party's platform: the hub's id, or else the providers' ids.
     """
 
     def __init__(self, name: str, clock: Clock, parties: Parties, client: Client, tokens: Tokens) -> None:

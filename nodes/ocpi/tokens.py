@@ -1,4 +1,4 @@
-"""The tokens that parties push. They stay in the database, because one party may have millions."""
+"""The tokens pushed by parties. Tokens stay in the database, because a single party may have millions."""
 
 import asyncio
 from collections import defaultdict
@@ -92,7 +92,7 @@ class Tokens:
         await self._tell_stations(token, former)
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
-        """Return a card's tokens, each with its party, from the parties that may send drivers."""
+        """Return the pairs of party and token for a card, from the parties that may send drivers."""
         found = []
         for row in await self._books.read(queries.list_tokens, id_tag, CARD_TYPES, _CLAIMS_MAX):
             party = self._parties.by_name[row.partner]

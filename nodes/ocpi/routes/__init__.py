@@ -1,1 +1,1 @@
-"""The routes for operators, and those for outside parties."""
+"""The OCPI routes for operators and for outside parties."""

@@ -1,4 +1,4 @@
-"""``/v1/partners/{id}/ocpi``: how an operator connects an outside party."""
+"""``/v1/partners/{id}/ocpi``: the routes with which an operator connects an outside party."""
 
 from collections.abc import Awaitable, Callable
 from functools import partial
@@ -32,7 +32,11 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
 
     @api.post("", "connectParty", "Connect an outside party over OCPI", OPERATORS, ConnectionAnswer)
     async def connect(http: HttpRequest, name: _PartyPath, body: ConnectionBody, asked: AskedNode = None) -> Response:
-        """Repeating it replaces the party's credentials, and keeps its books. The party must then push its tokens again."""
+        """Sets up the connection with a party, and returns the details to pass on to the party.
+
+        Repeating the request replaces the party's credentials, and keeps the party's bills. The party must then push
+        its tokens again.
+        """
 
         async def answer(_: str) -> Answer:
             try:
@@ -67,20 +71,29 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
         "unknown-partner",
     )
     async def repeat_refused(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> Response:
-        """The CDRs and locations are sent in the background. The dispute of a CDR ends when the party confirms it."""
+        """Resends the refused CDRs and locations in the background.
+
+        The dispute of a CDR ends when the party confirms the CDR.
+        """
         return await at_party(http, name, asked, {}, partial(_repeat_refused, ocpi, name))
 
     @api.put("/hub-clients", "setHubClients", "Say whom a hub may bring", OPERATORS, PartyAnswer, "unknown-partner")
     async def set_hub_clients(
         http: HttpRequest, name: _PartyPath, body: HubClientsBody, asked: AskedNode = None
     ) -> Response:
-        """The hub keeps its credentials. Charges that have begun are billed as before."""
+        """Replaces the list of providers that the hub may act for.
+
+        The hub keeps its credentials. Charges that have begun are billed as before.
+        """
         allow = partial(ocpi.allow_hub_clients, name, body.hub_clients)
         return await at_party(http, name, asked, body.model_dump(), allow)
 
     @api.post("/renewals", "renewCredentials", "Renew a party's credentials", OPERATORS, PartyAnswer, "unknown-partner")
     async def renew(http: HttpRequest, name: _PartyPath, asked: AskedNode = None) -> Response:
-        """Both sides get new credentials tokens, and drivers go on charging. If the party's response is lost, connect it again."""
+        """Exchanges new credentials tokens with the party, while drivers go on charging.
+
+        If the party's response is lost, connect the party again.
+        """
         return await at_party(http, name, asked, {}, partial(_renew, ocpi, name))
 
     return api.router
@@ -99,7 +112,7 @@ async def _renew(ocpi: Ocpi, name: str) -> None:
 
 
 async def _connect(node: Core, ocpi: Ocpi, name: str, body: ConnectionBody, by: str | None) -> Json:
-    """Connect a party in the way that the body asks for, and return the token that it needs. Raises ``Refused``."""
+    """Connect a party in the way that the body asks for, and return the token for the party. Raises ``Refused``."""
     _check(node, ocpi, name, body)
     secret = body.token_a or body.token or ""
     party = Party(id=name, origins=tuple(body.origins), secret=secret, version=body.version or VERSIONS[-1])

@@ -1,4 +1,4 @@
-"""``/v1/locations``: which points outside parties see."""
+"""``/v1/locations``: the routes with which an operator publishes points to outside parties."""
 
 from collections.abc import Iterator
 from itertools import islice
@@ -40,7 +40,7 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
         limit: Annotated[int, Query(ge=1, le=_PAGE_MAX)] = _PAGE_MAX,
         asked: AskedNode = None,
     ) -> Response:
-        """Also those whose EVSEs are all removed."""
+        """Returns a page of the node's published locations, including locations whose EVSEs are all removed."""
 
         async def answer(_: str) -> Answer:
             items = []
@@ -54,7 +54,10 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
 
     @api.get("/{id:path}", "getLocation", "Get a published location", OPERATORS, LocationAnswer, "unknown-location")
     async def get_location(http: HttpRequest, location_id: _LocationPath, asked: AskedNode = None) -> Response:
-        """Ids ignore case."""
+        """Returns a location's definition, and the form in which parties see the location.
+
+        The id is not case-sensitive.
+        """
 
         async def answer(_: str) -> Answer:
             if location_id.upper() not in publication.locations:
@@ -67,7 +70,11 @@ def locations_router(handler: RequestHandler, publication: Publication) -> APIRo
     async def put_location(
         http: HttpRequest, location_id: _LocationPath, body: LocationBody, asked: AskedNode = None
     ) -> Response:
-        """All parties see them, and the drivers of those that are accepted can charge there. A point never changes its location."""
+        """Creates or replaces a location.
+
+        All parties see the location's points, and the drivers of accepted parties can charge there. A point can never
+        move to another location.
+        """
 
         async def answer(_: str) -> Answer:
             key = location_id.upper()
@@ -103,7 +110,7 @@ def _evse(publication: Publication, given: EvseBody) -> Evse:
 
 
 def _of_points(node: Core, body: LocationBody) -> Json:
-    """Return the coordinates and the time zone that a location's first points have."""
+    """Return a location's default coordinates and time zone, each from the first point that has a value."""
     members: Json = {}
     for point in filter(None, (node.actor.point(evse.point_id) for evse in body.evses)):
         place = point.spec.location

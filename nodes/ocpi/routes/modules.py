@@ -1,4 +1,7 @@
-"""``/ocpi``: the modules that parties call. OCPI's specification describes them, so the node's OpenAPI document doesn't."""
+"""``/ocpi``: the modules that parties call.
+
+These routes follow OCPI's specification, and aren't in the OpenAPI document.
+"""
 
 import re
 from functools import partial
@@ -106,7 +109,7 @@ class _Modules:
         return await self._transport.page(call, asked, len(keys), keys[asked.offset :][: asked.limit], write)
 
     async def location(self, call: Call) -> Json:
-        """Return a Location, one of its EVSEs, or one of an EVSE's Connectors."""
+        """Return a Location, an EVSE or a Connector, depending on the ids in the path."""
         key, *inner_ids = (part.upper() for part in call.ids)
         unknown = Refused("there is no such object", Status.UNKNOWN_LOCATION, 404)
         levels = [("evses", "uid"), ("connectors", "id")]
@@ -176,6 +179,6 @@ class _Modules:
 
 
 def _check_sender(call: Call, owner: str) -> None:
-    """Raise ``Refused`` if one provider of a platform acts on the token of another."""
+    """Raise ``Refused`` if a provider of a platform acts on another provider's token."""
     if call.owner not in (None, owner.upper()):
         raise Refused(f"{call.owner!a} doesn't act for {owner[:20]!a}", Status.CLIENT_ERROR, 404)

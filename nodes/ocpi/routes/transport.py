@@ -66,7 +66,7 @@ class Call:
         return sender if has_several and sender not in ("-", self.party.hub) else None
 
     async def body(self) -> Json:
-        """Return the request's object."""
+        """Return the JSON object in the request's body. Raises ``Refused``."""
         try:
             data = orjson.loads(await self.http.body())
         except orjson.JSONDecodeError:
@@ -76,7 +76,7 @@ class Call:
         return data
 
     def page_query(self) -> PageQuery:
-        """Return which page of a list is asked for."""
+        """Return the paging parameters and time filters of a request for a list."""
         limit = min(self._number("limit") or PAGE_MAX, PAGE_MAX)
         times_ms = self._time_ms("date_from", 0), self._time_ms("date_to", MS_MAX)
         return PageQuery(self.party.id, *times_ms, self._number("offset"), limit, self.owner)
@@ -100,7 +100,7 @@ Handler = Callable[[Call], Awaitable[Any]]
 
 
 class Transport:
-    """Turns handlers into endpoints."""
+    """Wraps request handlers as endpoints with authentication, rate limits and OCPI's envelope."""
 
     def __init__(self, core: Core, ocpi: Ocpi) -> None:
         self._ocpi = ocpi
