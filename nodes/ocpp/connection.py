@@ -31,7 +31,7 @@ By the standard the peer waits for each response, so more than one queued call i
 _WAITING_BYTES = 256 * 1024
 """Size of the queued calls at which the transport is asked to stop reading (``Connection.wait_for_room``)."""
 _TURN_TIMEOUTS = 3
-"""How long an outgoing call waits for its turn, in multiples of its timeout."""
+"""How long an outgoing call waits for earlier calls to end, in multiples of the call's timeout."""
 
 _log = logging.getLogger(__name__)
 
@@ -67,7 +67,7 @@ Answer = Callable[[str, Json], Awaitable[Json]]
 
 
 AnswerInvalid = Callable[[str, object, CallFailed], Awaitable[Json]]
-"""Like ``Answer``, for a call that violates its schema. Also takes the error that the standard prescribes."""
+"""A callback like ``Answer``, for a call that violates the schema. Also takes the error prescribed by the standard."""
 
 
 class Observer(Protocol):
@@ -80,7 +80,7 @@ class Observer(Protocol):
         """Called when a message of the peer is refused, because it is unreadable or too many calls are queued."""
 
     def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
-        """Whether a response is accepted although it violates its schema."""
+        """Whether a response is accepted despite violating the schema."""
 
 
 class _Tap(Protocol):
@@ -321,9 +321,9 @@ class Connection:
         return self._answer(action, payload)
 
     def _complete_call(self, message_id: str, result: object) -> None:
-        """Pass a response to the call that waits for it.
+        """Pass a response to the waiting call.
 
-        Other responses are ignored, because their call has timed out.
+        Responses with another id are ignored, because the call has timed out.
         """
         if self._response is None or self._response[0] != message_id or self._response[1].done():
             return
@@ -363,7 +363,7 @@ class Connection:
 
 
 def _id_of(frame: object) -> str:
-    """Return the id of a malformed message, if it has one."""
+    """Return the id of a malformed message, or a placeholder if no id can be found."""
     match frame:
         case [_, str(message_id), *_] if 0 < len(message_id) <= ID_CHARS_MAX:
             return message_id

@@ -1,4 +1,7 @@
-"""What stations report, independent of the OCPP version. ``nodes.ocpp.v16`` and ``nodes.ocpp.v201`` translate."""
+"""Stations' messages in a form independent of the OCPP version.
+
+``nodes.ocpp.v16`` and ``nodes.ocpp.v201`` translate.
+"""
 
 import hashlib
 from collections.abc import Callable, Mapping
@@ -30,7 +33,7 @@ class Boot:
 
 @statically_frozen
 class Heartbeat:
-    """The station signals that it is alive, and asks for the time."""
+    """A station's sign of life, which also asks for the time."""
 
 
 @statically_frozen
@@ -44,11 +47,11 @@ class StatusReport:
     fault: str | None
     """Description of the fault. None: the connector isn't faulty."""
     plug: int = 0
-    """In OCPP 2.0.1, where ``connector`` is an EVSE, the number of the EVSE's plug. 0: all plugs."""
+    """Number of the EVSE's plug, or 0 for all plugs. Only in OCPP 2.0.1, where ``connector`` is an EVSE."""
     at_ms: int | None = None
     """The time of the status. None: the station gave no readable time."""
     has_error: bool = False
-    """In OCPP 1.6, whether the report has an error code. Any status may have one."""
+    """Whether the report has an error code. Only in OCPP 1.6, where any status may have an error code."""
 
 
 @statically_frozen
@@ -96,20 +99,20 @@ class TransactionReport:
     reason: str | None = None
     """The reason why the transaction ended."""
     wording: str = ""
-    """For a start in OCPP 1.6, the message's values verbatim. A repeated message has the same wording."""
+    """The verbatim values of a start message in OCPP 1.6. A repeated message has the same wording."""
     seq_no: int | None = None
     """The event's sequence number.
 
-    None in OCPP 1.6, where a transaction has one card and one connector from its start.
+    None in OCPP 1.6, where a transaction's card and connector are fixed from the start.
     """
     card_use: CardUse | None = None
     """Why the report names a card, or none. None: the report doesn't say."""
     has_first_reading: bool = False
-    """Whether the station says that its earliest reading is that of the transaction's beginning."""
+    """Whether the station marks the earliest reading as taken at the transaction's beginning."""
     stop_wh: int | None = None
-    """For an end, the register that the station gives as the final reading. The other readings are samples."""
+    """The final register that the station gives in an end report. The other readings are samples."""
     is_suspended_by_car: bool = False
-    """In OCPP 2.0.1, whether the car draws no power although it is allowed to. In 1.6 that is a connector's state."""
+    """Whether the car draws no power although allowed to. Only in OCPP 2.0.1; in 1.6 this is a connector's state."""
     samples: tuple[Reading, ...] = ()
     """Samples of power, current and state of charge. They aren't billed."""
     signed: tuple[SignedValue, ...] = ()
@@ -119,7 +122,9 @@ class TransactionReport:
 
 @statically_frozen
 class ChargingNeeds:
-    """A car wants to know the power of its transaction in advance, or says what it will take (ISO 15118)."""
+    """A car's request for the transaction's power in advance, or the car's announcement of planned power (ISO
+    15118).
+    """
 
     connector: int
     planned_w: int | None
@@ -148,7 +153,7 @@ class Data:
 
 @statically_frozen
 class Notice:
-    """A message that needs no more than its response: reports of updates, logs and settings."""
+    """A message that needs only a response: reports of updates, logs and settings."""
 
     response: Json
 
@@ -189,7 +194,10 @@ class Dialect(Protocol):
     """The actions that stations send. All other actions are the central system's."""
 
     def read(self, action: str, payload: Json, now_ms: int) -> StationMessage:
-        """Return what a station reports. The payload has been checked against its schema. Raises ``CallFailed``."""
+        """Translate a station's call into a ``StationMessage``.
+
+        The payload must fit the schema. Raises ``CallFailed``.
+        """
 
     def booted(self, registration: Registration, now_ms: int, interval_s: int) -> Json:
         """Return the response to ``Boot``."""
@@ -219,7 +227,7 @@ class Dialect(Protocol):
         return "CancelReservation", {"reservationId": number}
 
     def set_available(self, connector: int, *, is_available: bool) -> Call:
-        """Return the call that takes a connector out of service, or puts it back."""
+        """Return the call that takes a connector out of service, or back into service."""
 
     def ask_status(self, connector: int) -> Call:
         """Return the call that makes the station report a connector's state."""
@@ -231,7 +239,7 @@ class Dialect(Protocol):
         """Return the call that changes the station's password."""
 
     def password_in(self, action: str, payload: Json) -> str | None:
-        """Return the password that a call sets, if it does."""
+        """Return the password set by a call, or None if the call sets no password."""
 
 
 def number_for(text: str) -> int:

@@ -19,7 +19,7 @@ _POWER_MAX = 15
 
 
 def registers(meter_values: Iterable[Json], now_ms: int) -> tuple[tuple[int, int], ...]:
-    """Return time and register in Wh of each meter value that has one."""
+    """Return the time and the register in Wh of each meter value with an energy register."""
     found = []
     for meter_value in meter_values:
         register_wh = register_of(meter_value["sampledValue"])

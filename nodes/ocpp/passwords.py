@@ -28,7 +28,7 @@ def matches(password: bytes, stored: str) -> bool:
 
 
 def in_hexadecimal(password: str) -> str:
-    """Return the password as OCPP 1.6 passes it to stations. A key that is hexadecimal already stays as it is."""
+    """Return a password in the hexadecimal form that OCPP 1.6 passes to stations. A hexadecimal key stays unchanged."""
     return password if _plain(password.encode()) != password.encode() else password.encode().hex()
 
 

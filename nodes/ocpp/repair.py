@@ -22,7 +22,7 @@ _CARDS = frozenset({"idTag", "idToken"})
 _NEEDED_WHOLE = frozenset({"transactionId", "csr"})
 """Members whose text is useless when it is cut."""
 _OTHER = ("Other", "OtherError", "Trigger", "ISO14443")
-"""Replacements for an unknown or missing enum value, in the enumerations that have one of these values."""
+"""Replacements for an unknown or missing enum value. A replacement applies only in enumerations that contain it."""
 _MEANING_OF_SAMPLE = frozenset({"format", "location", "measurand", "multiplier", "phase", "unit", "unitOfMeasure"})
 """Members whose default would turn another measurement into an energy register, or change its size."""
 _ITEMS_MAX = 20_000
@@ -34,7 +34,7 @@ _UNSET_CLOCK = "1970-01-01T00:00:00Z"
 
 
 class Repaired(NamedTuple):
-    """A payload that fits its schema."""
+    """A payload that was repaired to fit the schema."""
 
     payload: Json
     is_harmless: bool
@@ -75,7 +75,7 @@ def repaired(version: Version, action: str, payload: object) -> Json | None:
 
 
 class _Repair:
-    """Walks through one payload and its schema."""
+    """Repairs a single payload, by walking through the payload and the schema together."""
 
     def __init__(self, definitions: Json, time: str) -> None:
         self.is_harmless = True

@@ -1,4 +1,6 @@
-"""What is kept of meter values besides the energy register: power, current, state of charge, and signed values."""
+"""Extracts the stored parts of meter values besides the energy register: power, current, state of charge, signed
+values.
+"""
 
 import math
 from collections.abc import Iterable, Sequence
@@ -16,7 +18,9 @@ _MEASURANDS: dict[str, tuple[int, dict[str | None, int], int]] = {
     "Current.Import": (1, {None: 1000, "A": 1000}, 10_000_000),
     "SoC": (2, {None: 1, "Percent": 1, "%": 1}, 100),
 }
-"""By measurand: its index among a ``Reading``'s samples, its factors by unit, and its largest plausible value."""
+"""The stored measurands, each with the index among a ``Reading``'s samples, factors by unit, and the largest
+plausible value.
+"""
 _MULTIPLIER_MAX = 15
 _SIGNED_CHARS_MAX = 32_000
 """Maximum length of a signed value with its key.

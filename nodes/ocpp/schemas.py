@@ -1,7 +1,7 @@
-"""OCPP versions, and the checks of their messages against the schemas of the Open Charge Alliance.
+"""OCPP versions, and the checks of OCPP messages against the schemas of the Open Charge Alliance.
 
-The schemas come with the library ``ocpp``. They are checked by ``jsonschema-rs``, in about a microsecond a message; the
-library's own check takes a hundred times as long.
+The schemas come with the library ``ocpp``. ``jsonschema-rs`` checks a message in about a microsecond; the library's own
+check takes a hundred times as long.
 """
 
 from enum import StrEnum
@@ -16,7 +16,7 @@ Json = dict[str, Any]
 
 
 class Version(StrEnum):
-    """A version of OCPP, as the WebSocket's subprotocol names it."""
+    """A version of OCPP. The value is the name of the WebSocket's subprotocol."""
 
     V1_6 = "ocpp1.6"
     V2_0_1 = "ocpp2.0.1"
@@ -27,7 +27,7 @@ _FOLDERS = {Version.V1_6: "v16", Version.V2_0_1: "v201", Version.V2_1: "v21"}
 
 
 class ErrorCode(StrEnum):
-    """Error codes of OCPP-J, as 2.0.1 spells them. ``error_code`` returns those of other versions."""
+    """Error codes of OCPP-J, in the spelling of 2.0.1. ``error_code`` returns the spelling of other versions."""
 
     NOT_IMPLEMENTED = "NotImplemented"
     """The action is unknown."""
@@ -54,7 +54,7 @@ _IN_1_6 = {
 
 
 def error_code(code: ErrorCode, version: Version) -> str:
-    """Return an error code as that version spells it."""
+    """Return an error code in the spelling of an OCPP version."""
     return _IN_1_6.get(code, code.value) if version is Version.V1_6 else code.value
 
 
@@ -108,18 +108,18 @@ def _shortened(message: str) -> str:
 
 
 def is_known(version: Version, action: str) -> bool:
-    """Whether that version has the action."""
+    """Whether an OCPP version has the action."""
     return _validator(version, _name_of(version, action, is_response=False)) is not None
 
 
 def request_schema(version: Version, action: str) -> Json | None:
-    """Return the JSON schema of a call; None: that version has no such action."""
+    """Return the JSON schema of a call, or None if the version has no such action."""
     name = _name_of(version, action, is_response=False)
     return _schema(version, name) if name in _names(version) else None
 
 
 def response_schema(version: Version, action: str) -> Json | None:
-    """Return the JSON schema of a call's response; None: that version has no such action."""
+    """Return the JSON schema of a call's response, or None if the version has no such action."""
     name = _name_of(version, action, is_response=True)
     return _schema(version, name) if name in _names(version) else None
 

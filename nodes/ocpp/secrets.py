@@ -40,7 +40,7 @@ def is_secret_name(name: str) -> bool:
 
 
 def is_app_tag(id_tag: str) -> bool:
-    """Whether a card's identifier is one that a node makes for an app."""
+    """Whether a card's identifier has the form that nodes generate for starts by app."""
     return _APP_TAG.search(id_tag) is not None
 
 

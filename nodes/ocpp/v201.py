@@ -139,7 +139,7 @@ class Dialect201(Dialect):
     def ask_status(self, connector: int) -> Call:
         """See ``Dialect.ask_status``.
 
-        Stations reject the call unless it names one of the EVSE's connectors (F06.FR.12).
+        The call must name a connector of the EVSE, or stations reject it (F06.FR.12).
         """
         return "TriggerMessage", {"requestedMessage": "StatusNotification", "evse": {"id": connector, "connectorId": 1}}
 
@@ -225,7 +225,7 @@ def _needs(evse: int, needs: Json) -> ChargingNeeds:
 
 
 def _offer(evse: int, transaction_id: str, power_w: int) -> Call:
-    """Return the call that lets a transaction take that power from now on."""
+    """Return the call that lets a transaction take ``power_w`` from now on."""
     schedule = {"id": 1, "chargingRateUnit": "W", "chargingSchedulePeriod": [{"startPeriod": 0, "limit": power_w}]}
     profile = {
         "id": evse,
