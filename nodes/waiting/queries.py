@@ -20,7 +20,7 @@ _USED_DAYS_MAX = 200_000
 
 
 class Loaded(NamedTuple):
-    """What the waiting list keeps in memory. Entries and walk-ins are oldest first."""
+    """The records that the waiting list keeps in memory. Entries and walk-ins are oldest first."""
 
     entries: list[WaitingEntry]
     walk_ins: list[Session]

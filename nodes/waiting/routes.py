@@ -58,7 +58,10 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
         limit: Annotated[int, Query(ge=1, le=1_000)] = 200,
         asked: Annotated[NodeId | None, Query(alias="node", description="only this node; default: all")] = None,
     ) -> Response:
-        """Those that wait for some time between `from_ms` and `until_ms`, oldest first. A site's include those for its points."""
+        """Returns the entries that wait for any time between `from_ms` and `until_ms`, oldest first.
+
+        A site's list includes the entries for the site's single points.
+        """
         if site_id is not None and driver_of(http, None) is not None:
             raise Forbidden("only an operator lists the entries of a site")
         driver = driver_of(http, driver_id)
@@ -88,7 +91,10 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
 
     @api.get("/{id}", "getEntry", "Get a waiting entry", DRIVERS, EntryAnswer, "unknown-entry", docs=query_docs())
     async def get_entry(entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:
-        """Also after it has ended. Drivers can only get their own; others are not found."""
+        """Returns an entry, even after the entry has ended.
+
+        Drivers can only get their own entries; other entries are not found.
+        """
         return await handler.send(http, entry_id, ReadEntry(entry_id, driver_of(http, driver_id)))
 
     @api.delete(
@@ -97,7 +103,10 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
     async def leave_line(
         entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None, by: ByQuery = None
     ) -> Response:
-        """Repeating it changes nothing. Of an entry that has been booked, cancel the reservation instead."""
+        """Withdraws a waiting entry. Repeating the request changes nothing.
+
+        If the entry has been booked, cancel the reservation instead.
+        """
         action = LeaveLine(entry_id, driver_of(http, driver_id), is_by_operator(http, driver_id, by))
         return await handler.send(http, entry_id, action)
 
@@ -119,7 +128,7 @@ async def _page(entries: Entries, found: list[WaitingEntry], span: Window, limit
 
 
 def _read_page(node_id: str, page: Json) -> Json | None:
-    """Return another node's page, if it has only entries of that node."""
+    """Return the page in another node's response, or None if an entry belongs to a different node."""
     items = [EntryAnswer.model_validate(item).model_dump(mode="json") for item in page["items"]]
     is_own = all(owner_of(item["id"]) == node_id for item in items)
     return {"items": items, "has_more": bool(page["has_more"])} if is_own else None
@@ -142,8 +151,10 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
         docs=command_docs(needs_key=True),
     )
     async def reserve_weekly(body: WeeklyBody, http: HttpRequest) -> Response:
-        """Each day is answered as its own request would be, so one conflict spoils no other day. After a 5xx or 429, a
-        repetition with the same key continues. One with a new key fills the gaps.
+        """Makes a reservation for each matching day, and returns each day's result.
+
+        Each day is answered like a single request, so a conflict on a day doesn't affect other days. After a 5xx or
+        429, a repetition with the same key continues the series. A repetition with a new key fills the gaps.
         """
         return await handler.send(http, body.place, body.action(driver_who(http, body.driver_id)), needs_key=True)
 
@@ -158,7 +169,10 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
     async def list_site_reservations(
         site_id: _SitePath, http: HttpRequest, from_ms: _Millis, until_ms: _Until
     ) -> Response:
-        """Those that hold or have held some time in a span of at most 7 days."""
+        """Returns the reservations that hold or have held any time between `from_ms` and `until_ms`.
+
+        The span may be at most 7 days.
+        """
         if not 0 < until_ms - from_ms <= _MAX_SPAN_MS:
             raise invalid("query", "until_ms", "expected a time within 7 days after from_ms", until_ms)
 

@@ -20,7 +20,10 @@ _Day = Annotated[date, Field(strict=False, ge=date(1971, 1, 1), le=date(9998, 12
 
 
 class WeeklyBody(PlaceBody):
-    """The same local time on some days of each week. An `end` that isn't after `start` is on the next day."""
+    """A weekly reservation: the same local time on some days of each week.
+
+    An `end` that isn't after `start` is on the next day.
+    """
 
     driver_id: DriverId | None = Field(default=None, description=WHO_DRIVES)
     days: list[Annotated[Weekday, Field(strict=False)]] = Field(min_length=1, max_length=7)
@@ -39,14 +42,14 @@ class WeeklyBody(PlaceBody):
         return self
 
     def action(self, driver_id: str) -> ReserveWeekly:
-        """Return the request for that driver."""
+        """Return the command that reserves these days for a driver."""
         given = self.model_dump(mode="json")
         given.update(driver_id=driver_id, days=tuple(given["days"]))
         return ReserveWeekly(**given)
 
 
 class DayAnswer(AnswerModel):
-    """What one day's request was answered."""
+    """The response for a single day of a weekly reservation."""
 
     day: date
     status: int
@@ -54,13 +57,13 @@ class DayAnswer(AnswerModel):
 
 
 class WeeklyAnswer(AnswerModel):
-    """The days, in order."""
+    """The result of each day of a weekly reservation, in order."""
 
     items: list[DayAnswer]
 
 
 class EntryList(AnswerModel):
-    """Entries that wait, oldest first."""
+    """A list of waiting entries, oldest first."""
 
     items: list[EntryAnswer]
     has_more: bool
@@ -69,7 +72,7 @@ class EntryList(AnswerModel):
 
 
 class SiteReservations(AnswerModel):
-    """Reservations by point and time."""
+    """The reservations of a site's points, sorted by point and time."""
 
     items: list[ReservationAnswer]
     has_more: bool
