@@ -116,7 +116,7 @@ class TariffCatalog:
         return {} if version is None else {group: name_in(tariff_id) for group, tariff_id in version.groups}
 
     def naming(self, name: str) -> list[TariffVersion]:
-        """Return the tariffs that assign the tariff ``name`` to one of their groups."""
+        """Return the tariffs that assign the tariff ``name`` to a group."""
         with_groups = (version for version in self.catalog.last.values() if version.groups)
         return [
             version for version in with_groups if any(name_in(tariff_id) == name for _, tariff_id in version.groups)
@@ -273,7 +273,7 @@ class TariffCatalog:
 
 
 class _ShownByPoints(NamedTuple):
-    """The parts of a site that its points' settings depend on."""
+    """The parts of a site that the points' settings depend on."""
 
     name: str | None = None
     tariff: str | None = None

@@ -29,7 +29,7 @@ _PointName = Annotated[str, Field(pattern=f"(?:{SLUG_PATTERN})|(?:{POINT_ID_PATT
 
 
 class GroupBody(Body):
-    """All drivers of a group, and the points that are kept for them."""
+    """All drivers of a group, and the points restricted to the group."""
 
     drivers: list[DriverId] = Field(max_length=MAX_GROUP_DRIVERS, fail_fast=True)
     points: list[_PointName] | None = Field(
@@ -62,13 +62,13 @@ class TariffAnswer(_Described):
 
 
 class TariffList(AnswerModel):
-    """Tariffs by name, or the versions of one, newest first."""
+    """A list of tariffs sorted by name, or of a tariff's versions, newest first."""
 
     items: list[TariffAnswer]
 
 
 class ExampleCharge(AnswerModel):
-    """A charge at constant power, with idle time after it."""
+    """An example charge at constant power, followed by idle time, with the cost."""
 
     start_ms: Millis
     charge_s: int
@@ -85,7 +85,7 @@ class NamedExample(ExampleCharge):
 
 
 class PreviewAnswer(_Described):
-    """A tariff that wasn't saved."""
+    """The preview of an unsaved tariff, with warnings and priced examples."""
 
     tariff: _Json
     warnings: list[str]
@@ -94,7 +94,7 @@ class PreviewAnswer(_Described):
 
 
 class QuoteAnswer(ExampleCharge, _Described):
-    """The tariff that a driver would get at a point, and what a charge would cost."""
+    """The tariff that a driver would get at a point, and the estimated cost of a charge."""
 
     point_id: PointId
     tariff_id: str | None = Field(description="null: the point has only a price per kWh")
@@ -106,7 +106,7 @@ class QuoteAnswer(ExampleCharge, _Described):
 
 
 class GroupAnswer(AnswerModel):
-    """A version of a group."""
+    """A version of a group of drivers."""
 
     id: str = Field(examples=["server1.staff.v2"])
     name: str
@@ -118,13 +118,13 @@ class GroupAnswer(AnswerModel):
 
 
 class GroupList(AnswerModel):
-    """Groups by name."""
+    """A node's groups, sorted by name."""
 
     items: list[GroupAnswer]
 
 
 class CompanyBody(Body):
-    """What to change about a company. A member that is omitted is kept, and an empty one is removed."""
+    """Changes to a company's details. An omitted member is kept, and an empty member is removed."""
 
     name: Annotated[Text, Field(max_length=MAX_NAME_CHARS, examples=["Recarga Sul"])] | None = None
     address: Annotated[Text, Field(max_length=MAX_ADDRESS_CHARS)] | None = None

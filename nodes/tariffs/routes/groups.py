@@ -1,4 +1,4 @@
-"""``/v1/groups``: a node's groups of drivers, which may have tariffs of their own."""
+"""``/v1/groups``: a node's groups of drivers, which may have special tariffs."""
 
 from collections.abc import Callable
 from functools import partial
@@ -38,7 +38,7 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
 
     @api.get("", "listGroups", "List the groups of drivers of a node", OPERATORS, GroupList)
     async def list_groups(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """A tariff's `groups` give them tariffs of their own."""
+        """Returns all groups of the node. A tariff's `groups` member gives groups special tariffs."""
 
         async def answer(_: str) -> Answer:
             return ok({"items": [_group_json(group) for group in _present(node)]})
@@ -47,7 +47,7 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
 
     @api.get("/{name}", "getGroup", "Get a group", OPERATORS, GroupAnswer, "unknown-group")
     async def get_group(http: HttpRequest, name: _GroupPath) -> Response:
-        """With its drivers."""
+        """Returns the group with its drivers and points."""
         return await _run(handler, http, name, lambda group: ok(_group_json(group)))
 
     @api.put(
@@ -60,7 +60,7 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         "record-changed",
     )
     async def put_group(http: HttpRequest, name: _GroupPath, body: GroupBody, if_version: IfVersion = None) -> Response:
-        """Reservations and sessions that exist stay, and keep their tariff."""
+        """Saves the group. Existing reservations and sessions stay, and keep their tariff."""
 
         async def answer(own: str) -> Answer:
             known = catalog.group(own)
@@ -82,7 +82,10 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
         "group-in-use",
     )
     async def delete_group(http: HttpRequest, name: _GroupPath) -> Response:
-        """Returns it as it was. One of the points file returns at the next start."""
+        """Deletes the group, and returns the last version.
+
+        A group defined in the points file is created again at the next start.
+        """
 
         def answer(group: GroupVersion) -> Answer:
             if uses := [version.name for version in catalog.all_current() if group.name in dict(version.groups)]:
@@ -98,12 +101,12 @@ def groups_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter:
 
     @api.put(of_driver, "addToGroup", "Add a driver to a group", OPERATORS, GroupAnswer, "unknown-group")
     async def add_to_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> Response:
-        """Returns the group."""
+        """Adds the driver, and returns the group."""
         return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id))
 
     @api.delete(of_driver, "removeFromGroup", "Take a driver out of a group", OPERATORS, GroupAnswer, "unknown-group")
     async def remove_from_group(http: HttpRequest, name: _GroupPath, driver_id: _DriverPath) -> Response:
-        """Returns the group, also if the driver wasn't in it."""
+        """Removes the driver, and returns the group. Succeeds even if the driver wasn't in the group."""
         return await _run(handler, http, name, partial(_with_driver, tariffs, http, driver_id))
 
     return api.router
@@ -114,7 +117,7 @@ def _present(node: Core) -> list[GroupVersion]:
 
 
 def _own_point(node: Core, given: str) -> str:
-    """Return the whole id of a point of this node. Raises a validation error if there is none."""
+    """Return the whole id of a point of this node. Raises a validation error if the node has no such point."""
     point_id = given if "." in given else f"{node.id}.{given}"
     if node.actor.point(point_id) is None:
         near = suggestion(point_id, node.actor.actors)

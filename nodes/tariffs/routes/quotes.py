@@ -1,4 +1,4 @@
-"""What a charge would cost: at a point for one driver, and typical charges under a tariff."""
+"""Cost estimates: a driver's quote at a point, and typical charges under a tariff."""
 
 from datetime import datetime, time, timedelta
 from typing import Annotated, Any
@@ -37,7 +37,7 @@ _STAY_MAX_S = 30 * 86_400
 _START_WITHIN_MS = 400 * 86_400_000
 """How far from now a quoted charge may start. This is more than the longest booking horizon."""
 _PRICES_AT_ONCE = 200
-"""A quote is calculated in a thread if its tariff elements times days exceed this.
+"""Largest product of tariff elements and days for which a quote is calculated without a thread.
 
 Each element and day may mean four periods, which take 20 us each.
 """
@@ -75,8 +75,10 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
         reserved: Annotated[bool, Query(description="false: without a reservation, and so without its fee")] = True,
         driver_id: Annotated[DriverId | None, Query(description="for operators; a driver gets their own")] = None,
     ) -> Response:
-        """The car charges at the point's full power until it has `energy_wh` or the window ends. A reservation that is made
-        now gets this tariff.
+        """Returns the tariff that a reservation made now would get, and the estimated cost of a charge.
+
+        The estimate assumes that the car charges at the point's full power until `energy_wh` is reached or the window
+        ends.
         """
         identity = identity_of(http)
         now_ms = node.clock.now_ms()

@@ -1,4 +1,7 @@
-"""``/v1/tariffs``: a node's named tariffs with their versions. ``/v1/company``: its name, address and tax number."""
+"""``/v1/tariffs``: a node's named tariffs and their versions.
+
+``/v1/company``: the company's name, address and tax number.
+"""
 
 import asyncio
 import json
@@ -66,7 +69,11 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
 
     @api.get("", "listTariffs", "List the tariffs of a node", ANY_TOKEN, TariffList)
     async def list_tariffs(http: HttpRequest, asked: AskedNode = None, form: _Form = "2.3.0") -> Response:
-        """Operators get all. Others get those in force at a point, and a driver also those of their groups."""
+        """Returns the current version of each tariff that the caller may read.
+
+        Operators get all tariffs. Other callers get the tariffs in force at a point, and drivers also get their groups'
+        tariffs.
+        """
 
         async def answer(_: str) -> Answer:
             view = _View(node, http, form)
@@ -86,7 +93,10 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     async def preview_tariff(
         http: HttpRequest, body: TariffBody, time_zone: Annotated[TimeZone, Query()] = "UTC"
     ) -> Response:
-        """Nothing is saved. The charges are on the next working day in `time_zone`."""
+        """Validates a tariff and prices three charges, without saving anything.
+
+        The charges are on the next working day in `time_zone`.
+        """
 
         def answer() -> Answer:
             check_token_for(http, node.id)
@@ -100,7 +110,11 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
 
     @api.get("/{name}", "getTariff", "Get a tariff, or one of its versions", ANY_TOKEN, TariffAnswer, "unknown-tariff")
     async def get_tariff(http: HttpRequest, name: _VersionPath, form: _Form = "2.3.0") -> Response:
-        """`tariff` or `short_form` can be edited and sent back with `PUT`. Who may read a tariff: see the list."""
+        """Returns the current version of a tariff, or the named version.
+
+        `tariff` or `short_form` can be edited and sent back with `PUT`. A caller may read the same tariffs as in the
+        list of tariffs.
+        """
         return await at_owner(handler, http, name, partial(_get, node, http, form), is_public=True)
 
     @api.get(
@@ -113,7 +127,10 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
         form: _Form = "2.3.0",
     ) -> Response:
-        """Newest first, also of a deleted tariff. A deletion has a number, but isn't listed."""
+        """Returns the versions newest first, even if the tariff is deleted.
+
+        A deletion has a version number, but isn't listed.
+        """
         return await at_owner(handler, http, name, partial(_versions, node, http, form, up_to, limit))
 
     @api.put(
@@ -128,8 +145,10 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     async def put_tariff(
         http: HttpRequest, name: _TariffPath, body: TariffBody, if_version: IfVersion = None
     ) -> Response:
-        """It is in force at once, for those who reserve or plug in from now on. An equal tariff makes no version. Without
-        `groups` or `currency`, those of the last version stay. Each entry of `errors` names a member that is wrong.
+        """Saves a version, which applies at once to new reservations and sessions.
+
+        An unchanged tariff creates no version. If `groups` or `currency` is omitted, the last version's value stays.
+        Each entry of `errors` names a member that is wrong.
         """
         _check_forwardable(body)
         return await at_owner(handler, http, name, partial(_put, node, tariffs, http, body, if_version), body)
@@ -144,7 +163,11 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
         "tariff-in-use",
     )
     async def delete_tariff(http: HttpRequest, name: _TariffPath) -> Response:
-        """Returns it as it was. Its versions stay, for bookings and bills. One of the points file returns at the next start."""
+        """Deletes the tariff, and returns the last version.
+
+        The versions stay, for bookings and bills. A tariff defined in the points file is created again at the next
+        start.
+        """
         return await at_owner(handler, http, name, partial(_delete, node, tariffs, http))
 
     return api.router
@@ -297,7 +320,7 @@ def _read(name: str, body: dict[str, Any], currency: str | None, now_ms: int) ->
 
 
 def _check_forwardable(body: dict[str, Any]) -> None:
-    """Refuse what JSON between nodes can't carry: huge numbers, halves of surrogate pairs, deep nesting."""
+    """Refuse a body that JSON between nodes can't carry: huge numbers, halves of surrogate pairs, deep nesting."""
     try:
         orjson.dumps(body)
     except TypeError as error:
@@ -322,12 +345,18 @@ def company_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
 
     @api.get("", "getCompany", "Get a node's company", OPERATORS, CompanyAnswer)
     async def get_company(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """Drivers find its name as `company` in points. Bills also have its address and tax number."""
+        """Returns the company's details.
+
+        Drivers see the name as `company` in points. Bills also show the address and tax number.
+        """
         return await at_owner(handler, http, f"{asked or node.id}.", show)
 
     @api.put("", "putCompany", "Change a node's company", OPERATORS, CompanyAnswer)
     async def put_company(http: HttpRequest, body: CompanyBody, asked: AskedNode = None) -> Response:
-        """Bills keep what they were issued with. The name stays until `company` in the points file changes."""
+        """Changes the company's details. Issued bills keep the old details.
+
+        The new name holds until `company` in the points file changes.
+        """
         given = body.model_dump(exclude_none=True)  # an older node refuses members that it doesn't know, even as null
 
         async def answer(own: str) -> Answer:
