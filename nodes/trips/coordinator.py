@@ -55,7 +55,7 @@ _ABORT_TRIES = 5
 An owner that misses the abort asks the coordinator, and learns that the trip is aborted or unknown.
 """
 _PARTNER_SHARE = 0.25
-"""Share of ``trips_max`` that the decided trips with a stop at one partner may take."""
+"""Maximum share of ``trips_max`` for the decided trips with a stop at the same partner."""
 _RESTARTED = "its coordinator restarted before it was decided"
 _ANSWER_MS = 5_000
 """Time limit of one request to an owner. No driver waits for the request, and a retry costs as much as waiting."""
@@ -340,7 +340,7 @@ class Coordinator:
         await self._release_stops(active, places, is_replaced=False)
 
     async def _release_stops(self, active: ActiveTrip, places: Sequence[tuple[int, str]], *, is_replaced: bool) -> None:
-        """Tell owners to release what they may have prepared."""
+        """Tell owners to release any prepared stops."""
         requests = [Request(point_id, AbortStop(active.trip.id, at, is_replaced)) for at, point_id in places]
         await asyncio.gather(*(self._delivery.send(request, active.timing, tries=_ABORT_TRIES) for request in requests))
 

@@ -29,7 +29,7 @@ _ANSWER_MS = 2_000
 
 
 class InDoubtStops:
-    """The stops in doubt on this node's points. One task resolves them; it runs only while there are any."""
+    """Resolves the stops in doubt on this node's points, in a single task that runs only while there are such stops."""
 
     def __init__(
         self,
@@ -51,7 +51,9 @@ class InDoubtStops:
         self._ask = ask
         self._limits = node_actor.config.limits
         self._due: dict[str, tuple[float, int]] = {}
-        """For each reservation in doubt: when to ask next (monotonic time), and the number of attempts so far."""
+        """The time of the next question (monotonic) and the number of attempts so far, for each reservation in
+        doubt.
+        """
         self._task: asyncio.Task[None] | None = None
         self._stopped = False
 
@@ -67,7 +69,7 @@ class InDoubtStops:
         self._wake()
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
-        """Add prepared stops, and remove those that have been decided."""
+        """Add prepared stops, and remove decided stops."""
         for journal_event in events:
             event = journal_event.event
             if isinstance(event, ReservationPrepared):
@@ -82,7 +84,7 @@ class InDoubtStops:
         await end(self._task)
 
     async def known(self, query: ReadStop) -> Known:
-        """Return what this node has on disk about a trip at one of its points."""
+        """Return this node's durable knowledge of a trip's outcome at a point."""
         stops = [
             stop
             for stop in await self._store.read(queries.find_stops, query.trip_id)

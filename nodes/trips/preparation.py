@@ -27,7 +27,7 @@ Candidates = Callable[..., "Sequence[WantedStop] | Answer"]
 Its argument ``nodes`` limits the candidates to the points of those nodes.
 """
 Locate = Callable[[PlanTrip, frozenset[str] | None], Awaitable[PlanTrip | Answer]]
-"""Function that finds other nodes' points for the stops that name a place: see ``locate_stops``."""
+"""Function that finds other nodes' points for the stops given as a position: see ``locate_stops``."""
 
 
 def candidates(
@@ -117,7 +117,7 @@ class Failure:
 
 
 class Preparation:
-    """One attempt to prepare all stops at once. The first refusal ends it."""
+    """An attempt to prepare all stops at once. The first refusal ends the attempt."""
 
     def __init__(
         self, trip: Trip, ask: Ask, clock: Clock, deadline_s: float, timing: TripTiming, caller: Caller | None = None

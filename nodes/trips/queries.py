@@ -1,4 +1,4 @@
-"""Reads the trips that a node coordinates, and the stops on its points."""
+"""Reads the trips coordinated by a node, and the stops on the node's points."""
 
 from sqlalchemy import Connection
 from sqlmodel import col, or_, select

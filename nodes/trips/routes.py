@@ -56,9 +56,11 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(needs_key=True),
     )
     async def plan_trip(body: TripBody, http: HttpRequest) -> Response:
-        """Stops are sorted by time and may be on any nodes. If one cannot be reserved, none is: the response is the
-        problem of that stop, with its index as `stop` and, if its window is taken, the next free one. A retry with the
-        same key finds the same trip, whichever node receives it.
+        """Reserves all stops atomically. Stops are sorted by time, and may be on any nodes.
+
+        If a stop cannot be reserved, no stop is reserved. The response is then the failed stop's problem, with the
+        index as `stop` and, if the window is taken, the next free window. A retry with the same key finds the same
+        trip, whichever node receives the retry.
         """
         coordinator, plan = body.plan(driver_who(http, body.driver_id))
         if coordinator is None:
@@ -70,8 +72,9 @@ def trips_router(handler: RequestHandler) -> APIRouter:
     async def list_trips(
         http: HttpRequest, page: Annotated[RequestedPage, Depends(page_of_driver(limits, TRIP_ID_PATTERN))]
     ) -> Response:
-        """From all nodes, newest first. Drivers get their own trips; other callers name a driver. Nodes that did not respond
-        are listed in `missing`.
+        """Returns a driver's trips from all nodes, newest first.
+
+        Drivers get their own trips; other callers name a driver. Nodes that did not respond are listed in `missing`.
         """
         return await bookings_page(handler, http, BookingKind.TRIPS, page)
 
@@ -81,8 +84,10 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
     ) -> Response:
-        """In the state of its decision; a stop's present state is that of its reservation. Drivers can only get their own
-        trips; others are not found.
+        """Returns the trip with the stops as they were at the trip's decision.
+
+        For a stop's present state, get the stop's reservation. Drivers can only get their own trips; other trips are
+        not found.
         """
         return await handler.send(http, trip_id, ReadTrip(trip_id, driver_of(http, driver_id)))
 
@@ -103,7 +108,10 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         driver_id: WhoseQuery = None,
     ) -> Response:
-        """Cancels every stop whose terms still allow it, and keeps the others. Repeating it changes nothing."""
+        """Cancels every stop whose terms still allow cancelling, and keeps the other stops.
+
+        Repeating the request changes nothing.
+        """
         return await handler.send(http, trip_id, CancelTrip(trip_id, driver_of(http, driver_id)))
 
     @api.get(
@@ -115,7 +123,10 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         docs=query_docs(),
     )
     async def get_decision(trip_id: TripPath, reservation_id: ReservationId, http: HttpRequest) -> Response:
-        """An unknown trip counts as aborted."""
+        """Returns the coordinator's decision about a trip, for the owner of a prepared stop.
+
+        An unknown trip counts as aborted.
+        """
         check_node(http, owner_of(reservation_id))
         return await handler.send(http, trip_id, ReadDecision(trip_id, reservation_id))
 
@@ -140,7 +151,9 @@ def stops_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(needs_key=True),
     )
     async def prepare_stop(body: PrepareBody, http: HttpRequest) -> Response:
-        """Creates a `PENDING` reservation, which blocks its window until the trip is decided, however long that takes."""
+        """Creates a `PENDING` reservation, which blocks the window until the trip is decided, however long the
+        decision takes.
+        """
         check_node(http, owner_of(body.trip_id))
         return await handler.send(http, body.point_id, body.action(), needs_key=True)
 
@@ -156,7 +169,7 @@ def stops_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def commit_stop(reservation_id: ReservationPath, body: CommitBody, http: HttpRequest) -> Response:
-        """Sent when the trip has been confirmed."""
+        """Confirms the stop's `PENDING` reservation. Sent when the trip has been confirmed."""
         check_node(http, owner_of(body.trip_id))
         return await handler.send(http, point_of(reservation_id), CommitStop(reservation_id, body.trip_id))
 
@@ -171,14 +184,20 @@ def stops_router(handler: RequestHandler) -> APIRouter:
         docs=command_docs(),
     )
     async def abort_stop(body: AbortBody, http: HttpRequest) -> Response:
-        """The response `unknown-reservation` means that nothing is prepared, so that there is nothing to release."""
+        """Releases the stop's `PENDING` reservation.
+
+        The response `unknown-reservation` means that nothing is prepared, so there is nothing to release.
+        """
         check_node(http, owner_of(body.trip_id))
         action = AbortStop(body.trip_id, body.stop, body.is_replaced)
         return await handler.send(http, body.point_id, action)
 
     @api.get("", "getStop", "Get what the owner of a point knows about a trip", NODES, KnownAnswer, docs=query_docs())
     async def get_stop(point_id: PointId, trip_id: TripId, http: HttpRequest) -> Response:
-        """For owners of the trip's other stops, while the coordinator is unreachable."""
+        """Returns the owner's knowledge of a trip's outcome.
+
+        Owners of the other stops ask while the coordinator is unreachable.
+        """
         return await handler.send(http, point_id, ReadStop(point_id, trip_id))
 
     return api.router

@@ -37,7 +37,7 @@ _StopNumber = Annotated[
 
 
 class NearBody(Body):
-    """Any point near a place."""
+    """A search for any point near a place."""
 
     lat: Annotated[float, Field(ge=-90, le=90, strict=True, description="WGS 84 degrees", examples=[-8.063])]
     lon: Annotated[float, Field(ge=-180, le=180, strict=True, description="WGS 84 degrees", examples=[-34.871])]
@@ -46,7 +46,7 @@ class NearBody(Body):
 
 
 class StopWishBody(Body):
-    """One stop: a window on `point_id`, on the first available point of `any_of`, or `near` a place."""
+    """A requested stop: a window on `point_id`, on the first available point of `any_of`, or `near` a place."""
 
     point_id: PointId | None = None
     any_of: Annotated[list[PointId], Field(min_length=1, max_length=_ANY_OF_MAX)] | None = None
@@ -74,7 +74,7 @@ class StopWishBody(Body):
 
 
 class TripBody(Body):
-    """A trip: its stops in order of time, without overlaps."""
+    """A trip to reserve, with the stops in order of time and without overlaps."""
 
     driver_id: DriverId | None = Field(default=None, description=WHO_DRIVES)
     stops: Annotated[list[StopWishBody], Field(min_length=1, max_length=STOPS_MAX)]
@@ -84,13 +84,13 @@ class TripBody(Body):
     )
 
     def plan(self, driver_id: str) -> tuple[str | None, PlanTrip]:
-        """Return the coordinator (None if the request doesn't determine it) and the command."""
+        """Return the coordinator and the command. The coordinator is None if the request names no point and no node."""
         wishes = tuple(stop.wish() for stop in self.stops)
         return self.coordinator or coordinator_of(wishes), PlanTrip(driver_id, wishes)
 
 
 class PrepareBody(Body):
-    """A stop of a trip that the owner of its point shall prepare."""
+    """A stop of a trip, to be prepared by the point's owner."""
 
     point_id: PointId
     trip_id: TripId
@@ -129,7 +129,7 @@ def _stop_field(member: Member) -> tuple[Any, Any] | None:
 
 
 class StopAnswer(ModelOf[AnswerModel, Reservation, _stop_field]):
-    """A stop of a trip: its reservation at the time of the trip's decision."""
+    """A stop of a trip: the stop's reservation at the time of the trip's decision."""
 
     trip_id: TripId
     witness: Witness
@@ -143,7 +143,7 @@ class _OfTrip(AnswerModel):
 
 
 class TripAnswer(ModelOf[_OfTrip, Trip, response_field]):
-    """A trip. It has stops once it is confirmed."""
+    """A trip. `stops` is filled once the trip is confirmed."""
 
     stops: list[StopAnswer]
     reason: str | None = Field(description="why it was aborted")
@@ -164,6 +164,6 @@ class DecisionAnswer(AnswerModel):
 
 
 class KnownAnswer(AnswerModel):
-    """What the owner of a stop knows about its trip."""
+    """The knowledge that a stop's owner has of the trip's outcome."""
 
     known: Known

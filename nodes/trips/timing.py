@@ -1,4 +1,4 @@
-"""The ``Server-Timing`` of a trip: how long its coordinator waited for what."""
+"""The ``Server-Timing`` of a trip: how long the coordinator waited at each step."""
 
 from collections.abc import Iterator
 from contextlib import AbstractContextManager, contextmanager

@@ -37,7 +37,7 @@ class ActiveTrip:
     timing: TripTiming
     """The trip's timing since this node accepted the trip."""
     begun: TripBegun | None = None
-    """The event that began the trip. None once that event is in the journal."""
+    """The event that began the trip, or None once the event is in the journal."""
     segment: int = 0
     """The journal segment that holds the trip's last event."""
     planning: Outcome = field(default_factory=Outcome)
@@ -46,7 +46,7 @@ class ActiveTrip:
     is_recovered: bool = False
     """Whether the previous process began the trip."""
     replaced: list[tuple[int, str]] = field(default_factory=list)
-    """Stops and points that may have prepared a window that the trip doesn't use."""
+    """Pairs of stop and point for which an unused window may have been prepared."""
     caller: Caller | None = None
     """The caller who asked for the trip, if this process began the trip."""
 
