@@ -57,7 +57,7 @@ _RULES = (
     ("address", ColumnRule("address adresse anschrift endereco direccion indirizzo", f"{_STATION} {_STORE} full street completo")),
     ("address", ColumnRule("street strasse")),
 )  # fmt: skip
-"""Rules that match column names to fields, in the order of trial. A column that names its unit is preferred."""
+"""Rules for matching column names to fields, in the order of trial. A column name with a unit is preferred."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,11 +66,11 @@ class Column:
 
     index: int
     unit_w: int | None = None
-    """For a power column: watts per unit, if the column's name or the user gives the unit."""
+    """Watts per unit of a power column, if the column's name or the user gives the unit."""
     currency: str | None = None
-    """For a price column: the currency that the column's name mentions."""
+    """The currency mentioned in a price column's name."""
     is_minor: bool = False
-    """For a price column: whether the prices are in cents."""
+    """Whether a price column is in cents."""
 
 
 def columns_of(table: Table, given: dict[str, str]) -> dict[str, Column]:

@@ -134,11 +134,11 @@ class Draft:
     """The document path of each native path. A native path that isn't listed has the same path under ``at``."""
     problems: list[Problem] = field(default_factory=list)
     faulty: set[str] = field(default_factory=set)
-    """Native fields that have a problem already, so that no second problem is reported."""
+    """Native fields with a known problem, for which no second problem is reported."""
     missing: dict[str, Problem] = field(default_factory=dict)
     """Problems of native fields that the file lacks."""
     former: dict[str, Plain] = field(default_factory=dict)
-    """Native fields that earlier versions read differently, with the values that those versions read."""
+    """The values that earlier versions read for native fields, where different."""
     usual: dict[str, Plain] | None = None
     """Fallback values of native fields. Set only for points from registers and tables, which may lack fields."""
     is_public: bool = False
@@ -165,7 +165,7 @@ class Draft:
             self.tariff = f"{currency}-{text}", {"currency": currency, "energy": float(text)}, origin
 
     def give(self, name: str, value: Plain, origin: Path) -> None:
-        """Set a native field that was read at that place."""
+        """Set a native field, and record ``origin`` as the field's place in the file."""
         self.fields[name] = value
         self.origins[name,] = origin
 

@@ -30,7 +30,7 @@ _GONE_IDS = (150, 200, 210)
 
 
 def is_open_charge_map(root: Plain) -> bool:
-    """Whether this is a list of Open Charge Map's stations, or one of them."""
+    """Whether a document is a list of Open Charge Map's stations, or a single station."""
     first = root[0] if isinstance(root, list) and root else root
     return isinstance(first, dict) and isinstance(_get(first, "AddressInfo"), dict)
 

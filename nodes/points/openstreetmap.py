@@ -43,7 +43,7 @@ def is_openstreetmap(root: dict[str, Plain]) -> bool:
 
 
 def _tags(element: Plain) -> dict[str, Plain]:
-    """Return an element's tags: its ``tags`` member, or else the properties of its feature."""
+    """Return an element's tags, from the member ``tags`` or else from a GeoJSON feature's properties."""
     if not isinstance(element, dict):
         return {}
     properties = element.get("properties", element)

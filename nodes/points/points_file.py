@@ -47,7 +47,7 @@ class PointEntry:
     digest: str
     """A digest of the entry's meaning: independent of format, order and units."""
     former: PointSpec | None = None
-    """The description as earlier versions read it, if it differs."""
+    """The point's description as read by earlier versions, if different."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -58,11 +58,11 @@ class PointsFile:
     format: str
     """The name of the file's format, such as ``OCPI``."""
     warnings: list[str] = field(default_factory=list)
-    """What was rounded, assumed or left out, and values that are probably mistakes."""
+    """Warnings about rounded, assumed or omitted values, and about probable mistakes."""
     columns: dict[str, str] = field(default_factory=dict)
-    """For a table: the column that each of a point's fields was taken from."""
+    """The source column of each field of a point. Only for a table."""
     ignored_columns: list[str] = field(default_factory=list)
-    """For a table: the columns that no field was taken from."""
+    """The columns that no field was taken from. Only for a table."""
     sites: list[SiteEntry] = field(default_factory=list)
     catalog: CatalogEntries = field(default_factory=CatalogEntries)
     """The file's tariffs and groups."""
@@ -273,7 +273,7 @@ def _note_currency(draft: Draft, entry: PointEntry, context: Context) -> None:
 
 
 def _lacking_problems(lacking: dict[str, list[Draft]]) -> Iterable[Problem]:
-    """Yield one problem for each field that entries of a register lack, however many entries lack it."""
+    """Yield a single problem for each field that is missing in a register, however many entries lack the field."""
     for name, drafts in lacking.items():
         names = named(str(draft.fields.get("id", "no id")) for draft in drafts)
         document = drafts[0].document
@@ -392,7 +392,7 @@ def _entry(draft: Draft, tariffs: TariffsReader, problems: list[Problem]) -> Poi
 
 
 def _former(draft: Draft) -> PointSpec | None:
-    """Return the description as earlier versions read it, if it differs and they accepted it."""
+    """Return a point's description as read by earlier versions, if different and valid."""
     result = check(EntryModel, draft.fields | draft.former) if draft.former else None
     return result.spec() if isinstance(result, EntryModel) else None
 

@@ -28,7 +28,7 @@ class Cells:
         return "" if index is None else without_fraction(self.row.cells[index])
 
     def index(self, *names: str) -> int | None:
-        """Return the index of the first of these columns that exists."""
+        """Return the index of the first existing column among ``names``."""
         if names[0] not in self._indices:
             self._indices[names[0]] = self.table.find(*names)
         return self._indices[names[0]]
@@ -49,7 +49,7 @@ class Register(NamedTuple):
 
     name: str
     read: Callable[[Cells], Station | None]
-    """Function that reads a row. It returns None if the row has no charging point."""
+    """Function that reads a row, and returns None if the row has no charging point."""
 
 
 def register_of(table: Table) -> Register | None:

@@ -1,4 +1,4 @@
-"""The ``sites`` of a points file: reads them, and imports them into a node."""
+"""Reads the ``sites`` of a points file, and imports the sites into a node."""
 
 import hashlib
 from collections.abc import Collection, Iterable, Iterator, Sequence

@@ -48,7 +48,7 @@ class NearModel(_Strict):
 
 
 class SourceModel(_Strict):
-    """A points file that names another file, and adds defaults and options to it."""
+    """A points file that names another file, and adds defaults and options."""
 
     file: Annotated[str, Field(min_length=1)]
     """Path of the named file, relative to the naming file."""
@@ -66,7 +66,7 @@ class SourceModel(_Strict):
 
 @dataclass(frozen=True, slots=True)
 class Source:
-    """An open points file, with the additions of the file that names it."""
+    """An open points file, with the additions of a wrapping file, if any."""
 
     document: Document
     adds: Document | None = None
@@ -74,7 +74,7 @@ class Source:
     near: Near | None = None
     """Only the points in this circle are read."""
     columns: dict[str, Column] = field(default_factory=dict)
-    """For an operator's own table: the column of each field."""
+    """The column of each field. Only for an operator's own table."""
     register: Register | None = None
     """The public register that the table comes from, if any."""
 
@@ -99,7 +99,7 @@ class Source:
 
 
 def open_points_file(path: str | os.PathLike[str]) -> Source:
-    """Open a points file, and the file that it names, if any. Raises ``DocumentError``."""
+    """Open a points file, following a reference to another file. Raises ``DocumentError``."""
     document = _open(os.fspath(path))
     if isinstance(document, TableDocument):
         return _table(document, None, None, {})
@@ -128,7 +128,7 @@ def _table(document: TableDocument, adds: Document | None, near: Near | None, co
 
 
 def files_of(path: str | os.PathLike[str]) -> list[str]:
-    """Return the points file and the file that it names, if there is one."""
+    """Return the path of a points file, and the path of the referenced file, if any."""
     name = os.fspath(path)
     root = None if name.lower().endswith(_TABLE_SUFFIXES + _WORKBOOK_SUFFIXES) else _open(name).data
     inner = root.get(FILE_KEY) if isinstance(root, dict) and "points" not in root else None

@@ -48,7 +48,7 @@ class Plug:
 
 @dataclass(slots=True)
 class Station:
-    """A station as its file describes it. Values are checked when they become points."""
+    """A station as described in a file. The values are checked later, when points are made from the station."""
 
     at: Path
     id: Plain
