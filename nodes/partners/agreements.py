@@ -1,4 +1,4 @@
-"""A node's agreements with its partners. They are kept in memory, and a change is committed before it is reported."""
+"""A node's agreements with partners. Agreements are kept in memory, and a change is committed before being reported."""
 
 from collections.abc import Callable, Iterable, Iterator
 from dataclasses import replace
@@ -97,7 +97,7 @@ class Agreements:
         return month
 
     def hear_month(self, node_id: str, their_month: str) -> None:
-        """Reset months that a wrong clock has advanced, once both sides' clocks agree that they lie in the future."""
+        """Reset months that a wrong clock has advanced, once both sides' clocks place these months in the future."""
         partner = self.get(node_id)
         latest = self._latest_month(partner)
         if their_month > latest:

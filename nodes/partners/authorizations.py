@@ -71,7 +71,7 @@ class Authorizations:
         return authorization
 
     async def keep(self, authorization: Authorization) -> None:
-        """Store what is known of a booking that may have been made, though it wasn't confirmed."""
+        """Store the authorization of an unconfirmed booking, which may have been made nevertheless."""
         self._journal.register(await self._with_published(authorization))
 
     async def has_booked(self, driver_id: str, point_id: str, key: str | None) -> bool:
@@ -174,7 +174,7 @@ class Authorizations:
         return replace(authorization, **price.model_dump(), tariff_digest=digest, is_price_published=False)
 
     def _save_check(self, check: Authorization) -> int:
-        """Store a card's check, and return the number of the journal's segment that holds it."""
+        """Store a card's check, and return the number of the journal's segment with the check."""
         now_ms = self._clock.now_ms()
         earlier = self._open_checks[check.contract_id].values()
         kept = {other.id: other for other in earlier if other.until_ms > now_ms and other.id != check.id}

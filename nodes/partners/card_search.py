@@ -28,7 +28,7 @@ def bucket_of(id_tag: str, owner: str | None) -> int:
 
 
 class Blinding:
-    """One side's secret for one search.
+    """The secret with which a side blinds cards during a single search.
 
     The methods raise ``ValueError`` for a curve point that would match any card.
     """

@@ -35,9 +35,9 @@ In this time the charge may begin although the card's home is down, and a statio
 _CHECKS = RateLimit(per_s=40, burst=400)
 """Rate limit of one partner's messages about cards. It bounds how fast ids can be guessed."""
 _CHECKS_OF_CARD = RateLimit(per_s=1 / 300, burst=100)
-"""Rate limit of one partner's checks of one card.
+"""Rate limit of checks, per partner and card.
 
-It bounds how many charges a partner can invent for a card that the partner has seen.
+The limit bounds how many charges a partner can invent for a card that the partner has seen.
 """
 _CARDS_COUNTED_MAX = 100_000
 _UNKNOWN = CardVouched(status=CardStatus.INVALID)

@@ -40,7 +40,7 @@ A restored partner sends such bills. The exchange then continues after a pause.
 
 
 class _Round(Enum):
-    """The outcome of one round: a message and its response."""
+    """The outcome of a round of the exchange. A round is a message and the response."""
 
     NEWS = auto()
     IDLE = auto()

@@ -68,9 +68,9 @@ class Sync(Message):
     received: _Count
     received_key: _Text
     disputes: Annotated[dict[_Text, _Text | None], Field(max_length=PAGE)] = {}
-    """In a request: the reasons of disputes, by ``PartnerBill.id``. None ends a dispute."""
+    """The reasons of disputes, by ``PartnerBill.id``. None ends a dispute. Only in a request."""
     entries: Annotated[list[Entry], Field(max_length=PAGE)] = []
-    """In a response: the bills after ``received`` of the request."""
+    """The bills after the request's ``received``. Only in a response."""
     tariffs: Annotated[dict[_Text, dict[str, Any]], Field(max_length=PAGE)] = {}
     """The tariffs that the entries name, by id."""
     has_keyed_groups: bool = False
@@ -168,5 +168,5 @@ async def send(ask: Ask, partner: str, message: Message, reply: type[Reply], tim
 
 
 def mismatch(partner: str) -> Answer:
-    """Return the problem that stands for a response that can't be used."""
+    """Return the problem for a partner's unusable response."""
     return error_answer(PeerTimeout(partner, "its response doesn't match the request"))

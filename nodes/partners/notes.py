@@ -9,7 +9,7 @@ from nodes.responses.record_json import Json
 
 
 class NoteCode(StrEnum):
-    """What a note is about. Later versions may add codes."""
+    """The subject of a note. Later versions may add codes."""
 
     PARTNER_TOO_OLD = "partner_too_old"
     EXCHANGE_FAILED = "exchange_failed"

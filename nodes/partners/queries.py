@@ -33,7 +33,7 @@ _BILLS = select(PartnerBillRow).order_by(_BILL.sequence, _BILL.id)
 
 
 class Loaded(NamedTuple):
-    """The records that a node reads at its start, and keeps in memory."""
+    """The partners' records that are loaded at a node's start and kept in memory."""
 
     partners: list[Partner]
     contracts: list[Contract]
@@ -65,7 +65,7 @@ def load(start: Start) -> Loaded:
 
 
 def list_disputed(connection: Connection) -> list[PartnerBill]:
-    """Return the bills that are in dispute, and the credits that have ended a dispute."""
+    """Return the disputed bills, and the credits that have ended a dispute."""
     return records(connection, PartnerBill, select(PartnerBillRow).where(HAS_DISPUTE))
 
 
@@ -127,7 +127,9 @@ def list_authorizations(connection: Connection, contract_id: str, point_id: str,
 
 
 def list_same_booking(connection: Connection, authorization: Authorization, reservation_id: str) -> list[Authorization]:
-    """Return an authorization together with the authorizations of its request's other attempts and its reservation."""
+    """Return all authorizations of the same booking: the given authorization, other attempts of the request, and
+    the reservation's.
+    """
     has_same_key = _AUTHORIZATION.key.is_not(None) & (_AUTHORIZATION.key == authorization.key)
     is_same = _AUTHORIZATION.id.in_([authorization.id, reservation_id]) | has_same_key
     is_of_contract = _AUTHORIZATION.contract_id == authorization.contract_id

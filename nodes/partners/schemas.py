@@ -24,7 +24,7 @@ _Month = Annotated[str, AfterValidator(_month), Field(examples=["2026-12"])]
 
 
 class PartnerBody(Body):
-    """This node's terms for a partner. An optional member that is left out stays as it is."""
+    """This node's terms for a partner. Omitted optional members stay unchanged."""
 
     accept_drivers: StrictBool = Field(description="whether the partner's drivers may use this node's points")
     send_drivers: StrictBool = Field(description="whether this node's drivers may use the partner's, at its expense")
@@ -69,7 +69,7 @@ class PartyAnswer(AnswerModel):
 
 
 class PartnerAnswer(AnswerModel):
-    """An agreement, as this node knows it."""
+    """An agreement with a partner, as known to this node."""
 
     node: NodeId
     company: str | None
@@ -115,7 +115,7 @@ class StatementParameters(BaseModel):
 
 
 class OwedAnswer(AnswerModel):
-    """Bills minus credits in one currency, with taxes."""
+    """The sum of bills minus credits in a single currency, with taxes."""
 
     currency: Currency
     incl_minor: int
@@ -167,7 +167,7 @@ class StatementBill(BillAnswer):
 
 
 class StatementBillPage(AnswerModel):
-    """A page of a statement's bills, in the order of their issue."""
+    """A page of a statement's bills, in the order of issue."""
 
     items: list[StatementBill]
     tariffs: dict[str, dict[str, Any]] = Field(description="those that the bills name, in the form of OCPI 2.3.0")
@@ -176,6 +176,6 @@ class StatementBillPage(AnswerModel):
 
 
 class DisputeBody(Body):
-    """Why a bill is disputed."""
+    """The reason for disputing a bill."""
 
     reason: Annotated[Text, Field(max_length=255, pattern=r"\S", description="the partner reads it: name no driver")]

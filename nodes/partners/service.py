@@ -1,4 +1,4 @@
-"""Builds the components that deal with partners, and routes partners' messages to them."""
+"""Builds the components for partners, and routes partners' messages to the components."""
 
 from collections.abc import Callable, Mapping
 
@@ -81,7 +81,7 @@ class Partners:
                 raise
 
     def erase(self, person: Person) -> None:
-        """Pseudonymise a person's contracts, and end their card checks, because their cards are deleted."""
+        """Pseudonymise a person's contracts, and end the person's card checks, because the cards are deleted."""
         self.authorizations.end_checks_of_driver(person.name)
         self.contracts.erase(person)
 

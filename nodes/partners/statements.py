@@ -1,4 +1,4 @@
-"""What two partners owe each other for a month, and the copies of partners' bills as drivers see them."""
+"""Monthly statements between two partners, and drivers' view of the copies of partners' bills."""
 
 from collections import defaultdict
 from collections.abc import Iterable, Sequence

@@ -39,7 +39,9 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
 
     @api.get("/partners", "listPartners", "List a node's partners", OPERATORS, PartnerList)
     async def list_partners(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """Also those that have only made an offer, and those whose agreement has ended."""
+        """Returns all partners, including partners that have only made an offer, and partners whose agreement has
+        ended.
+        """
 
         async def answer(_: str) -> Answer:
             return ok(
@@ -50,7 +52,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
 
     @api.get("/partners/{id}", "getPartner", "Get an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
     async def get_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
-        """The partner is asked for its terms first."""
+        """Returns the agreement with a partner, after asking the partner for the current terms."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(show, partner))
 
     @api.put(
@@ -64,7 +66,11 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
     async def put_partner(
         http: HttpRequest, partner: _PartnerPath, body: PartnerBody, asked: AskedNode = None
     ) -> Response:
-        """Drivers can use the other's points once both sides' terms fit. A company with several nodes does this at each."""
+        """Sets this node's side of the agreement with a partner.
+
+        Drivers can use the other company's points once both sides' terms match. A company with several nodes sets the
+        terms at each node.
+        """
 
         async def answer(own: str) -> Answer:
             caller = caller_of(http)
@@ -85,7 +91,10 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
 
     @api.delete("/partners/{id}", "endPartner", "End an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
     async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
-        """In both directions. What is booked can still be started, and is billed. The statements stay."""
+        """Ends the agreement in both directions.
+
+        Existing bookings can still be started, and are billed. The statements stay.
+        """
 
         async def answer(own: str) -> Answer:
             if partner in partners.agreements.partners:
@@ -110,7 +119,10 @@ def _add_roaming(api: Operations, handler: RequestHandler, partners: Partners) -
 
     @api.get("/roaming", "getRoaming", "Get the nodes at whose points the caller can book", ANY_TOKEN, RoamingAnswer)
     async def get_roaming(http: HttpRequest) -> Response:
-        """With requests to this node. Only a node of the caller's own company can vouch for them at its partners."""
+        """Returns the nodes at whose points the caller can book by sending requests to this node.
+
+        Only a node of the caller's own company can vouch for the caller at the company's partners.
+        """
 
         async def answer() -> Answer:
             nodes = partners.vouching.usable_nodes(caller_of(http))
@@ -129,7 +141,7 @@ def _add_roaming(api: Operations, handler: RequestHandler, partners: Partners) -
     async def take_message(
         http: HttpRequest, kind: Annotated[str, Path(max_length=40, examples=["Sync"])], body: MessageBody
     ) -> Response:
-        """`nodes/partners/messages.py` describes the messages."""
+        """Handles a message from a partner's node. `nodes/partners/messages.py` describes the messages."""
         return await handler.send(http, node.id, AskPartner(kind, body.message))
 
 

@@ -1,4 +1,4 @@
-"""``/v1/statements``: what partners owe each other for a month, its bills, and disputes; and a driver's own month."""
+"""``/v1/statements``: the monthly amounts, bills and disputes between partners, and a driver's monthly totals."""
 
 from dataclasses import replace
 from datetime import datetime, timedelta
@@ -62,8 +62,11 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
 
     @api.get("", "getStatement", "Get what is owed for a month", DRIVERS, StatementAnswer, "unknown-partner")
     async def get_statement(http: HttpRequest, asked: Annotated[StatementParameters, Query()]) -> Response:
-        """A bill counts in the month of its issue, in its issuer's time zone, so a closed month never changes. The running
-        month is as it stands. A driver gets the totals of their own bills, of all companies; `/v1/bills` has the bills.
+        """Returns the amounts that this node and a partner owe each other for a month.
+
+        A bill counts in the month of issue, in the issuer's time zone, so a closed month never changes. The running
+        month shows the amounts so far. A driver instead gets the totals of the driver's own bills, from all companies;
+        `/v1/bills` has the bills.
         """
         if (driver_id := driver_of(http, None)) is not None:
             return await handler.answer(http, partial(_of_driver, node, bills, driver_id, caller_of(http), asked))
@@ -79,7 +82,10 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
 
     @api.get("/bills", "listStatementBills", "List or export a statement's bills", OPERATORS, page, "unknown-partner")
     async def list_bills(http: HttpRequest, asked: Annotated[StatementBillsParameters, Query()]) -> Response:
-        """`format=csv` and `format=ocpi` (an array of CDRs) have all bills that are owed. CDRs never name a driver."""
+        """Returns a page of a statement's bills, or a file.
+
+        `format=csv` and `format=ocpi` (an array of CDRs) return all bills that are owed. CDRs never name a driver.
+        """
         node_ids = [asked.node or node.id]
         if asked.format == "json":
             response = await handler.answer_of_nodes(
@@ -106,7 +112,10 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
     async def dispute(
         http: HttpRequest, bill_id: BillPath, body: DisputeBody, asked: AskedNode = None, issued_ms: _IssuedMs = None
     ) -> Response:
-        """Both statements show it, and the bill stays owed. If the partner corrects the bill, the dispute passes on to the new one."""
+        """Opens a dispute, which appears in the statements of both sides. The bill stays owed.
+
+        If the partner corrects the bill, the dispute passes on to the new bill.
+        """
         answer = partial(set_dispute, bill_id, body.reason, issued_ms)
         return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
 
@@ -114,7 +123,7 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
     async def withdraw(
         http: HttpRequest, bill_id: BillPath, asked: AskedNode = None, issued_ms: _IssuedMs = None
     ) -> Response:
-        """A bill that this node has refused is owed from then on, in the running month."""
+        """Ends the dispute of a bill. A bill that this node has refused is owed from then on, in the running month."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(set_dispute, bill_id, None, issued_ms))
 
     return api.router
