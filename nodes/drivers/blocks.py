@@ -196,7 +196,7 @@ class Blocks:
         return self._down_ms[0] <= at_ms <= self._down_ms[1] or self._clock.now_ms() < ended_ms + LEEWAY_MS
 
     async def take(self, notices: Iterable[DriverNotice]) -> None:
-        """Store the verified notices that are new, and wait until they are committed."""
+        """Store the new notices among verified ``notices``, and wait for the commit."""
         is_changed = False
         try:
             for notice in notices:
@@ -218,7 +218,10 @@ class Blocks:
         await self._node_actor.journal.flushed()
 
     async def deliver(self, notice: DriverNotice) -> list[str]:
-        """Store a notice, and send it to the nodes that are up. Returns the nodes that don't have the notice yet."""
+        """Store a notice, and send the notice to the running nodes.
+
+        Returns the nodes that don't have the notice yet.
+        """
         await self.take([notice])
         peers = [peer for peer in self._peers() if notice.is_for(peer.node_id)]
         await asyncio.gather(*(self._send(peer, [notice.text]) for peer in peers if _may_be_up(peer)))

@@ -15,7 +15,7 @@ if TYPE_CHECKING:
 
 
 class DriversFeature(Blocks, Feature):
-    """Signs drivers in, and refuses the requests and tokens of those who are blocked."""
+    """Signs drivers in, and refuses the requests and tokens of blocked drivers."""
 
     def __init__(self, core: Core) -> None:
         super().__init__(core.actor, core.view, core.clock, core.dispatcher.ask)

@@ -16,7 +16,7 @@ from nodes.util.names import folded
 
 
 class Loaded(NamedTuple):
-    """The invitations (by id, oldest first) and notices that a node loads at its start."""
+    """The invitations (by id, oldest first) and notices loaded at a node's start."""
 
     invitations: dict[str, Invitation]
     notices: list[DriverNotice]

@@ -1,4 +1,4 @@
-"""Requests and responses about drivers, their invitations, devices and blocks."""
+"""Requests and responses about drivers, invitations, devices and blocks."""
 
 from typing import Annotated
 
@@ -10,7 +10,7 @@ from nodes.domain.drivers import NOTICES_AT_ONCE
 
 
 class DeviceAnswer(AnswerModel):
-    """An invitation and, once it is used, the device that it has signed in."""
+    """An invitation, or the device that has signed in with the invitation."""
 
     id: str = Field(examples=["server1.9f86d081884c7d659a2feaa0c55ad015"])
     name: str | None = Field(description="what the device calls itself", examples=["Android, Chrome"])
@@ -21,7 +21,7 @@ class DeviceAnswer(AnswerModel):
 
 
 class DriverAnswer(AnswerModel):
-    """Somebody who has a booking, a card, a group, an invitation or a block."""
+    """A driver: anybody with a booking, a card, a group, an invitation or a block."""
 
     id: DriverId
     blocked: bool
@@ -30,7 +30,7 @@ class DriverAnswer(AnswerModel):
 
 
 class DriverList(AnswerModel):
-    """A page of drivers, by name."""
+    """A page of drivers, sorted by name."""
 
     items: list[DriverAnswer]
     next_cursor: str | None
@@ -50,7 +50,7 @@ class InvitationBody(Body):
 
 
 class InvitationAnswer(DeviceAnswer):
-    """A new invitation. Its link can't be read again."""
+    """A new invitation. The link is shown only in this response."""
 
     driver_id: DriverId
     url: str
@@ -70,7 +70,7 @@ class OpeningBody(Body):
 
 
 class OpeningAnswer(AnswerModel):
-    """Whom an invitation signs in, and until when."""
+    """The identity that an invitation signs in, and when the access expires."""
 
     role: str
     sub: str
@@ -92,7 +92,7 @@ class NoticeAnswer(AnswerModel):
 
 
 class NoticesBody(Body):
-    """Blocks and sign-outs, as their operators have signed them."""
+    """Blocks and sign-outs, each signed by the operator who made the decision."""
 
     items: list[Annotated[str, Field(max_length=3_200, pattern=r"^[ -~]+$")]] = Field(max_length=NOTICES_AT_ONCE)
 

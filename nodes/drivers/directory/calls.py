@@ -14,9 +14,9 @@ class DirectoryReply(BaseModel):
     """The response to a message about the directory. A member is null if the nodes have different rings."""
 
     nodes: list[str] | None = None
-    """In reply to `find`: the nodes that a list must ask."""
+    """The nodes that a list must ask. Only in the reply to `find`."""
     marks: list[int] | None = Field(default=None, max_length=MARKS_MAX)
-    """In reply to `pull`: a sorted page of marks. The last page isn't full."""
+    """A sorted page of marks, only in the reply to `pull`. The last page isn't full."""
     takes_part: bool = True
     """False: the node hands nothing over, so every list must ask it."""
 

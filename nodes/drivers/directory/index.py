@@ -49,7 +49,7 @@ class MarkIndex:
         self._is_pulling = False
 
     def find(self, ring_id: str, marks: Iterable[int]) -> list[str] | None:
-        """Return the nodes that may have these marks; None: this node has another ring."""
+        """Return the nodes that may have the marks, or None if this node's ring is not ``ring_id``."""
         self._follow_membership()
         if self._ring is None or self._ring.id != ring_id:
             return None
@@ -69,7 +69,7 @@ class MarkIndex:
             self._exclude(owner, handover)
 
     def drop(self, owner: str) -> None:
-        """Forget an owner's marks, and end its handover if that is in progress."""
+        """Forget an owner's marks, and end any handover by the owner."""
         if (handover := self._handovers.pop(owner, None)) is None:
             return
         self._always_asked.add(owner)

@@ -160,7 +160,7 @@ class Registrar:
         self._keep_pending(REVOCATION, deliveries, self._network.limits.home_wait_ms / 1000)
 
     def _keep_pending(self, mark: int, deliveries: list[asyncio.Task[Any]], timeout_s: float | None = None) -> None:
-        """Record a mark's deliveries in ``pending`` until they end, so that bookings can wait for them."""
+        """Record a mark's running deliveries in ``pending``, so that bookings can wait for the deliveries to end."""
 
         async def wait() -> None:
             await asyncio.wait(deliveries, timeout=timeout_s)

@@ -19,7 +19,10 @@ def directory_router(handler: RequestHandler) -> APIRouter:
         "/home-messages", "takeHomeMessage", "Find or tell where drivers have booked (between nodes)", NODES, HomeReply
     )
     async def take_directory_message(http: HttpRequest, body: AskHome) -> Response:
-        """Drivers appear only as marks, which are short hashes of their ids. A node sends only in its own name."""
+        """Handles a message of the directory that records at which nodes drivers have booked.
+
+        Drivers appear only as marks, which are short hashes of the drivers' ids. A node may send only in its own name.
+        """
         check_node(http, body.sender)
         message = AskDirectory(body.kind, body.sender, body.ring, body.marks, body.after)
         return await handler.send(http, node.id, message)

@@ -1,6 +1,6 @@
 """The bodies of ``/v1/home-messages``, which was released when directory nodes were called homes.
 
-These classes only keep the names and descriptions that the OpenAPI document has for them.
+The classes exist only to keep the released names in the OpenAPI document.
 """
 
 from nodes.domain.frozen import statically_frozen
@@ -10,12 +10,12 @@ from nodes.requests.request import AskDirectory
 
 @statically_frozen
 class AskHome(AskDirectory):
-    """A message between a driver's home and another node (``nodes.drivers.homes``). The request's ``point_id`` is the receiver.
+    """A message between a driver's directory node (home) and another node. The request's ``point_id`` is the receiver.
 
-    A list asks a home to ``find`` the owners of ``marks``. An owner may ``register`` its ``marks``, or ``revoke`` its handover.
-    A home may ``pull`` an owner's marks above ``after``.
+    A node that lists bookings asks a directory node to ``find`` the owners of ``marks``. An owner may ``register`` its
+    ``marks``, or ``revoke`` its handover. A directory node may ``pull`` an owner's marks above ``after``.
     """
 
 
 class HomeReply(DirectoryReply):
-    """The response to a message about homes. A member is null if the nodes have different rings."""
+    """The response to a message of the booking directory. A member is null if the nodes have different rings."""

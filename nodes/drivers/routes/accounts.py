@@ -1,4 +1,4 @@
-"""``/v1/drivers``, and their invitations, devices and blocks."""
+"""``/v1/drivers``, and the routes for drivers' invitations, devices and blocks."""
 
 from collections import Counter, defaultdict
 from dataclasses import replace
@@ -78,7 +78,10 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         cursor: Annotated[DriverId | None, Query(description="`next_cursor` of the previous page")] = None,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
     ) -> Response:
-        """Names are sorted and compared without case and accents: `marcia` finds `Márcia`."""
+        """Returns a page of drivers, sorted by name.
+
+        Names are sorted and compared without case and accents: `marcia` finds `Márcia`.
+        """
         query = DriverQuery(limit, q, like, cursor)
         is_of_all = asked is None and read_headers(http).forwarded_by is None
 
@@ -102,8 +105,10 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
         "driver-blocked",
     )
     async def invite_driver(http: HttpRequest, body: InvitationBody, asked: AskedNode = None) -> Response:
-        """The link can be used for 7 days. It signs one device in for 180 days, at the nodes that the operator's token is
-        for. `similar-name` lists the known names as `similar`: send one of them, or `is_new`.
+        """Creates a link that signs a single device in for 180 days, at the nodes that the operator's token is for.
+
+        The link can be used for 7 days. The problem `similar-name` lists similar known names as `similar`: repeat the
+        request with a listed name, or with `is_new`.
 
         With `mail`, the response comes when the mail server has accepted the mail. After `mail-failed`, invite again.
         """
@@ -154,7 +159,10 @@ def _add_opening(api: Operations, handler: RequestHandler, invitations: Invitati
         "driver-blocked",
     )
     async def open_invitation(http: HttpRequest, body: OpeningBody) -> Response:
-        """With `accept`, the response sets the cookie of `POST /v1/session`. The node that has the invitation must be up."""
+        """Returns the details of an invitation, and with `accept` also signs the device in.
+
+        Signing in sets the same cookie as `POST /v1/session`. The node that has the invitation must be up.
+        """
         home = body.code.partition(".")[0]
         token = ""
         left_s = 0
@@ -203,7 +211,10 @@ def _add_blocking(
         "unknown-device",
     )
     async def sign_out_device(http: HttpRequest, device_id: _DevicePath, asked: AskedNode = None) -> Response:
-        """At all nodes of the operator's token. Its event streams end within a second."""
+        """Signs the device out at all nodes that the operator's token is for.
+
+        The device's event streams end within a second.
+        """
         home, _, invitation_id = device_id.partition(".")
 
         async def answer() -> Answer:
@@ -217,8 +228,10 @@ def _add_blocking(
 
     @api.post("/v1/blocks", "blockDriver", "Block a driver, or end a block", OPERATORS, NoticeAnswer)
     async def block_driver(http: HttpRequest, body: BlockBody, asked: AskedNode = None) -> Response:
-        """At all nodes of the operator's token. The driver's tokens, devices and cards are refused, event streams end within
-        a second, and nobody can book or start for them. Reservations and a running charge stay until an operator ends them.
+        """Blocks or unblocks the driver at all nodes that the operator's token is for.
+
+        A blocked driver's tokens, devices and cards are refused, event streams end within a second, and nobody can book
+        or start for the driver. Reservations and a running charge stay until an operator ends them.
         """
 
         async def answer() -> Answer:
@@ -239,7 +252,10 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
         is_forwarded=False,
     )
     async def take_notices(http: HttpRequest, body: NoticesBody) -> Response:
-        """Each counts by its operator's signature, whichever node brings it."""
+        """Stores blocks and sign-outs.
+
+        A notice is valid by the operator's signature, whichever node delivers the notice.
+        """
 
         async def answer() -> Answer:
             return ok({"refused": await notices.receive(body.items, coordinator_of(http))})
@@ -254,7 +270,10 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
         asker: Annotated[NodeId, Query(alias="for", description="the node that asks", examples=["server2"])],
         cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,
     ) -> Response:
-        """A node asks before it serves. They have hashes in place of drivers' names."""
+        """Returns the blocks and sign-outs that concern the asking node, which asks before it begins to serve.
+
+        The notices have hashes in place of drivers' names.
+        """
         check_node(http, asker)
 
         async def answer() -> Answer:
@@ -275,7 +294,7 @@ async def _open(invitations: Invitations, body: OpeningBody) -> dict[str, Any]:
 
 
 def authority_of(handler: RequestHandler, http: HttpRequest) -> Authority | None:
-    """Return the authority that signs the caller's invitations and notices. None: the node has no keys."""
+    """Return the authority that signs the caller's invitations and notices, or None if the node has no keys."""
     caller = caller_of(http)
     return None if caller is None or handler.authenticator is None else handler.authenticator.authority(caller)
 

@@ -25,7 +25,7 @@ _ATTRIBUTES = "HttpOnly; SameSite=Strict"
 
 
 class SignInBody(Body):
-    """A token, for clients that cannot send it as a header."""
+    """The token to sign in with, for clients that cannot send an `Authorization` header."""
 
     token: Annotated[str, Field(min_length=1, max_length=TOKEN_BYTES_MAX)] | None = None
 
@@ -49,7 +49,10 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
 
     @api.get("", "whoAmI", "Get the signed-in user", EVERYBODY, WhoAnswer, is_forwarded=False)
     async def who_am_i(http: HttpRequest) -> Response:
-        """401 without a valid token, unless the node requires none: then `authentication` is false."""
+        """Returns the caller's identity and role.
+
+        The status is 401 without a valid token. If the node requires no token, `authentication` is false instead.
+        """
         identity = identity_of(http)
         if identity is None:
             return _who_response(None, reports_energy=True)
@@ -70,11 +73,14 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
         status_code=204,
     )
     async def sign_in(http: HttpRequest, body: SignInBody | None = None) -> Response:
-        """The token is sent as `Authorization: Bearer` or in the body. The cookie expires with it. Requests with the cookie,
-        except GET and HEAD, need the header `Recarga-Client: web`.
+        """Sets a session cookie for the token, which is sent as `Authorization: Bearer` or in the body.
 
-        Browsers share cookies between all ports of a host, so the cookie's name ends with the port in the address bar:
-        that of `X-Forwarded-Host` or `Host`, by default 80 or 443. Its path is that of `X-Forwarded-Prefix`, by default `/`.
+        The cookie expires with the token. Requests with the cookie, except GET and HEAD, need the header
+        `Recarga-Client: web`.
+
+        Browsers share cookies between all ports of a host, so the cookie's name ends with the port in the address bar.
+        The port comes from `X-Forwarded-Host` or `Host`, and defaults to 80 or 443. The cookie's path comes from
+        `X-Forwarded-Prefix`, and defaults to `/`.
         """
         identity = identity_of(http)
         authenticator = handler.authenticator
@@ -93,7 +99,9 @@ def session_router(handler: RequestHandler, blocks: Blocks) -> APIRouter:
 
     @api.delete("", "signOut", "Sign out", EVERYBODY, nothing("The cookie is deleted"), status_code=204)
     async def sign_out(http: HttpRequest) -> Response:
-        """A device that signed in by a link is signed out at all nodes, so a copy of its cookie is worthless. A token from
+        """Deletes the session cookie.
+
+        A device that signed in by a link is signed out at all nodes, so a copy of the cookie is worthless. A token from
         `recarga token` stays valid until it expires or is revoked.
         """
         caller = caller_of(http)
@@ -128,7 +136,10 @@ def _who_response(principal: Principal | None, *, reports_energy: bool) -> Respo
 
 
 def with_cookie(http: HttpRequest, token: str, left_s: int) -> Response:
-    """Set the cookie, with ``Secure`` if a proxy before the node uses TLS."""
+    """Return a response that sets the session cookie.
+
+    The cookie is ``Secure`` if the node or a proxy before the node uses TLS.
+    """
     headers = http.headers.raw
     scheme = http.scope["scheme"]
     name = cookie_name(headers, scheme)
