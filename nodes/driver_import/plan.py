@@ -26,7 +26,7 @@ class KnownDrivers:
         """The drivers by card."""
 
     def add_contact(self, driver_id: str, email: str, staff_number: str) -> None:
-        """Add the contact that one node has for a driver."""
+        """Add a driver's mail address and staff number, as stored at a node."""
         if email:
             self.emails[driver_id].add(email.lower())
         if staff_number:
@@ -42,7 +42,7 @@ class KnownDrivers:
 
 @dataclass(slots=True)
 class PlannedDriver:
-    """One person of the table, with the cells of all their rows."""
+    """A driver to import, with the values merged from all rows about the driver."""
 
     driver_id: str
     staff_number: str

@@ -1,4 +1,4 @@
-"""``/v1/driver-imports``."""
+"""``/v1/driver-imports``: the preview of importing a table of drivers."""
 
 import asyncio
 from collections.abc import Iterable, Sequence
@@ -62,8 +62,10 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
         is_forwarded=False,
     )
     async def preview_import(http: HttpRequest) -> Response:
-        """The body is a CSV or .xlsx file of at most 64 kB, which holds about 1,000 rows. Nothing is written. The table is
-        compared with the names at all nodes, and with the contacts and cards of the node that is asked.
+        """Checks a table of drivers and returns the planned import, without writing anything.
+
+        The body is a CSV or .xlsx file of at most 64 kB, which holds about 1,000 rows. The table is compared with the
+        names at all nodes, and with the contacts and cards of the node that is asked.
         """
         content = await http.body()
 

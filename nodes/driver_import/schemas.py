@@ -7,7 +7,7 @@ from nodes.api.schemas.responses import AnswerModel
 
 
 class PlannedDriverAnswer(AnswerModel):
-    """One person of the table, with the cells of all their rows."""
+    """A driver in the table, with the values merged from all rows about the driver."""
 
     driver_id: DriverId
     staff_number: str = Field(description="empty: the table has none")
@@ -25,7 +25,7 @@ class RowProblemAnswer(AnswerModel):
 
 
 class ImportPreviewAnswer(AnswerModel):
-    """Preview of what an import would write. A client must write nothing while there are `problems`."""
+    """The data that an import would write. A client must write nothing while there are `problems`."""
 
     drivers: list[PlannedDriverAnswer]
     problems: list[RowProblemAnswer]

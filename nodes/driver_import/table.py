@@ -48,7 +48,7 @@ For example, ``0012E100`` becomes ``1.2E+101``.
 
 @dataclass(frozen=True, slots=True)
 class DriverRow:
-    """One row of the table. Cells that are empty or invalid are ``""``."""
+    """A row of the table. Empty and invalid cells are empty texts."""
 
     line: int
     name: str
@@ -67,7 +67,7 @@ class DriverTable:
     rows: list[DriverRow] = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
-    """What the import ignores or decides by itself, for the operator to check."""
+    """Notes for the operator on data that the import ignores, and on automatic decisions."""
 
     def refuse(self, line: int, column: str, message: str) -> None:
         """Add a problem of a cell. The table may lack the column."""
