@@ -136,7 +136,9 @@ class Eraser:
         await end(self._task)
 
     def progress(self, notice: DriverNotice) -> tuple[int | None, list[str], list[str]]:
-        """Return the progress of a notice's erasure: when it was done, what it waits for, and for which stations."""
+        """Return the progress of a notice's erasure: the time of completion, the reasons for waiting, and the
+        awaited stations.
+        """
         erasure = self._erasures[_id_of(notice)]
         waits = self._waits.get(erasure.id, [])
         return erasure.done_ms, waits, self._stations_behind(erasure) if "stations" in waits else []

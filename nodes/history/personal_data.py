@@ -59,7 +59,7 @@ EXPORTED = (*_INDEXED, *_SHOWN, "contact", "sent_mail", "station", "journal")
 
 
 def find_person(connection: Connection, erasure: Erasure) -> Person:
-    """Return the person whom an unfinished erasure is about, with their cards, bookings and groups."""
+    """Return the subject of an unfinished erasure, with the person's cards, bookings and groups."""
     assert erasure.secret is not None
     name = erasure.name or next(
         (known_name for known_name in _known_names(connection) if _is_of(erasure, known_name)), None

@@ -1,4 +1,4 @@
-"""``/v1/driver-data`` and ``/v1/erasures``: all that the network holds about one driver."""
+"""``/v1/driver-data`` and ``/v1/erasures``: export and erase all data that the network holds about a driver."""
 
 import asyncio
 from collections.abc import AsyncIterator
@@ -95,7 +95,7 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
 
     @api.get("/v1/driver-data", "exportDriver", "Export all data of a driver", DRIVERS, DriverData, is_forwarded=False)
     async def export_driver(http: HttpRequest, driver_id: _Driver = None, asked: _OnlyNode = None) -> Response:
-        """From all nodes of the caller's token. With years of history it takes a while."""
+        """Returns a driver's data from all nodes that the caller's token is for. Years of history take a while."""
         if asked is not None:
             check_token_for(http, asked)
         caller = caller_of(http)
@@ -113,7 +113,10 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
             str, Query(max_length=200, pattern=_CURSOR, description="`next_cursor`")
         ] = personal_data.EXPORTED[0],
     ) -> Response:
-        """`GET /v1/driver-data` joins these pages. One may be empty and still have a `next_cursor`."""
+        """Returns a page of the rows that a node holds about a driver.
+
+        `GET /v1/driver-data` joins these pages. A page may be empty and still have a `next_cursor`.
+        """
         whose = _whose(http, driver_id)
 
         async def answer() -> Answer:
@@ -176,9 +179,11 @@ def _add_erasure(
 
     @api.post("/v1/erasures", "eraseDriver", "Erase a driver", OPERATORS, ErasureAnswer)
     async def erase_driver(http: HttpRequest, body: ErasureBody, asked: AskedNode = None) -> Response:
-        """At all nodes of the operator's token, in the background; one that is down does it when it is back. It can't be
-        undone. Tokens, devices and cards stop working, reservations are cancelled, and a running charge is waited for. Bills
-        keep their numbers and amounts under a pseudonym.
+        """Erases the driver in the background, at all nodes that the operator's token is for. An erasure can't be
+        undone.
+
+        A node that is down erases the driver after coming back. Tokens, devices and cards stop working, reservations
+        are cancelled, and a running charge is waited for. Bills keep their numbers and amounts under a pseudonym.
         """
 
         async def answer() -> Answer:
@@ -199,7 +204,7 @@ def _add_erasure(
         driver_id: Annotated[DriverId, Query()],
         asked: _OnlyNode = None,
     ) -> Response:
-        """At all nodes of the operator's token. It is about the last erasure of that name."""
+        """Returns the progress of the name's last erasure, at all nodes that the operator's token is for."""
 
         async def own() -> Answer:
             return _erasure_answer([await own_state(driver_id)])

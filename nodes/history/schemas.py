@@ -10,7 +10,7 @@ from nodes.domain.partners.contract import home_of
 
 
 class DriverData(AnswerModel):
-    """All that the nodes hold about a driver."""
+    """All data that the nodes hold about a driver."""
 
     driver_id: DriverId
     at_ms: Millis
@@ -21,7 +21,7 @@ class DriverData(AnswerModel):
 
 
 class DataPage(AnswerModel):
-    """Some of a driver's rows in one table of one node."""
+    """A page of a driver's rows in a single table of a node."""
 
     table: str
     rows: list[dict[str, Any]]
