@@ -16,7 +16,7 @@ _BOOKING_ROWS = (ReservationRow, WaitingEntryRow)
 
 
 class Loaded(NamedTuple):
-    """The contacts and sent mails that the node loads at its start."""
+    """The contacts and sent mails loaded at a node's start."""
 
     contacts: list[Contact]
     sent_mails: list[SentMail]

@@ -1,4 +1,4 @@
-"""``/v1/contacts``."""
+"""``/v1/contacts``: drivers' mail addresses, mail settings and staff numbers."""
 
 from collections.abc import Callable
 from typing import Annotated
@@ -40,7 +40,7 @@ def contacts_router(
 
     @api.get("", "listContacts", "List a node's contacts", OPERATORS, ContactList)
     async def list_contacts(http: HttpRequest, asked: AskedNode = None) -> Response:
-        """The response has all contacts of one node, without pages. An import finds drivers by their staff numbers in it."""
+        """Returns all contacts of a node, without pages. An import uses the list to find drivers by staff number."""
 
         async def answer() -> Answer:
             items = [contact_json(contact) async for contact in paced(contacts.by_driver.values())]
@@ -51,7 +51,10 @@ def contacts_router(
 
     @api.get(path, "getContact", "Get a driver's address for mail", DRIVERS, ContactAnswer)
     async def get_contact(http: HttpRequest, driver_id: _DriverPath, asked: AskedNode = None) -> Response:
-        """Drivers read their own. A driver without a contact has an empty `email`."""
+        """Returns a driver's contact at a node.
+
+        Drivers can only read their own. A driver without a contact has an empty `email`.
+        """
         driver_of(http, driver_id)
         return await handler.answer_at(http, asked, lambda: shown(driver_id))
 
@@ -59,7 +62,10 @@ def contacts_router(
     async def change_contact(
         http: HttpRequest, driver_id: _DriverPath, body: ContactBody, asked: AskedNode = None
     ) -> Response:
-        """Each node has its own contacts, as it has its own cards. Drivers set their own `language` and `muted`."""
+        """Changes a driver's contact at a single node.
+
+        Contacts are stored per node, like cards. Drivers can set their own `language` and `muted`.
+        """
         driver_of(http, driver_id)
         is_by_driver = driver_of(http, None) is not None
         members = body.model_dump(mode="json", exclude_none=True)

@@ -31,7 +31,7 @@ class ContactBody(Body):
 
 
 class ContactAnswer(AnswerModel):
-    """Where and how a driver gets mail from one node."""
+    """A driver's mail address and mail settings at a node."""
 
     driver_id: DriverId
     email: str = Field(description="empty: none")

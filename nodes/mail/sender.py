@@ -70,7 +70,7 @@ class MailSender:
         page_url: str,
     ) -> None:
         self.retries: dict[str, _Retry] = {}
-        """Retry state by driver, so that one recipient's failures delay nobody else."""
+        """Retry state by driver, so that failures for a recipient delay nobody else."""
         self._node_actor = node_actor
         self._store = store
         self._clock = clock
@@ -85,14 +85,16 @@ class MailSender:
         """The subjects that wait for a review, as an ordered set."""
         self._wake = asyncio.Event()
         self._idle_causes: dict[str, tuple[int, bool]] = {}
-        """For each point with an idle car without a tariff: when idling began, and whether the site had paused it."""
+        """The start of idling, and whether the site had paused the car, for each point with an idle car and no
+        tariff.
+        """
         self._server_failures = 0
         self._refusals_in_a_row = 0
         self._failing_since_ms: int | None = None
         self._alert: Condition | None = None
 
     def on_durable(self, events: Sequence[JournalEvent]) -> None:
-        """Review the points that have changed, and the reservations that have ended against their driver's will."""
+        """Review the changed points, and the reservations that have ended against the driver's will."""
         for event in events:
             self.review(event.point_id)
             if isinstance(event.event, ReservationReleased) and event.event.reason in KINDS_BY_REASON:

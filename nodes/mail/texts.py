@@ -102,7 +102,7 @@ _TEXTS = {
 
 
 class _Wording:
-    """Formats texts, times and amounts in one driver's language and in one time zone."""
+    """Formats texts, times and amounts for a given language and time zone."""
 
     def __init__(self, language: str, zone: str | None) -> None:
         self.language = language
