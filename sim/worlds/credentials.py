@@ -12,7 +12,7 @@ from nodes.requests.request import PlanTrip, Request, reports_energy
 from nodes.responses.answer import Answer
 
 _LIFETIME_S = 86_400
-"""Longer than any run."""
+"""Lifetime of a token: longer than any run."""
 _OPERATOR = "recarga-run"
 
 Mint = Callable[[Role, str], str]
@@ -41,7 +41,7 @@ class Credentials:
 
     @property
     def signs(self) -> bool:
-        """Whether it makes tokens with the nodes' private keys."""
+        """Whether tokens are signed here, with the nodes' private keys."""
         return self._mint is not None
 
     def of(self, request: Request) -> dict[str, str]:

@@ -22,17 +22,20 @@ Response = tuple[int, dict[str, str], bytes]
 """Status, the wanted headers, body."""
 
 _IDLE_S = 15.0
-"""A connection that was idle for longer is not used again: servers and proxies close theirs after about a minute, and a
-request that crosses the close has an unknown outcome."""
+"""Idle time after which a connection is not used again.
+
+Servers and proxies close idle connections after about a minute, and a request that crosses the close has an unknown
+outcome.
+"""
 _RESPONSE_BYTES_MAX = 64 << 20
-"""A node's largest response, a search for 1,000 points, has about 1 MB."""
+"""Size limit of a response. A node's largest response, a search for 1,000 points, has about 1 MB."""
 _escape = partial(re.compile(r"[^!-~]").sub, lambda found: quote(found[0]))
 
 
 class HttpClient:
-    """Up to ``connections_max`` connections (0: any number) to the server at ``url``, which may have a path.
+    """HTTP client with up to ``connections_max`` connections (0: any number) to the server at ``url``.
 
-    Of the responses' headers it keeps ``header_names``, spelled as there.
+    The URL may have a path. Only the response headers in ``header_names`` are kept, with the spelling given there.
     """
 
     def __init__(self, url: str, connections_max: int, header_names: Collection[str]) -> None:
@@ -42,7 +45,7 @@ class HttpClient:
         self._header_names = {name.lower().encode(): name for name in header_names}
         self._slots = asyncio.Semaphore(connections_max or 1 << 30)
         self._idle: list[_Connection] = []
-        """The last one is used first, so that those that are too many expire."""
+        """Idle connections. The most recently used connection is taken first, so that surplus connections expire."""
         self._open: set[_Connection] = set()
 
     async def request(
@@ -138,7 +141,7 @@ class _Connection(asyncio.Protocol):
         self._parser = HttpResponseParser(self)
         self._response: asyncio.Future[Response] | None = None
         self._status = 0
-        """0 until the head of the final response is complete."""
+        """The response's status code; 0 until the head of the final response is complete."""
         self._headers: dict[str, str] = {}
         self._chunks: list[bytes] = []
         self._received = 0
@@ -213,7 +216,7 @@ class _Connection(asyncio.Protocol):
             response.set_result((self._status, self._headers, b"".join(self._chunks)))
 
     def _take_future(self) -> "asyncio.Future[Response] | None":
-        """End the request under way; return its future unless it was cancelled."""
+        """End the request under way, and return the request's future unless the future was cancelled."""
         response = self._response
         self._response = None
         if response is None:

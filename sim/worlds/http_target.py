@@ -10,7 +10,7 @@ from sim.worlds.credentials import Credentials
 from sim.worlds.http_client import HttpClient
 
 _ANSWER_HEADERS = ("ETag", "Location", "Retry-After", "Server-Timing", EPOCH_HEADER)
-"""Those that ``answer_from`` reads."""
+"""The response headers that ``answer_from`` reads."""
 
 
 def point_search_path(search: PointSearch) -> str:

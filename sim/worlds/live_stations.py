@@ -37,14 +37,18 @@ _OTHER_FILES_MIN = 32
 
 
 class _UniqueStation(Station):
-    """Stations that are made in the same millisecond would share transaction ids, which many central systems key on."""
+    """A station with UUIDs as ids.
+
+    Otherwise, stations created in the same millisecond would share transaction ids, which many central systems use as
+    keys.
+    """
 
     def new_id(self) -> str:
         return str(uuid4())
 
 
 class _MeasuredClient(Client):
-    """Logs every handshake as the action ``Connect``."""
+    """A station's WebSocket client that logs every handshake as the action ``Connect``."""
 
     follows_redirects = False  # load and passwords go only where the user has said
 
@@ -86,7 +90,10 @@ class _StationTime:
 
 
 def _check_open_files(stations: int) -> None:
-    """Sockets that can't be opened would count as errors of the central system."""
+    """Raise ``LaboratoryError`` if the process may not open a socket for every station.
+
+    Sockets that can't be opened would count as errors of the central system.
+    """
     allowed, _ = resource.getrlimit(resource.RLIMIT_NOFILE)
     if allowed != resource.RLIM_INFINITY and allowed < stations + _OTHER_FILES_MIN:
         raise LaboratoryError(
@@ -110,15 +117,16 @@ class LiveStations(StationFleet):
         urls: Mapping[str, str],
         site_of: Mapping[str, PowerSite] | None = None,
     ) -> None:
-        """``urls``: by node, the address to which a station appends its id. ``site_of``: by point.
+        """Create the stations. Raises ``LaboratoryError`` if the process may not open a socket for every station.
 
-        Raises ``LaboratoryError`` if the process may not open a socket for each.
+        ``urls`` maps each node to the address to which a station appends its id. ``site_of`` maps each point to its
+        site.
         """
         super().__init__(scenario, MessageLog(self._write, self.elapsed_s), scenario.time.scale)
         allow_open_files(len(accounts) + len(urls) * scenario.client.connections_max + _OTHER_FILES)
         _check_open_files(len(accounts))
         self.lateness = Lateness()
-        """Of this process's event loop: latencies are too high by as much."""
+        """Lateness of this process's event loop. Measured latencies are too high by the same amount."""
         self.start_ms = int(scenario.time.start.timestamp() * 1000)
         self._start_ns: int | None = None
         self._log: BinaryIO
@@ -133,7 +141,7 @@ class LiveStations(StationFleet):
             self._clients[account.name] = _MeasuredClient(station, url, self.messages, trust)
 
     def elapsed_s(self) -> float:
-        """Return the history's time."""
+        """Return the seconds since the run's start, the time base of the history."""
         return 0.0 if self._start_ns is None else max(0.0, (time.monotonic_ns() - self._start_ns) / 1e9)
 
     async def probe(self) -> None:
@@ -180,9 +188,10 @@ class LiveStations(StationFleet):
         return f"{connected}, {count(log.calls, 'OCPP call')}, {log.errors:,} failed"
 
     async def leave(self, after_s: float = 0.0) -> None:
-        """Let drivers leave, from that time of the history on, and wait until the stations have delivered everything.
+        """Send the drivers away once the run is ``after_s`` old, and wait until the stations have delivered all
+        messages.
 
-        A central system that has stopped answering is waited for ``delivery_s``.
+        The wait for a central system that has stopped answering is limited to ``delivery_s``.
         """
         await asyncio.sleep(max(0.0, after_s - self.elapsed_s()))
         self.heal()
@@ -194,7 +203,7 @@ class LiveStations(StationFleet):
             busy = [(station, visiting) for station, visiting in busy if not self._has_finished(station, visiting)]
 
     def _has_finished(self, station: Station, visiting: asyncio.Task[None]) -> bool:
-        """Disconnect a station if it has nothing more to say, and return whether that is so."""
+        """Disconnect a station that has no more messages to send. Return whether the station has finished."""
         if not visiting.done() or not station.uplink.is_idle or station.model.id in self.messages.calling:
             return False
         station.has_network = False
@@ -245,4 +254,4 @@ class LiveStations(StationFleet):
             station.regain_network()
 
     def _tell(self, station_id: str, text: str) -> None:
-        """Keep nothing: the lines name cards, and thousands of stations write many."""
+        """Discard the log line: such lines contain card ids, and thousands of stations write many lines."""

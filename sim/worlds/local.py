@@ -33,10 +33,16 @@ from sim.worlds.rabbitmq import RabbitCluster
 
 _HEAD_START_S = 0.5
 _STARTS_PER_CORE = 2
-"""Nodes that start at the same time for each core. Each has a time limit, so it must not wait for all the others."""
+"""Number of nodes per core that start at the same time.
+
+Each start has a time limit, so a node must not compete with all the others.
+"""
 _MEETING_S = 30.0
 _MEETING_PER_NODE_S = 3.0
-"""Time limit per node for a large network's nodes to learn their points. It grows because each node asks every other."""
+"""Time limit per node for a large network's nodes to learn their points.
+
+The total limit grows with the network because each node asks every other node.
+"""
 
 
 class LocalWorld:
@@ -98,9 +104,7 @@ class LocalWorld:
         self._watchers = [asyncio.ensure_future(child.ended()) for child in self._children()]
 
     def start_clock(self, *, wall_ms: int, civil_ms: int, factor: float) -> None:
-        """Let the nodes' civil time run: it is ``civil_ms`` at ``wall_ms`` and ``factor`` times as fast as the wall
-        clock.
-        """
+        """Start the nodes' civil time, which is ``civil_ms`` at ``wall_ms`` and runs at ``factor`` times real speed."""
         ClockRate(wall_ms=wall_ms, civil_ms=civil_ms, factor=factor).write(self._civil_time)
 
     def starts_in_s(self, civil_ms: int) -> float:
@@ -117,9 +121,9 @@ class LocalWorld:
             watcher.result()
 
     async def wait_until_ready(self, timeout_s: float | None = None) -> None:
-        """Wait until every node holds the points that it is to hold. Raises ``ChildError`` after ``timeout_s``.
+        """Wait until every node holds its share of the points. Raises ``ChildError`` after ``timeout_s``.
 
-        The default time grows with the number of nodes.
+        The default timeout grows with the number of nodes.
         """
         if timeout_s is None:
             timeout_s = max(_MEETING_S, _MEETING_PER_NODE_S * len(self.urls))

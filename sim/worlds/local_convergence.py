@@ -53,7 +53,7 @@ async def stops_in_doubt(session: aiohttp.ClientSession, urls: Mapping[str, str]
 
 
 async def _outdated_views(session: aiohttp.ClientSession, urls: Mapping[str, str]) -> tuple[int, list[str]]:
-    """Return the number of views, and those that are outdated or marked as stale, as ``point at node``."""
+    """Return the number of views, and a list of the outdated or stale views, each as ``point at node``."""
     owners = {node_id: await _read_points(session, f"{url}/v1/points?node={node_id}") for node_id, url in urls.items()}
     own = {point_id: version for known in owners.values() for point_id, (version, _) in known.items()}
     count = 0
@@ -70,7 +70,7 @@ async def _outdated_views(session: aiohttp.ClientSession, urls: Mapping[str, str
 
 
 async def _read_points(session: aiohttp.ClientSession, url: str) -> PointVersions:
-    """Return all points that a node lists; none if it does not answer."""
+    """Return all points that a node lists; an empty dict if the node does not answer."""
     known: PointVersions = {}
     cursor = ""
     try:

@@ -53,7 +53,7 @@ def why_no_namespaces() -> str | None:
 
 
 class Namespaces:
-    """The hosts, by name. ``start`` creates their namespaces and ``stop`` removes them."""
+    """One network namespace per named host. ``start`` creates the namespaces and ``stop`` removes them."""
 
     def __init__(self, hosts: Sequence[str]) -> None:
         if len(hosts) > _HOSTS_MAX:
@@ -149,7 +149,7 @@ class Namespaces:
         return Path(f"/proc/{self._holders[host].pid}/ns/net")
 
     async def _create_namespace(self, host: str) -> asyncio.subprocess.Process:
-        """Create a host's namespace; the bridge's has an empty name."""
+        """Create a host's namespace. The bridge's namespace has the empty name."""
         pipe = asyncio.subprocess.PIPE
         holder = await asyncio.create_subprocess_exec(*_CREATE_COMMAND, stdin=pipe, stdout=pipe, start_new_session=True)
         self._holders[host] = holder

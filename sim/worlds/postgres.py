@@ -46,10 +46,10 @@ class _Identity(TypedDict):
 
 
 class Postgres:
-    """A server in a directory of its own. The Unix socket needs no password; TCP does."""
+    """A PostgreSQL server in its own directory. The Unix socket needs no password; TCP does."""
 
     def __init__(self, binaries: Path, directory: Path, copy_of: Postgres | None = None) -> None:
-        """Create its files: empty ones, or those of a standby of the running server ``copy_of``."""
+        """Create the server's files: an empty database, or a standby's copy of the running server ``copy_of``."""
         self.directory = directory
         self.port = free_port()
         self._binaries = binaries
@@ -97,7 +97,10 @@ class Postgres:
         return f"postgresql+psycopg://bench@:{self.port}/{name}?host={self.directory}"
 
     def start(self, **settings: str) -> None:
-        """Start it, and wait until it takes connections. It ends with the calling thread at the latest."""
+        """Start the server and wait until connections are accepted.
+
+        The server ends with the calling thread at the latest.
+        """
         argv = [str(self._binaries / "postgres"), "-D", str(self.directory / "data"), "-k", str(self.directory)]
         for name, value in {**SETTINGS, "port": str(self.port), **settings}.items():
             argv += ["-c", f"{name}={value}"]
@@ -113,7 +116,7 @@ class Postgres:
         self._wait_until_ready()
 
     def crash(self) -> None:
-        """Kill all of its processes."""
+        """Kill all of the server's processes."""
         process = self._running()
         ours = [process.pid, *self._children()]
         for pid in ours:
@@ -124,12 +127,12 @@ class Postgres:
             time.sleep(0.01)
 
     def signal(self, number: signal.Signals) -> None:
-        """Send a signal to all of its processes, such as SIGSTOP."""
+        """Send a signal, such as SIGSTOP, to all of the server's processes."""
         for pid in [self._running().pid, *self._children()]:
             os.kill(pid, number)
 
     def stop(self) -> None:
-        """Stop it without waiting for its clients."""
+        """Stop the server without waiting for clients."""
         if self._process is not None and self._process.poll() is None:
             self._process.send_signal(signal.SIGINT)  # "fast shutdown"
             self._process.wait()
@@ -182,7 +185,7 @@ class Replicated:
         return f"postgresql+psycopg://bench@/{name}?host={hosts}&port={ports}&target_session_attrs=read-write"
 
     def promote(self) -> None:
-        """Make the standby the primary, after the former one has crashed. The new one has no standby."""
+        """Promote the standby after the primary has crashed. The new primary has no standby."""
         self.primary = self.servers[1]
         self.primary.sql("select pg_promote()")
 
@@ -218,7 +221,7 @@ def _started(binaries: Path, copy_of: Postgres | None, settings: dict[str, str])
 
 
 def find_postgres() -> Path | Unavailable:
-    """Return the folder of PostgreSQL's programs, or what is missing."""
+    """Return the folder of PostgreSQL's programs, or the reason why PostgreSQL is unavailable."""
     binaries = _binaries()
     if binaries is None:
         return Unavailable("PostgreSQL is not installed (no initdb in /usr/lib/postgresql/*/bin or on the path)")

@@ -19,7 +19,11 @@ T = TypeVar("T")
 
 _PORT_MIN = 10_240
 _PORT_MAX = 32_767
-"""Below the kernel's ephemeral ports, so that no outgoing connection takes a killed node's port before it restarts."""
+"""Highest port that is chosen.
+
+The range lies below the kernel's ephemeral ports, so that no outgoing connection takes a killed node's port before the
+node restarts.
+"""
 _TRIES = 1_000
 
 
@@ -67,7 +71,9 @@ def resource_usage(pid: int | None) -> dict[str, Any] | None:
 
 
 def ending_with_parent(signal_name: str) -> list[str]:
-    """Return the prefix of a command whose process gets that signal when its parent ends; empty without ``setpriv``."""
+    """Return a command prefix that makes the kernel signal the process when its parent ends; empty without
+    ``setpriv``.
+    """
     setpriv = shutil.which("setpriv")
     return [] if setpriv is None else [setpriv, "--pdeathsig", signal_name]
 
@@ -81,10 +87,10 @@ class ChildError(LaboratoryError):
 
 
 class Child:
-    """A process ``python -m nodes …`` with its output in a log file. It ends when this process does, even after a
-    crash.
+    """A child process ``python -m nodes …`` with its output in a log file.
 
-    ``prefix`` is put before the command, to run it in a network namespace under the same process id.
+    The child ends when this process does, even after a crash. ``prefix`` is put before the command, to run the child in
+    a network namespace under the same process id.
     """
 
     start_s = 60.0

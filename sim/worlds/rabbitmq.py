@@ -11,10 +11,12 @@ from sim.worlds.process import Child, ChildError, ending_with_parent, free_port,
 MEMBERS = 3
 _PLUGINS = "[rabbitmq_mqtt]."
 _TICK_S = 8
-"""Erlang's ``net_ticktime``: a member that is silent for this long leaves the cluster. Until then, messages for its clients
-are not acknowledged. RabbitMQ's default is 60 s."""
+"""Erlang's ``net_ticktime``: a member that is silent for this long leaves the cluster.
+
+Until then, messages for the silent member's clients are not acknowledged. RabbitMQ's default is 60 s.
+"""
 _ERLANG_OPTIONS = "-noinput +S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none"
-"""One scheduler that doesn't wait busily, because the members share the machine with the nodes."""
+"""Erlang options for a single scheduler without busy waiting, because the members share the machine with the nodes."""
 _START_S = 240.0
 """Time for a member to start. On two slow cores, three members need about half a minute."""
 
@@ -46,9 +48,10 @@ class _Server(Child):
 
 
 class RabbitCluster:
-    """The processes of a cluster, not started yet: its members, and the port mapper by which they find each other.
+    """The processes of a RabbitMQ cluster, not started yet: the members, and the port mapper by which members find each
+    other.
 
-    ``folder`` gets their configuration, data and logs. ``prefix`` is put before each command.
+    ``folder`` gets the configuration, data and logs. ``prefix`` is put before each command.
     """
 
     def __init__(self, host: str, folder: Path, prefix: Sequence[str] = ()) -> None:

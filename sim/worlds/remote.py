@@ -23,7 +23,7 @@ from sim.worlds.local_convergence import stops_in_doubt
 _ROWS_AT_ONCE = 500
 _BUSY = (429, 503)
 _EXPORT_WAIT_S = 60.0
-"""Twice the time after which a node closes a connection that is not read."""
+"""Longest wait for another export to end: twice the time after which a node closes a connection that is not read."""
 _EXPORT_PAUSE_S = 0.5
 _STATUSES = {
     401: "an operator's token is required (--token-file or RECARGA_TOKEN)",
@@ -83,7 +83,10 @@ async def _write(connection: Connection, url: str, lines: AsyncIterator[Json]) -
 
 
 async def _export(session: aiohttp.ClientSession, url: str, table: str, query: Json) -> aiohttp.ClientResponse:
-    """Request an export. A node allows one at a time, so wait for that of another run, or of an interrupted one."""
+    """Request an export.
+
+    A node allows one export at a time, so wait for another run's or an interrupted export to end.
+    """
     deadline_s = time.monotonic() + _EXPORT_WAIT_S
     while True:
         answer = await session.get(f"{url}/v1/export/{table}", params=query)
@@ -151,15 +154,16 @@ class CivilTime:
 
 
 class RemoteWorld:
-    """Nodes at the given URLs. Call ``discover`` first. ``folder`` gets their points files, and at the end their
-    databases.
+    """The world of a run against remote nodes at the given URLs.
+
+    Call ``discover`` first. ``folder`` gets the nodes' points files, and at the end the nodes' databases.
     """
 
     def __init__(self, targets: Sequence[str], folder: Path, credentials: Credentials) -> None:
         self.urls: dict[str, str] = {}
         self.time = CivilTime(0.0, 0.0, 1.0)
         self.point_ids: set[str] = set()
-        """All points of the nodes, also those that vehicles can't use; known after ``fetch_points``."""
+        """All points of the nodes, including points that vehicles can't use; known after ``fetch_points``."""
         self.events = 0
         """Number of events in the nodes' journals, with which exports and audits grow; known after ``discover``."""
         self.unexported: list[str] = []
@@ -205,7 +209,7 @@ class RemoteWorld:
         """Do nothing: the nodes are running."""
 
     async def wait_until_ready(self) -> None:
-        """Do nothing: how far the nodes know each other is up to their operators."""
+        """Do nothing: the remote nodes' operators are responsible for the nodes knowing each other."""
 
     def start_clock(self, *, wall_ms: int, civil_ms: int, factor: float) -> None:
         """Do nothing: the nodes keep their own time."""
@@ -225,7 +229,8 @@ class RemoteWorld:
     async def stop(self) -> None:
         """Export every node's database, once no trip stop is in doubt.
 
-        Raises ``RemoteError``, but only after it has tried all nodes: their exports say what to give back.
+        Raises ``RemoteError``, but only after trying all nodes, because the exports show which bookings the run must
+        give back.
         """
         self.unexported = list(self.urls)
         errors: list[RemoteError] = []
@@ -258,7 +263,10 @@ class RemoteWorld:
 
 
 async def _quickest_head(session: aiohttp.ClientSession, url: str) -> tuple[Json, float]:
-    """Return the quickest of several readings. A slow one, such as a node's first, would falsify its clock's rate."""
+    """Return the head of the quickest of several requests, with the monotonic time halfway through the request.
+
+    A slow request, such as the first to a node, would falsify the measured rate of the node's clock.
+    """
     readings = []
     for _ in range(_CLOCK_READINGS):
         asked_s = time.monotonic()

@@ -24,7 +24,7 @@ from sim.worlds.process import Child, ChildError, ending_with_parent, find_serve
 _HOST = "127.0.0.1"
 _POLL_S = 0.1
 _PAIR_S = 90.0
-"""Within this time one process of a pair must serve and the other wait, also on a busy machine."""
+"""Time limit until one process of a pair serves and the other waits; enough for a busy machine."""
 _LOST_DATABASE = 1
 """The exit code after which a supervisor starts a node again."""
 _SIGNALS = {"kill": signal.SIGKILL, "stop": signal.SIGTERM}
@@ -46,7 +46,7 @@ defaults
 
 
 class _Proxy(Child):
-    """HAProxy, which passes what arrives at each port to the one of its processes that is ready."""
+    """HAProxy, which forwards each node's port to the node's ready process."""
 
     def __init__(self, program: str, backends: Mapping[int, Sequence["_Supervised"]], folder: Path) -> None:
         super().__init__("proxy", (), folder / "proxy.log")
@@ -67,7 +67,7 @@ class _Proxy(Child):
 
 
 class _Supervised(Child):
-    """A process of a node, which is started again when it has lost the lock or the database."""
+    """A node process that is restarted after losing the lock or the database."""
 
     def __init__(self, name: str, arguments: Sequence[str], log: Path) -> None:
         self.port = free_port()
@@ -77,7 +77,7 @@ class _Supervised(Child):
         self.may_run.set()
 
     async def ended(self) -> None:
-        """Supervise the started process. Raises ``ChildError`` when it ends for another reason."""
+        """Restart the process after a planned end or a lost database. Raises ``ChildError`` after any other end."""
         while True:
             assert self._process is not None
             code = await self._process.wait()
@@ -93,7 +93,7 @@ class _Supervised(Child):
         self._send(number)
 
     async def status(self, session: aiohttp.ClientSession) -> int | None:
-        """Return the status of ``/readyz``; None if it doesn't answer."""
+        """Return the HTTP status of ``/readyz``; None if the process doesn't answer."""
         with suppress(aiohttp.ClientError, TimeoutError):
             async with session.get(f"http://{_HOST}:{self.port}/readyz") as response:
                 return response.status
@@ -105,10 +105,13 @@ class _Supervised(Child):
 
 
 class StandbyWorld(LocalWorld):
-    """``urls`` are those of the proxy. At the end each node's tables are copied to ``<id>.db``, where the audit reads them."""
+    """A local world in which each node is a pair of processes behind a proxy.
+
+    ``urls`` are the proxy's addresses. At the end each node's tables are copied to ``<id>.db`` for the audit.
+    """
 
     def __init__(self, *arguments: Any, **options: Any) -> None:
-        """Raises ``ChildError`` if a program is missing."""
+        """Take the arguments of ``LocalWorld``. Raises ``ChildError`` if PostgreSQL or HAProxy is missing."""
         super().__init__(*arguments, **options)
         postgres = find_postgres()
         proxy = find_server("haproxy")
@@ -121,15 +124,18 @@ class StandbyWorld(LocalWorld):
         self._proxy: _Proxy | None = None
         self._pairs: dict[str, list[_Supervised]] = {}
         self._turns: defaultdict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
-        """Faults of one node's processes follow one another."""
+        """One lock per node, so that faults of the node's processes don't overlap."""
         self._thread = ThreadPoolExecutor(1, "postgres")
-        """Does all that concerns the database servers, in order. They end with it."""
+        """The thread that performs all operations on the database servers, in order.
+
+        The servers end with this thread.
+        """
         self._servers = ExitStack()
         self._database: Replicated | None = None
         self._database_url = ""
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
-        """See ``LocalWorld.inject``. A crash or pause is one of both processes."""
+        """See ``LocalWorld.inject``. A crash or pause affects both processes of the node."""
         if isinstance(fault, Failover):
             await self._fail_over(hold)
         elif isinstance(fault, Takeover | Crash | Pause):
@@ -205,7 +211,10 @@ class StandbyWorld(LocalWorld):
             await self._serving(node_id)
 
     async def _serving(self, node_id: str, *, is_supervised: bool = True) -> _Supervised:
-        """Wait until one process of a node serves and the other one waits, and return the first. Raises ``ChildError``."""
+        """Wait until one process of a node serves and the other waits.
+
+        Return the serving process. Raises ``ChildError``.
+        """
         pair = self._pairs[node_id]
         deadline_s = time.monotonic() + _PAIR_S
         async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=1)) as session:
@@ -242,7 +251,7 @@ class StandbyWorld(LocalWorld):
 
 
 def _copy_tables(url: str, schema: str, path: Path) -> None:
-    """Copy a node's tables into a new SQLite file, if it has created any."""
+    """Copy a node's tables, if there are any, into a new SQLite file."""
     source = create_engine(url, execution_options={"schema_translate_map": {None: schema}})
     target = create_engine(sqlite_url(path))
     try:

@@ -1,4 +1,4 @@
-"""Writes what the meters of a station count for each vehicle into the run's power log."""
+"""Writes the energy that a station's meters count for each vehicle into the run's power log."""
 
 from sim.charger.connector import Connector
 from sim.charger.energy import MJ_PER_WH, Conduct, Visit
@@ -12,7 +12,11 @@ from sim.scenario.quirks import Quirk
 
 STATION_CLOCK_ERROR_MS = 50_000
 NODE_CLOCK_ERROR_MS = 10_000
-"""Together the minute by which clocks may differ where a limit changes (docs/explanation/promises.md)."""
+"""Allowed error of a node's clock.
+
+With ``STATION_CLOCK_ERROR_MS`` this adds up to the minute by which clocks may differ where a limit changes
+(docs/explanation/promises.md).
+"""
 
 
 class StationMeters:
@@ -24,7 +28,7 @@ class StationMeters:
         self._place = place
         self._client = client
         self._zero_ms = client.start_ms + skew_ms
-        """What the station's clock shows at the scenario's start."""
+        """The time on the station's clock at the scenario's start."""
         self._plugged_ms: dict[int, int] = {}
         station.on_plug_in = self._begin
         station.on_unplug = self._end

@@ -23,7 +23,10 @@ from sim.worlds.stations import StationAccount, driver_numbers, has_card
 T = TypeVar("T")
 
 POINT_NAME = "Load test of recarga run"
-"""Marks the points that remote runs have made. Points can't be deleted, so later runs use them again."""
+"""Name of the points that remote runs create.
+
+Points can't be deleted, so later runs reuse the points with this name.
+"""
 _AT_ONCE = 16
 _BUSY = (429, 503)
 _TRIES = 20
@@ -31,7 +34,10 @@ _TIMEOUT_S = 60.0
 
 
 class StationRegistry:
-    """The operator's requests about stations. They are no part of the load, and not in the history."""
+    """Sends the operator's requests that register and remove stations.
+
+    These requests are neither part of the load nor in the history.
+    """
 
     def __init__(self, urls: Mapping[str, str], headers: Mapping[str, str]) -> None:
         self._urls = urls
@@ -97,7 +103,10 @@ class StationRegistry:
         return accounts
 
     async def _free_points(self, session: aiohttp.ClientSession, node_id: str) -> Iterator[tuple[str, bool]]:
-        """Return an endless iterator of point ids, each with whether it exists: first those that earlier runs have left."""
+        """Return an endless iterator of (point id, whether the point exists).
+
+        Points left by earlier runs are reused.
+        """
         points = {point["id"]: point for point in await points_of(session, node_id, self._urls[node_id])}
         self.point_ids.update(points)
         stations = orjson.loads(await self._send(session, node_id, "GET", "stations"))["items"]
@@ -107,7 +116,10 @@ class StationRegistry:
         return ((name, name in points) for name in names if name in left or name not in points)
 
     async def _put_into_service(self, session: aiohttp.ClientSession, change: tuple[str, bool, Json]) -> None:
-        """New points have no coordinates, so that no driver finds them on the map, and no later run's vehicle."""
+        """Create a point for the load test, or take an existing test point out of maintenance.
+
+        New points have no coordinates, so that neither drivers on the map nor vehicles of later runs find them.
+        """
         point_id, exists, entry = change
         if exists:
             body = {"maintenance": False, "price_per_kwh_minor": entry["price_per_kwh_minor"], "terms": entry["terms"]}
@@ -126,7 +138,7 @@ class StationRegistry:
             raise
 
     async def remove(self) -> list[str]:
-        """Delete the stations and cards, and put the points into maintenance. Return warnings about what stays."""
+        """Delete the stations and cards, and put the points into maintenance. Return warnings about leftovers."""
         left: list[str] = []
         unreachable: set[str] = set()
 
@@ -156,7 +168,10 @@ class StationRegistry:
         return aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(_TIMEOUT_S), headers=self._headers)
 
     async def _for_all(self, items: Iterable[T], step: Callable[[aiohttp.ClientSession, T], Awaitable[None]]) -> None:
-        """Take a step for each item, some at a time. After an error those under way end, and it is raised."""
+        """Run ``step`` for each item, several at a time.
+
+        After an error, running steps finish and the error is raised.
+        """
         waiting = list(items)[::-1]
 
         async def work(session: aiohttp.ClientSession) -> None:

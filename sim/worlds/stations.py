@@ -1,4 +1,6 @@
-"""The charging stations of a run and their drivers, in virtual or real time: what happens to them, and what they measured."""
+"""The charging stations of a run and their drivers, in virtual or real time, with the stations' faults and
+measurements.
+"""
 
 import asyncio
 from abc import ABC, abstractmethod
@@ -29,22 +31,30 @@ from sim.worlds.station_meters import StationMeters
 _FAILURE_S = (1.0, 600.0)
 """How long a connector is out of order."""
 _AT_A_PROFILE_SHARE = 0.7
-"""Share of outages that begin when the station has just got a charging profile: its node can't know whether it has."""
+"""Share of outages that begin just after the station has received a charging profile, so that the node can't know
+whether the profile arrived.
+"""
 _PROFILE_WAIT_S = 300.0
 _WITHOUT_CARD = 3
 """Every third driver has no card."""
 _USED_WH = (26_000, 150_000)
-"""Register of a meter that has counted a few charges. Below that, its readings can't be told from those that count from 0."""
+"""Range of the register of a meter that has counted a few charges.
+
+Lower readings couldn't be told from readings that count from 0.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class StationAccount:
-    """A station as its central system knows it."""
+    """A station's registration at the central system."""
 
     place: CityStation
     drivers: Sequence[StationDriver] = field(repr=False)
     name: str
-    """Its id in the scenario, which decides its random numbers, whatever the central system calls it."""
+    """The station's id in the scenario.
+
+    This name seeds the station's random numbers, whatever id the central system uses.
+    """
     password: str = field(default="", repr=False)
 
 
@@ -63,7 +73,7 @@ def driver_numbers(settings: Stations) -> range:
 
 
 def has_card(settings: Stations, number: int) -> bool:
-    """Whether a station's driver with that number has a card."""
+    """Whether the station's driver with the given number has a card."""
     return settings.cards_only or number % _WITHOUT_CARD != 0
 
 
@@ -90,7 +100,7 @@ class StationFleet(ABC):
         self._visiting: list[asyncio.Task[None]] = []
         self._is_healed = False
         self._site_of: Mapping[str, PowerSite] = {}
-        """By point. Empty if the central system isn't the run's own."""
+        """The power site of each point. Empty if the central system isn't the run's own."""
         self._skews_ms: list[float] = []
         self._meters: list[StationMeters] = []
 
@@ -100,7 +110,7 @@ class StationFleet(ABC):
 
     @abstractmethod
     async def _keep_connected(self, account: StationAccount, station: Station) -> None:
-        """Connect a station whenever it wants to be."""
+        """Connect a station whenever the station wants a connection."""
 
     @abstractmethod
     def _break_connection(self, station: Station, rng: Random) -> None:
@@ -108,7 +118,7 @@ class StationFleet(ABC):
 
     @abstractmethod
     def _tell(self, station_id: str, text: str) -> None:
-        """Take a line about what has happened at a station."""
+        """Handle a log line about an event at a station."""
 
     def _is_received(self, station: Station, message_id: str) -> bool:
         """Whether the central system is known to have a message whose response the station didn't wait for."""
@@ -140,7 +150,7 @@ class StationFleet(ABC):
         return station
 
     def _as_wired(self, model: Model, account: StationAccount) -> Model:
-        """Return the model of a station as its site has it, if that has a limit."""
+        """Return a station's model with the wiring of its site and a reaction time, if the site has a power limit."""
         site = self._site_of.get(account.place.points[0].id)
         if site is None or site.power is None or site.definition is None:
             return model
@@ -150,7 +160,10 @@ class StationFleet(ABC):
         return replace(model, reaction_s=reaction_s, wired_phases=phases, voltage_v=site.power.voltage_v)
 
     def _draw_quirks(self, account: StationAccount, *, is_201: bool) -> tuple[Quirk, ...]:
-        """Return the quirks of a station. Each has its own random stream, so that leaving one out changes no other."""
+        """Draw the quirks of a station.
+
+        Each quirk has its own random stream, so that leaving out one quirk changes no other.
+        """
         stream = self._randomness.stream
         rolls = {quirk: stream(f"quirk.{quirk}", account.name).random() for quirk in self._settings.quirks}
         quirks: list[Quirk] = []
@@ -189,7 +202,7 @@ class StationFleet(ABC):
         self._spawn(self._disturb(station, account.name, delay_s))
 
     def _place_in_ramp(self, number: int) -> float:
-        """Return a share from 0 to 1. The stations of all nodes connect side by side."""
+        """Return the station's position in the ramp-up, from 0 to 1. The stations of all nodes connect side by side."""
         per_node = self._settings.per_node
         nodes = len(self._scenario.network.node_ids)
         if self._accounts[number].place.ocpp is not None:  # the fleet's chargers are there from the start
@@ -270,14 +283,17 @@ class StationFleet(ABC):
             station.regain_network()
 
     async def _until_next_profile(self, station: Station) -> None:
-        """Wait, for some minutes at most, until a station has taken a charging profile. Its response is then under way."""
+        """Wait, for some minutes at most, until a station has accepted a charging profile.
+
+        The response is then under way.
+        """
         last = station.memory.profiles[-1]
         with suppress(TimeoutError):
             async with asyncio.timeout(_PROFILE_WAIT_S / self._scale):
                 await station.until(lambda: any(profile is not last for profile in station.memory.profiles[-1:]))
 
     def heal(self) -> None:
-        """End everything that happens to stations: they have power and network from now on."""
+        """End all faults of the stations: every station has power and network from now on."""
         self._is_healed = True
         for station in self._stations:
             if not station.has_network:
@@ -298,7 +314,7 @@ class StationFleet(ABC):
             meters.close()
 
     def record(self) -> Json:
-        """Return what the stations have measured, and whose their cards are."""
+        """Return the transactions that the stations have measured, and the driver of each card."""
         cards = {driver.card: driver.id for account in self._accounts for driver in account.drivers if driver.card}
         return {"cards": cards, "stations": [self._record_of(number) for number in range(len(self._visits))]}
 
@@ -322,7 +338,7 @@ class StationFleet(ABC):
         }
 
     def _stop_of(self, station: Station, charge: Charge) -> Json:
-        """Return what the station did report of a transaction whose stop the node may lack."""
+        """Return the state of the stop and the sampled energy of a transaction whose stop message the node may lack."""
         if not charge.has_no_stop and (
             charge.unanswered_stop is None or self._is_received(station, charge.unanswered_stop)
         ):
@@ -335,7 +351,7 @@ class StationFleet(ABC):
 
 
 def _in_kwh(charge: Charge) -> Json:
-    """Return the registers of a station that calls its kWh Wh, and the energy that they hide."""
+    """Return the registers of a station that labels kWh as Wh, and the energy that these registers hide."""
     end_wh = charge.start_wh if charge.end_wh is None else charge.end_wh
     hidden_wh = (charge.last_sample_wh or 0) - (charge.first_sample_wh or 0)
     return {"start_wh": charge.start_wh // 1000, "end_wh": end_wh // 1000, "hidden_wh": hidden_wh}

@@ -30,17 +30,20 @@ def catalog_of(node_id: str, file: Json, now_ms: int) -> Catalog:
 
 
 class ModelBills:
-    """Issues a bill for each booking under a tariff that ends. A closing reading replaces it, under the same number."""
+    """Issues a bill whenever a booking under a tariff ends.
+
+    A closing meter reading replaces the bill, under the same number.
+    """
 
     def __init__(self, on_bill: Callable[[Bill], None]) -> None:
         self._on_bill = on_bill
         self._issued: Counter[str] = Counter()
-        """By node."""
+        """Number of bills issued, by node."""
         self._numbers: dict[str, int] = {}
-        """Of the bills of sessions that ended without their drivers."""
+        """Bill numbers of the sessions that were not ended by their drivers, by session id."""
 
     def end(self, point: Point, ended: Reservation | Session, tariff_id: str) -> None:
-        """Bill what has ended, if there is something to bill."""
+        """Bill an ended session or reservation, if there is anything to pay for."""
         tariff = point.tariffs.tariff(tariff_id)
         node_id = owner_of(point.id)
         if isinstance(ended, Session):

@@ -26,7 +26,10 @@ _SEARCH: Json = {"what": "points"}
 
 
 def has_plain_visits(scenario: Scenario) -> bool:
-    """Whether all chargers work, and drivers only repeat recorded sessions, or walk in and leave when they have said."""
+    """Whether the scenario has only simple visits.
+
+    All chargers work, and drivers either repeat recorded sessions, or walk in and leave at the announced time.
+    """
     fleet = scenario.fleet
     if scenario.network.has_outages:
         return False
@@ -43,7 +46,7 @@ def has_plain_visits(scenario: Scenario) -> bool:
 
 
 class NoNodes:
-    """The port to the nodes, of which there are none: ``ModelClient`` never sends anything."""
+    """Placeholder for the port to the nodes in a world without nodes. ``ModelClient`` never sends anything."""
 
     async def _refuse(self, *_: Any, **__: Any) -> Answer:
         raise NotSentError
@@ -60,10 +63,10 @@ class ModelClient(FleetClient):
     points: ModelPoints
     _trips: ModelTrips = field(init=False)
     _items: dict[str, Json] = field(init=False)
-    """What a search tells of each point."""
+    """The item that a search returns for each point, by point id."""
     _chargers_fail: bool = field(init=False)
     _shared: "dict[str, SharedPower]" = field(init=False, default_factory=dict)
-    """By the name of the site."""
+    """The shared power of each site, by the site's name."""
 
     def __post_init__(self) -> None:
         super(ModelClient, self).__post_init__()  # a dataclass with slots is another class than the one being defined
@@ -120,9 +123,10 @@ class ModelClient(FleetClient):
                 session.states += tuple(zip(times_ms, (ChargeState.LIMITED, ChargeState.OFFERED), strict=True))
 
     def reading_due_s(self, window_left_s: float) -> float:
-        """Return the time until the first reading after the window's end: before, none changes anything.
+        """Return the time until the first meter reading after the window's end. Earlier readings change nothing.
 
-        Where chargers fail, the next reading tells the driver.
+        If chargers can fail, the next regular reading is due instead, because the driver learns of a failure from a
+        reading.
         """
         interval_s = self.scenario.fleet.meter_every_s
         if self._chargers_fail:
@@ -139,7 +143,10 @@ class ModelClient(FleetClient):
         outcome: RequestOutcome,
         answer: Json | None,
     ) -> None:
-        """Record a request and its outcome, which have the same time. ``answer``: what the history keeps of its body."""
+        """Record a request and its outcome, both with the same time.
+
+        ``answer`` is the part of the response's body that the history keeps.
+        """
         time_ns = self.bridge.elapsed_ns()
         self.counts[f"{f}.{outcome.kind}"] += 1
         invoke: Json = {

@@ -19,11 +19,13 @@ _Cell = tuple[float, float, float]
 
 
 class Places:
-    """The points as places on the unit sphere, where the length of a chord orders them like their distance on the ground,
-    without trigonometry for each.
+    """Spatial index of the points.
 
-    The map is divided into cells. Which points may be near is computed for a cell when somebody searches there first. Points
-    never move here, so this takes less time than the nodes' index: runs are 5 to 10 % faster.
+    Points are placed on the unit sphere, where chord lengths have the same order as distances on the ground and need no
+    trigonometry per point.
+
+    The map is divided into cells. The candidate points of a cell are computed at the first search in the cell. Points
+    never move here, so this index is faster than the nodes' index: runs take 5 to 10 % less time.
     """
 
     def __init__(self, points: Iterable[Point]) -> None:
@@ -36,10 +38,14 @@ class Places:
         self._ids = [point_id for _, _, point_id in located]
         self._on_sphere = {point_id: on_sphere(lat, lon) for lat, lon, point_id in located}
         self._cells: dict[_Cell, tuple[set[str], float]] = {}
-        """The points within the radius of any place in a cell, and some more; and the square of the radius as a chord."""
+        """For each cell, a superset of the points within the radius of any place in the cell, and the squared chord
+        of the radius.
+        """
         self._last: tuple[float, float, float] | None = None
         self._frequent: dict[tuple[float, float, float], list[str]] = {}
-        """For places that were searched twice in a row, as those of sites are: the points within the radius, nearest first."""
+        """Cached points within the radius, nearest first, for places that were searched twice in a row, such as
+        sites.
+        """
 
     def within(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]] = ()) -> list[str]:
         """Return the points within the radius, nearest first, except those in any set of ``without``."""
@@ -90,5 +96,5 @@ class Places:
 
 
 def _chord(distance_m: float) -> float:
-    """Return the length of the chord between two places at that distance on the ground."""
+    """Return the length of the chord between two places that are ``distance_m`` apart on the ground."""
     return 2 * math.sin(min(math.pi, distance_m / EARTH_RADIUS_M) / 2)

@@ -31,28 +31,33 @@ from sim.worlds.model.taken import TakenPoints
 _TICK = Tick()
 _NEVER = 2**63
 _ENDED_KEPT = 20_000
-"""Reservations and sessions that ended without their drivers, kept until these ask. Of older ones a driver learns that
-they are unknown, and leaves all the same."""
+"""Number of remembered reservations and sessions that were not ended by their drivers, who may still ask about them.
+
+A driver who asks about an older record is told that the record is unknown, and leaves all the same.
+"""
 OnEnd = Callable[[Reservation | Session], None]
 """Called with every reservation and session that ends, and again when a closing reading completes a session's bill."""
 
 
 class ModelPoint:
-    """One point. What is due by time alone takes effect when somebody looks at the point."""
+    """One charging point. Timed changes take effect lazily, when the point is next accessed."""
 
     __slots__ = ("_on_end", "_taken", "due_ms", "is_idle", "state")
 
     def __init__(self, state: Point, on_end: OnEnd, taken: TakenPoints) -> None:
         self.state = state
         self.due_ms = _NEVER
-        """When time next changes what is in force. Call ``catch_up`` before looking at the state then."""
+        """Time of the next timed change of the point's state.
+
+        From then on, call ``catch_up`` before reading the state.
+        """
         self.is_idle = True
-        """Whether the point is in service and has no reservations, so that it is free at any time."""
+        """Whether the point is in service and has no reservations, and so is free at any time."""
         self._on_end = on_end
         self._taken = taken
 
     def execute(self, command: Command, now_ms: int) -> Subject | Refusal | None:
-        """Carry out a command. Return what it changed, or the refusal; None: nothing changed."""
+        """Carry out a command. Return the changed record, the refusal, or None if nothing changed."""
         if self.due_ms <= now_ms:
             self.catch_up(now_ms)
         decision = decide(self.state, command, now_ms)
@@ -67,7 +72,7 @@ class ModelPoint:
         return subject
 
     def catch_up(self, now_ms: int) -> None:
-        """Apply what is due by now, one event after the other: each may make another one due."""
+        """Apply the timed events that are due, one at a time, because each event may make another event due."""
         while not isinstance(due := decide(self.state, _TICK, now_ms), Refusal) and due:
             self._apply(due, now_ms)
         self._set_due()
@@ -99,7 +104,7 @@ class ModelPoint:
 
 
 class ModelPoints:
-    """All points by id. Answers requests about them as their node would, but at once."""
+    """All points by id. Answers requests about the points as a node would, but at once."""
 
     def __init__(
         self, files: Mapping[str, Json], now_ms: int, on_end: OnEnd, on_bill: Callable[[Bill], None] = lambda _: None
@@ -108,7 +113,7 @@ class ModelPoints:
         self._bills = ModelBills(on_bill)
         self._on_end = on_end
         self._ended: dict[str, Reservation | Session] = {}
-        """What ended without its driver, oldest first."""
+        """Reservations and sessions that were not ended by their drivers, oldest first."""
         self._by_id: dict[str, ModelPoint] = {}
         self._taken = TakenPoints()
         for node_id, file in files.items():
@@ -146,7 +151,10 @@ class ModelPoints:
         return _accepted(point.state.session)
 
     def search(self, search: PointSearch, now_ms: int) -> list[str]:
-        """Return points nearby, nearest first; with a window, those that are free then."""
+        """Return nearby points, nearest first.
+
+        A search with a window returns only points that are free in the window.
+        """
         start_ms = search.free_from_ms
         end_ms = search.free_until_ms
         if start_ms is None or end_ms is None:
@@ -175,7 +183,7 @@ class ModelPoints:
         return [near_id for near_id in near if self._by_id[near_id].state.spec.connector is search.connector]
 
     def catch_up(self, now_ms: int) -> None:
-        """Apply what is due by now at every point."""
+        """Apply the timed events that are due at every point."""
         for point in self._by_id.values():
             point.catch_up(now_ms)
 
@@ -208,7 +216,7 @@ def _accepted_change(point: Point, now_ms: int) -> RequestOutcome:
 
 
 def _accepted(subject: Reservation | Session) -> RequestOutcome:
-    """Return the outcome with what vehicles and the history use of the response."""
+    """Return a successful outcome whose body has only the members that vehicles and the history use."""
     body: Json
     if isinstance(subject, Session):
         body = {

@@ -1,8 +1,9 @@
-"""The world of a quick run (``sim.experiments.quick_run``): points that only ever accept, and drivers who can rely on that.
+"""The world of a quick run (``sim.experiments.quick_run``): points that never refuse, and drivers who rely on
+acceptance.
 
-It knows the plain course of a visit: a free point, a window that the terms allow, a stop within the window. Anything else raises
-``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead. At points with a tariff those rules also follow
-each visit, for its bill.
+Only the plain course of a visit is implemented: a free point, a window that the terms allow, a stop within the window.
+Anything else raises ``NotQuick``, and the nodes' own rules (``ModelPoints``) play the run instead. At points with a
+tariff the nodes' rules also follow each visit, to compute the bill.
 """
 
 from collections.abc import Collection, Generator, Hashable, Iterator, Sequence
@@ -37,16 +38,19 @@ from sim.measure.databases import NodeDatabase, PointRecord, Sale, SessionRecord
 from sim.worlds.model.client import ModelClient
 
 _SIGHT_MARGIN = 1.1
-"""Places are drawn on a flat map, and searched on a sphere."""
+"""Safety factor on distances, because places are drawn on a flat map and searched on a sphere."""
 
 
 class NotQuick(Exception):
-    """Something happened that only the nodes' rules decide."""
+    """Raised when a quick run meets a case that only the nodes' rules can decide."""
 
 
 @dataclass(slots=True)
 class _Pool:
-    """Equal points that the same drivers use. Which of them one takes changes no figure of a sweep, so nobody searches."""
+    """A set of interchangeable points that the same drivers use.
+
+    The choice among these points changes no figure of a sweep, so drivers skip the search.
+    """
 
     points: frozenset[str]
     connector: Connector | None
@@ -63,13 +67,16 @@ class _Window:
 
 @dataclass(slots=True)
 class _QuickPoint:
-    """A point, and what has happened at it."""
+    """A point with its reserved windows and ended sessions."""
 
     state: Point
-    """Changes only under a tariff."""
+    """The point's domain state, which changes only if the point has a tariff."""
     pool: _Pool | None = None
     windows: dict[str, _Window] = field(default_factory=dict)
-    """Those in force, by the driver's id, which without a tariff also serves as that of reservation and session."""
+    """Windows in force, by the driver's id.
+
+    Without a tariff, the driver's id also serves as reservation id and session id.
+    """
     ended: list[SessionRecord] = field(default_factory=list)
 
     def reserve(self, driver_id: str, start_ms: int, end_ms: int, now_ms: int) -> None:
@@ -81,7 +88,7 @@ class _QuickPoint:
         self.windows[driver_id] = _Window(start_ms, end_ms)
 
     def begin(self, driver_id: str, now_ms: int) -> None:
-        """Begin a reserved window on time. By rounding that may be a millisecond early."""
+        """Begin a reserved window on time. Because of rounding, the start may be a millisecond early."""
         window = self.windows[driver_id]
         if not 0 <= window.start_ms - now_ms <= 1:
             raise NotQuick
@@ -97,18 +104,18 @@ class _QuickPoint:
 
 @dataclass(slots=True, kw_only=True)
 class QuickClient(ModelClient):
-    """Answers requests without recording them. It keeps the sessions, the reservations and the vehicles' outcomes."""
+    """Answers requests without recording a history. Keeps only sessions, reservations and the vehicles' outcomes."""
 
     operations: Operations = field(default_factory=Operations)
     """The requests to reserve."""
     outcomes: list[Json] = field(default_factory=list)
-    """The history's lines about the vehicles' outcomes, as far as measures read them."""
+    """The history's lines about the vehicles' outcomes, reduced to the members that measures read."""
     bills: list[Bill] = field(default_factory=list)
-    """Those that ``points`` has issued. A later one replaces that with its id."""
+    """The bills that ``points`` has issued. A later bill replaces an earlier bill with the same id."""
     _by_id: dict[str, _QuickPoint] = field(init=False)
     _occupied: set[str] = field(default_factory=set)
     _pools: dict[str | None, _Pool] = field(default_factory=dict)
-    """By site; None: the points of a scenario without sites."""
+    """The pools by site slug. The key None stands for the points of a scenario without sites."""
 
     def __post_init__(self) -> None:
         super(QuickClient, self).__post_init__()  # a dataclass with slots is another class than the one being defined
@@ -148,7 +155,7 @@ class QuickClient(ModelClient):
             yield None, list(city.by_id)
 
     def _offer(self, point: Point) -> Hashable:
-        """Return all that matters of a point to a visit."""
+        """Return a key of all properties of a point that affect a visit. Points with equal keys are interchangeable."""
         spec = point.spec
         site = self.city.power_site_of[point.id]
         is_told_apart = site.power is not None and ":" in site.power.scheduler  # a user's scheduler may go by the id
@@ -177,12 +184,15 @@ class QuickClient(ModelClient):
         )
 
     def pool_of(self, plan: Plan) -> _Pool | None:
-        """Return the points that a driver can use, if they are interchangeable."""
+        """Return the pool of points that a driver can use, or None if these points are not interchangeable."""
         pool = self._pools.get(None if plan.site is None else plan.site.slug)
         return pool if pool is not None and (plan.connectors is None or pool.connector in plan.connectors) else None
 
     def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
-        """See ``FleetClient.search_points``. Only drivers without reservations search, so what isn't occupied is free."""
+        """See ``FleetClient.search_points``.
+
+        Only drivers without reservations search, so every unoccupied point is free.
+        """
         del caller, node_id
         without = () if search.free_from_ms is None else (self._occupied,)
         near = self.points._near(search, without)  # noqa: SLF001 - of this package
@@ -265,7 +275,10 @@ class QuickClient(ModelClient):
         self.outcomes.append({"value": facts, "class": caller.class_name, "civil_ms": self.civil_ms()})
 
     def databases(self) -> list[NodeDatabase]:
-        """Return what the nodes' databases would hold. Raises ``NotQuick`` if a window is still in force."""
+        """Return the contents that the nodes' databases would have.
+
+        Raises ``NotQuick`` if a window is still in force.
+        """
         found = {node_id: NodeDatabase(node_id, 1, 0, [], [], [], {}) for node_id in self.city.node_ids}
         for identifier, point in sorted(self._by_id.items()):
             if point.windows:
@@ -283,7 +296,7 @@ class QuickClient(ModelClient):
 
 
 class _QuickDriver(Driver):
-    """Needs no keys and no retries."""
+    """A driver of a quick run, who needs no idempotency keys and no retries."""
 
     client: QuickClient
 
@@ -299,7 +312,10 @@ class _QuickDriver(Driver):
 
 
 class _QuickStay(Stay):
-    """Sends only meter readings that a tariff needs: within the window, no other changes anything."""
+    """A stay in a quick run, which sends only the meter readings that a tariff needs.
+
+    Within the reserved window, other readings change nothing.
+    """
 
     def _stay_plugged(
         self,
@@ -324,7 +340,9 @@ class _QuickStay(Stay):
 
 
 class _QuickWalkIn(WalkIn):
-    """Leaves out searches among interchangeable points, and what only helps against refusals."""
+    """A walk-in of a quick run, without searches among interchangeable points and without precautions against
+    refusals.
+    """
 
     _driver: _QuickDriver
 

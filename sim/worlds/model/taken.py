@@ -4,11 +4,14 @@ import heapq
 from collections import defaultdict
 
 _STEP_MS = 300_000
-"""Only multiples of this are cached, so that searches for similar windows share what they have found."""
+"""Step between cached times.
+
+Only multiples of the step are cached, so that searches for similar windows share their findings.
+"""
 _TIMES_MAX = 2
-"""Times that are looked at in one window."""
+"""Maximum number of cached times that are checked for one window."""
 _KEPT_MAX = 2_000
-"""Times in the cache. Then it is emptied."""
+"""Maximum number of times in the cache. A full cache is emptied."""
 
 
 class TakenPoints:
@@ -21,12 +24,12 @@ class TakenPoints:
     def __init__(self) -> None:
         self._by_time: defaultdict[int, set[str]] = defaultdict(set)
         self._by_point: defaultdict[str, list[set[str]]] = defaultdict(list)
-        """The sets that a point is in."""
+        """For each point, the sets of ``_by_time`` that contain the point."""
         self._due: list[tuple[int, str]] = []
-        """Heap of the times at which these points may change by themselves."""
+        """Heap of (time, point id): the times at which cached points may change without a command."""
 
     def during(self, start_ms: int, end_ms: int, now_ms: int) -> dict[int, set[str]]:
-        """Return some times in a window, each with points that are reserved then."""
+        """Return a few times within a window, each with the points known to be reserved at that time."""
         while self._due and self._due[0][0] <= now_ms:
             self.forget(heapq.heappop(self._due)[1])
         if len(self._by_time) >= _KEPT_MAX:
@@ -37,7 +40,10 @@ class TakenPoints:
         return {at_ms: self._by_time[at_ms] for at_ms in times}
 
     def add(self, times: dict[int, set[str]], point_id: str, start_ms: int, end_ms: int, due_ms: int) -> None:
-        """Note a point's reserved window at the times that ``during`` has returned. It may be released from ``due_ms`` on."""
+        """Cache a point's reserved window at the times that ``during`` has returned.
+
+        The window may be released from ``due_ms`` on.
+        """
         for at_ms, points in times.items():
             if start_ms <= at_ms < end_ms:
                 if point_id not in self._by_point:
@@ -46,6 +52,6 @@ class TakenPoints:
                 self._by_point[point_id].append(points)
 
     def forget(self, point_id: str) -> None:
-        """Let searches look at a point again."""
+        """Remove a point from the cache, so that searches check the point again."""
         for points in self._by_point.pop(point_id, ()):
             points.discard(point_id)

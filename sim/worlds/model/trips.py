@@ -18,9 +18,9 @@ from sim.history import Json
 from sim.worlds.model.points import ModelPoints
 
 _CANDIDATES_MAX = 10
-"""Points that are tried for a stop near a place, as a node's ``trip_candidates_max``."""
+"""Maximum number of points tried for a stop near a place, like a node's ``trip_candidates_max``."""
 _TRIPS_KEPT = 20_000
-"""Confirmed trips that can still be cancelled. Older ones are over."""
+"""Number of confirmed trips that are remembered for cancellation. Older trips are assumed to be over."""
 
 
 class ModelTrips:
@@ -73,8 +73,10 @@ class ModelTrips:
     def _prepare(
         self, identifier: str, at: int, driver_id: str, stop: StopWish, now_ms: int
     ) -> Reservation | Refusal | None:
-        """Reserve one stop at the first of its points that accepts. Return the first refusal that names a free window
-        if none does; None: no point is near.
+        """Reserve one stop at the first candidate point that accepts.
+
+        If all candidates refuse, return the refusal that names the earliest free window. Return None if no point is
+        near.
         """
         refusals: list[Refusal] = []
         for point_id in stop.points or self._nearby(stop, now_ms):

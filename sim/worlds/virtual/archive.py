@@ -11,15 +11,15 @@ from random import Random
 from nodes.history.archive_folder import ArchiveFolder, Draft
 
 _STEP_S = 0.2
-"""A call takes up to this long."""
+"""Maximum duration of a call to the archive."""
 _CRASH_WITHIN_S = 1.0
-"""After the call that causes it, so that it also hits the commits that follow."""
+"""Maximum delay of a crash after the archive call that triggers it, so that crashes also hit the following commits."""
 _FULL_SHARE = 0.25
-"""Of the faults. The others are crashes."""
+"""Share of the archive's faults that are a full disk. The other faults are crashes."""
 
 
 class VirtualArchive(ArchiveFolder):
-    """One process's access to the archive, which all processes of a node share. Set its callbacks before it is used."""
+    """One process's access to the archive, which all processes of a node share. Set the callbacks before use."""
 
     def __init__(self, root: Path, node_id: str, epoch: int, rng: Random, counts: Counter[str]) -> None:
         super().__init__(root, node_id, epoch)
@@ -50,7 +50,7 @@ class VirtualArchive(ArchiveFolder):
         self._synced.add(draft.path)
 
     def publish(self, draft: Draft, name: str) -> None:
-        """See ``ArchiveFolder.publish``. It syncs no real disk."""
+        """See ``ArchiveFolder.publish``. No real disk is synced."""
         path = self.root / name
         path.parent.mkdir(exist_ok=True)
         draft.path.replace(path)

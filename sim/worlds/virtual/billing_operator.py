@@ -1,6 +1,6 @@
 """An operator who publishes tariffs, reads, corrects and refunds bills, and assigns energy, through the nodes' API.
 
-What it asks and is shown goes into the run's ``bills.jsonl`` (``sim.audit.bill_rows``).
+The operator's requests and the bills received go into the run's ``bills.jsonl`` (``sim.audit.bill_rows``).
 """
 
 import asyncio
@@ -31,7 +31,7 @@ _BILLS_READ = 30
 _DIMENSIONS = ("FLAT", "ENERGY", "TIME", "PARKING_TIME")
 _STEPS = (0, 1, 1, 60, 300, 500)
 _GROUPS_SHARE = 0.4
-"""Of the known drivers, those in a new version of a group."""
+"""Share of the known drivers that a new version of a group contains."""
 
 
 class _Api(ApiAdapter):
@@ -56,7 +56,10 @@ class _Api(ApiAdapter):
 
 
 class BillingOperator:
-    """Acts ``virtual.billing_acts_per_hour`` times on average while vehicles arrive. Each act begins by reading bills."""
+    """A simulated operator who acts ``virtual.billing_acts_per_hour`` times an hour on average while vehicles arrive.
+
+    Each act begins by reading bills.
+    """
 
     def __init__(
         self, scenario: Scenario, city: City, hosts: Mapping[str, Host], received: ReceivedLog, rng: Random
@@ -87,7 +90,7 @@ class BillingOperator:
             await rng.choices(acts, (2, 1, 3, 2, 1))[0](node_id)
 
     async def _publish(self, node_id: str) -> None:
-        """Replace a tariff, and give it to a point: a new price per kWh takes a point's tariff away."""
+        """Replace a tariff, and assign the tariff to a point, because a new price per kWh removes a point's tariff."""
         if not (tariffs := await self._items(node_id, "/v1/tariffs")):
             return
         rng = self._rng
@@ -122,7 +125,7 @@ class BillingOperator:
         await self._issue(node_id, f"/v1/bills/{bill['id']}/corrections", body, asked)
 
     async def _assign(self, node_id: str) -> None:
-        """Bill a report that fitted no charge to a driver, or add it to a session's bill."""
+        """Bill a station's unassigned energy report to a driver, or add the report to a session's bill."""
         stations = await self._items(node_id, "/v1/stations")
         reports = [(station["id"], report) for station in stations for report in station["unassigned"]]
         if not reports or (bill := self._some_bill(node_id)) is None:
@@ -153,7 +156,7 @@ class BillingOperator:
                     self._show(bill)
 
     def _drivers_at(self, node_id: str) -> list[str]:
-        """Return the drivers that bills have shown so far; with companies, only those of the node's own."""
+        """Return the drivers seen on bills so far; with companies, only the drivers of the node's own company."""
         if (companies := self._city.companies) is None:
             return [
                 driver for driver in self._drivers if "@" not in driver

@@ -30,12 +30,12 @@ as MQTT defines. A real node leaves a silent broker after one to two keep-alives
 _RECENT_MAX = 256
 """Recent messages that the fault ``gossip_repeat`` can publish again."""
 _BACKLOG_S = 0.01
-"""Work that the broker may be behind with before clients wait. A timer for each message would slow down every run."""
+"""Backlog of work that the broker may have before clients wait. A timer for each message would slow down every run."""
 
 
 @dataclass(eq=False, slots=True)
 class Session:
-    """An MQTT session, shared by both ends. ``client`` is the node's id, whatever machine it runs on."""
+    """An MQTT session, shared by both ends. ``client`` is the node's id, whatever machine the node runs on."""
 
     client: str
     machine: str
@@ -68,7 +68,7 @@ class VirtualBroker:
         self._network = network
         self._sessions: list[Session] = []
         self._subscribers: dict[str, dict[Session, None]] = {}
-        """By topic filter."""
+        """The subscribed sessions, by topic filter."""
         self._wildcards: dict[str, None] = {}
         """The filters with wildcards that were ever used."""
         self._filters: dict[str, list[str]] = {}
@@ -77,7 +77,7 @@ class VirtualBroker:
         self._recent: list[Message] = []
         self._deferred: deque[Callable[[], None]] = deque()
         self._free_s = float("-inf")
-        """When all work so far is done."""
+        """The time at which the broker will have finished all work received so far."""
         self._is_behind = False
         self._serial = 0
 
@@ -299,10 +299,10 @@ class VirtualBus:
         machine: str | None = None,
         cpu: Cpu | None = None,
     ) -> None:
-        """``call_in_process`` calls a function as part of the node's process, for messages that arrive from the
-        network.
+        """Create the bus.
 
-        ``machine`` is the machine's name, if it differs from the node's id. Without ``cpu``, messages cost no time.
+        ``call_in_process`` calls a function as part of the node's process, for messages that arrive from the network.
+        ``machine`` is the machine's name, if different from the node's id. Without ``cpu``, messages cost no time.
         """
         self.connects = 0
         self._node_id = node_id
@@ -318,7 +318,7 @@ class VirtualBus:
         self._attempt: Session | None = None
         """The session that is in use or being opened."""
         self._session: Session | None = None
-        """The session, once it is open."""
+        """The open session, or None while disconnected."""
         self._early_messages: list[Message] = []
         """Messages that arrived before ``on_connected`` was called."""
         self._task: asyncio.Task[None] | None = None
@@ -329,7 +329,7 @@ class VirtualBus:
         self._task = asyncio.create_task(self._run(listener))
 
     async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
-        """See ``Resubscribes.set_subscriptions``. It doesn't wait for the broker."""
+        """See ``Resubscribes.set_subscriptions``. Doesn't wait for the broker."""
         self._wanted = subscriptions
         if (session := self._attempt) is not None:
             session.to_broker.send("subscribe", self._broker.act, self._resubscribe, session, subscriptions)

@@ -72,7 +72,7 @@ class VirtualClock:
         self._reschedule_timers()
 
     def drift(self, ppm: float) -> None:
-        """Let the clock run faster by that many parts per million."""
+        """Let the clock run faster by ``ppm`` parts per million."""
         now_s: float = self._environment.now
         self._base_ms += (now_s - self._base_s) * self._ms_per_s
         self._base_s = now_s
@@ -93,7 +93,7 @@ class VirtualClock:
 
 
 class _CivilTimer:
-    """A timer for a civil time. The clock reschedules it when it jumps or drifts."""
+    """A timer for a civil time, rescheduled whenever the clock jumps or drifts."""
 
     __slots__ = ("_callback", "_clock", "_context", "_serial", "handle", "when_ms")
 

@@ -58,7 +58,7 @@ class Stream:
             self._send_segment(label)
 
     def flush(self) -> None:
-        """Send what was held back, if the partition is over."""
+        """Send the data that was held back, if the partition is over."""
         if self._held_back and not self.is_cut:
             held_back = self._held_back
             self._held_back = []
@@ -146,8 +146,10 @@ class Connections:
         self.on_copy: Callable[[str], None] = lambda _: None
         """Called with the label of each request that is delivered more than once."""
         self.on_answer: Callable[[str], None] = lambda _: None
-        """Called with the machine's name after it has sent an answer. A crash from now on cannot take the answer
-        back."""
+        """Called with a machine's name after the machine has sent an answer.
+
+        A later crash cannot take the answer back.
+        """
         self.on_exit: Callable[[str], None] = lambda _: None
         """Called with the machine's name when its process has died."""
         self.cpus: dict[str, Cpu] = {}
@@ -213,7 +215,7 @@ class Connections:
             call.reset()
 
     def drop(self, pair: tuple[str, str], process: int) -> None:
-        """Forget, at the caller, the connection to that process."""
+        """Forget the caller's connection to the given process."""
         if self._open.get(pair) == process:
             del self._open[pair]
 
@@ -264,7 +266,7 @@ class _Call:
         self.answer: asyncio.Future[Answer] = self._network.loop.create_future()
 
     def begin(self, process: int | None) -> None:
-        """Send the request over the open connection to that process; None: connect first."""
+        """Send the request over the open connection to ``process``, or connect first if ``process`` is None."""
         if process is not None:
             self._process = process
             self._send()

@@ -31,11 +31,14 @@ _US = 1e-6
 _KB = 1_000
 _CENTRES = 8
 SEARCHED_POINTS_MAX = 512
-"""Where a circle holds more, a node searches smaller ones first (``nodes.point_search.places``)."""
+"""Maximum number of points compared in a search.
+
+If a circle holds more points, a node searches smaller circles first (``nodes.point_search.places``).
+"""
 
 
 def _kind_of(action: Any) -> str:
-    """Return the cost of ``LoopCosts`` that the action of a request has."""
+    """Return the name of the field of ``LoopCosts`` that holds the cost of a request's action."""
     if isinstance(action, Reserve | ReserveNow | ReserveAny):
         return "reserve"
     if isinstance(action, PrepareStop | CommitStop | AbortStop):
@@ -51,7 +54,10 @@ def is_own(topic: str, node_id: str) -> bool:
 
 
 def updates_view(topic: str, node_id: str) -> bool:
-    """Whether a node parses a gossip message. It drops its own, and those that only the public feed needs."""
+    """Whether a node parses a gossip message.
+
+    A node drops its own messages and messages that only the public feed needs.
+    """
     return not is_watched(topic) and not is_own(topic, node_id)
 
 
@@ -65,14 +71,17 @@ class Cores:
         self._free_s = float("-inf")
 
     def occupy(self, now_s: float, cost_s: float) -> float:
-        """Add work; return when all work so far is done."""
+        """Add work, and return the time at which all work so far is done."""
         self.busy_s += cost_s / self.count
         self._free_s = max(now_s, self._free_s) + cost_s / self.count
         return self._free_s
 
 
 class Cpu:
-    """The processes of one machine. It survives them: ``clear`` drops the work of a process that has ended."""
+    """The CPU of one machine: accounts for the computing time of the node's event loop and writer process.
+
+    The object outlives the processes. ``clear`` drops the work of a process that has ended.
+    """
 
     def __init__(
         self,
@@ -94,14 +103,17 @@ class Cpu:
         self._points_near = points_near
         self._action_us: dict[type, float] = {}
         self._turn_s = float("-inf")
-        """When the present turn began."""
+        """Start time of the event loop's current turn."""
         self._free_s = float("-inf")
-        """When it ends."""
+        """End time of the event loop's current turn."""
         self._waiting: list[tuple[float, Callable[..., object], tuple[Any, ...]]] = []
         self._is_turn_scheduled = False
 
     def request(self, action: object, handle: Callable[[], None]) -> None:
-        """Handle a request in its turn. ``action``: that of the request, or a search; None: any read."""
+        """Charge a request's cost, and call ``handle`` when the event loop gets to the request.
+
+        ``action`` is the request's action or a search; None stands for any read.
+        """
         if type(action) is PointSearch:
             cost_us = self._costs.search + self._costs.search_point * self._points_near(action.radius_m)
         elif type(action) is SearchHeld:
@@ -116,15 +128,15 @@ class Cpu:
         self.run(cost_us, handle)
 
     def respond(self, body: bytes) -> float:
-        """Encode a response; return the seconds until it leaves."""
+        """Charge the cost of encoding a response. Return the seconds until the response leaves."""
         return self._charge(self._costs.response_kb * len(body) / _KB)
 
     def forward(self) -> None:
-        """Call another node."""
+        """Charge the cost of calling another node."""
         self._charge(self._costs.forward)
 
     def publish(self, messages: Sequence[Message]) -> None:
-        """Send gossip."""
+        """Charge the cost of sending gossip."""
         size = sum(len(message.payload) for message in messages)
         self._charge(self._costs.gossip_sent * len(messages) + self._costs.gossip_sent_kb * size / _KB)
 
@@ -135,15 +147,18 @@ class Cpu:
         return self._costs.gossip_received
 
     def query(self, rows: int) -> float:
-        """Read from the database; return the seconds that the reader thread takes.
+        """Charge the cost of a database read. Return the seconds that the reader thread takes.
 
-        It has the interpreter lock half of the time while the event loop is busy, too.
+        Even while the event loop is busy, the reader thread holds the interpreter lock half of the time.
         """
         cost_us = self._costs.query + self._costs.row * rows
         return min(self._charge(cost_us), 2 * cost_us * _US)
 
     def commit(self, records: int) -> float:
-        """Hand a batch to the writer process; return the seconds until that waits for the disk."""
+        """Charge the cost of handing a batch to the writer process.
+
+        Return the seconds until the writer waits for the disk.
+        """
         handed_s = self._charge(self._costs.batch + self._costs.record * records)
         cost_s = (self._writer_costs.batch + self._writer_costs.record * records) * _US
         self.writer_busy_s += cost_s
@@ -153,7 +168,7 @@ class Cpu:
         return max(handed_s + cost_s, self._cores.occupy(now_s, cost_s) - now_s)
 
     def run(self, cost_us: float, function: Callable[..., object], *arguments: Any) -> None:
-        """Call a function for something that has arrived: now if the loop is idle, else in the next turn."""
+        """Call the handler of an arrival: at once if the event loop is idle, else in the next turn."""
         now_s: float = self._environment._now  # noqa: SLF001 - hot path: the property is slower
         if self._is_turn_scheduled or (now_s < self._free_s and now_s != self._turn_s):
             self._waiting.append((cost_us, function, arguments))
@@ -179,7 +194,7 @@ class Cpu:
         self._free_s = self._environment.now
 
     def _charge(self, cost_us: float) -> float:
-        """Lengthen the present turn; return the seconds until it ends."""
+        """Lengthen the current turn by a cost. Return the seconds until the turn ends."""
         now_s: float = self._environment._now  # noqa: SLF001 - hot path: the property is slower
         cost_s = cost_us * _US
         self.busy_s += cost_s
@@ -190,7 +205,7 @@ class Cpu:
         return free_s - now_s
 
     def _take_turn(self) -> None:
-        """Begin a turn with all that waits. Work that was added since this was scheduled lengthens it."""
+        """Begin a turn with all waiting work. Work charged since the turn was scheduled lengthens the turn."""
         self._is_turn_scheduled = False
         self._turn_s = self._environment.now
         waiting = self._waiting
@@ -207,8 +222,10 @@ def complete(future: "asyncio.Future[None]") -> None:
 
 
 def points_near(city: City) -> Callable[[float], float]:
-    """Return a function that estimates how many points a node compares in a search of that radius: the mean number within
-    it around some points. Counting them for each search would take as long as the search.
+    """Return a function that estimates how many points a node compares in a search with a given radius.
+
+    The estimate is the mean number of points within the radius around a few sample points. Counting the points for each
+    search would take as long as the search.
     """
     places = [point.place for point in (*city.points, *city.station_points)]
     centres = places[:: len(places) // _CENTRES + 1]

@@ -36,7 +36,7 @@ _ALL_SHARE = 0.2
 _CUT_SHARE = 0.3
 
 _SOON_S = 10
-"""A commit that ends within that time keeps its end when the disk recovers."""
+"""A commit that is due to end within this time is not shortened when a slow disk recovers."""
 
 
 class WritableDatabase(Protocol):
@@ -98,10 +98,10 @@ def tear(database: WritableDatabase, batch: Batch, rng: Random) -> str:
 
 
 def _surviving_log(written: bytes, rng: Random) -> tuple[str, bytes]:
-    """Return the result for ``tear``, and what is left of a log that holds one unsynced batch.
+    """Return the result for ``tear``, and the surviving bytes of a log that holds one unsynced batch.
 
-    The result depends only on one random number and not on the log's length, which differs between versions of
-    SQLite: the run must not.
+    The result depends on one random number only. The log's length differs between versions of SQLite, and must not
+    change the run.
     """
     chance = rng.random()
     damage_rng = Random(rng.random())  # noqa: S311 - a simulation wants to repeat
@@ -117,7 +117,7 @@ def _surviving_log(written: bytes, rng: Random) -> tuple[str, bytes]:
 
 
 def _with_holes(written: bytes, rng: Random) -> bytes:
-    """Return the log with some sectors zeroed, at least one with a frame's header among them."""
+    """Return the log with some sectors zeroed, including at least one sector with a frame's header."""
     page = int.from_bytes(written[8:12], "big")
     heads = range(_LOG_HEAD, len(written), _FRAME_HEAD + page)
     needed = rng.choice(heads) // _SECTOR
@@ -130,11 +130,14 @@ def _with_holes(written: bytes, rng: Random) -> bytes:
 
 
 _FLUSH_RECORDS = 2_000
-"""Durable records that are buffered in memory before they are written to the database file. This only saves time."""
+"""Number of durable records that are buffered in memory before being written to the database file.
+
+The buffer only saves time.
+"""
 
 
 class VirtualDisk:
-    """The disk survives the node's processes. Its database file holds exactly what is durable.
+    """A node's simulated disk, which outlives the node's processes. The database file holds exactly the durable data.
 
     After a crash during a commit the file holds any part of the batch (``tear``). Recovery is left to the production
     code and SQLite.
@@ -182,7 +185,7 @@ class VirtualDisk:
         return self._writing is not None
 
     def write(self, batch: Batch) -> "asyncio.Future[None]":
-        """Begin a commit. The future completes when it is durable, or gets a ``StoreError``."""
+        """Begin a commit. The future completes when the batch is durable, or gets a ``StoreError``."""
         assert self._writing is None, "one commit at a time"
         done: asyncio.Future[None] = self._loop.create_future()
         takes_s = self._fsync_ms.draw(self._rng) * self.slowness / 1000
@@ -193,7 +196,7 @@ class VirtualDisk:
         return done
 
     def speed_up(self, factor: float) -> None:
-        """End a slow phase. That shortens a long commit too, which might otherwise outlast its fault by minutes."""
+        """End a slow phase. A long commit in progress is shortened too, or it might outlast the fault by minutes."""
         self.slowness /= factor
         if self._writing is not None and (left_s := self._synced_s - self._loop.time()) > _SOON_S:
             batch, timer = self._writing
@@ -239,7 +242,7 @@ class VirtualDisk:
             self.counts[f"batch_{tear(self.database, batch, self._rng)}"] += 1
 
     def back_up(self) -> None:
-        """Copy the database as it is now."""
+        """Save the database's current state as the backup."""
         self._copy(self._backup)
 
     def copy_to(self, folder: Path, rng: Random) -> str | None:
@@ -255,12 +258,12 @@ class VirtualDisk:
         return tear(ClosedDatabase(path, self._node_id, self._retention_ms), batch, rng)
 
     def install_backup(self) -> None:
-        """Replace the database by the backup, and keep it. No process may use it meanwhile."""
+        """Set the current database aside and put the backup in its place. No process may use the database meanwhile."""
         self.database.path.rename(self._current)
         self._backup.rename(self.database.path)
 
     def restore_current(self) -> None:
-        """Put the kept database back and discard the backup with its changes."""
+        """Put back the database that was set aside, and discard the backup with its changes."""
         self._current.rename(self.database.path)
 
     def _copy(self, path: Path) -> None:

@@ -1,4 +1,4 @@
-"""How a lying company answers the searches of other companies' nodes, when it holds their cells."""
+"""False replies of a lying company's node to other companies' searches in the cells that the node holds."""
 
 from collections.abc import Container
 from random import Random

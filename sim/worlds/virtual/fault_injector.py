@@ -43,9 +43,10 @@ _RESTART_TIMEOUT_S = 600.0
 
 
 class FaultInjector:
-    """``begin`` starts a fault and returns the function that ends it.
+    """Injects a scenario's faults into the simulated network.
 
-    Faults of the same kind on the same node may overlap. Their effect then lasts until the last one ends.
+    ``begin`` starts a fault and returns the function that ends the fault. Faults of the same kind on the same node may
+    overlap. The effect then lasts until the last of these faults ends.
     """
 
     def __init__(self, machines: Machines, network: Network, broker: VirtualBroker, forger: Forger) -> None:
@@ -110,7 +111,10 @@ class FaultInjector:
 
     @begin.register
     def _failover(self, fault: Failover) -> Mend:
-        """Every serving process exits, because it has lost its database. The next one lets its lease run out first."""
+        """Simulate a database failover: every serving process loses its database and exits.
+
+        The next processes start only after the leases have run out.
+        """
         mends = [self._crash(Crash(kind="crash", node=node_id, at_s=fault.at_s)) for node_id in self._hosts]
 
         async def mend() -> None:
@@ -289,7 +293,7 @@ class FaultInjector:
         self._holders[what, host_id] = self._holders.get((what, host_id), 0) + 1
 
     def _release(self, what: str, host_id: str) -> bool:
-        """Whether that was the last active fault of this kind on the host."""
+        """Count one fault as ended. Return whether no other fault of this kind is active on the host."""
         self._holders[what, host_id] -= 1
         return self._holders[what, host_id] == 0
 

@@ -61,7 +61,10 @@ class Gauges:
             "trips_under_way": limits.trips_max,
         }
         self._readings: list[tuple[int, ...]] = []
-        """Each in the order of ``_bounds``. From time to time they are replaced by their highest values."""
+        """Samples of all gauges, each in the order of ``_bounds``.
+
+        From time to time the samples are reduced to their maxima.
+        """
 
     def update(self, point_id: str | None = None) -> None:
         """Read all values, with the mailbox of ``point_id``."""
@@ -104,12 +107,12 @@ _SEGMENT_SLACK = 8
 
 _WARM_UP_BOOT_S = 5.0
 _TAKEOVER_S = (0.2, 0.6)
-"""What a standby needs to load its node."""
+"""Range of the time that a standby needs to load the node."""
 
 
 @dataclass(slots=True)
 class SharedServices:
-    """What all hosts of a simulated network share."""
+    """The services and callbacks that all hosts of a simulated network share."""
 
     loop: VirtualLoop
     network: Network
@@ -122,25 +125,27 @@ class SharedServices:
     """The host on which each node runs now."""
     addresses: Addresses["Host"]
     unlisted: frozenset[str]
-    """Nodes whose URLs are not configured on the others, which must learn them by gossip, also after a move."""
+    """Nodes whose URLs are not configured on the other nodes, which must learn these URLs by gossip, also after a
+    move.
+    """
     on_death: Callable[["Host", list[dict[str, Any]]], None]
     """Called with a node's gauges when its process ends."""
     transactions: MakeTransactions | None
     """Replaces the nodes' concurrency control, for the strategy ``none``; None: the nodes' own."""
     on_boot: Callable[[Node], None] = lambda _node: None
-    """Called with the node of each new process, before it starts."""
+    """Called with the node of each new process, before the node starts."""
     has_standbys: bool = False
     """Whether processes need a lease."""
     on_superseded_act: Callable[[str, str], None] = lambda _node_id, _what: None
-    """Called when a process that has lost its lock still acts, with its node and what it did."""
+    """Called when a process still acts after losing its lock, with the node's id and a description of the act."""
     on_peer_request: Callable[[str, Request], None] = lambda _node_id, _request: None
     """See ``VirtualPeers.on_request``."""
     on_peer_answer: Callable[[str, Request, Answer], None] | None = None
     """See ``VirtualPeers.on_answer``."""
     companies: Mapping[str, Company] = field(default_factory=dict)
-    """That of each node; empty in a run without companies."""
+    """The company of each node; empty in a run without companies."""
     proxy: Proxy | None = None
-    """Of a run with companies."""
+    """The proxy between companies' nodes; None in a run without companies."""
     web_of: Callable[["Host"], Web | None] = lambda _host: None
     """Returns the port through which a new process calls outside parties."""
 
@@ -183,9 +188,9 @@ class Host:
         self.entries = entries
         """The entries of the node's points file."""
         self.sites: Sequence[SiteEntry] = ()
-        """Its sites."""
+        """The sites of the node's points file."""
         self.catalog = CatalogEntries()
-        """Its tariffs and groups."""
+        """The tariffs and groups of the node's points file."""
         self._shared = shared
         self._rng: Random = shared.randomness.stream("host", machine)
         self._process: SimulatedProcess | None = None
@@ -199,7 +204,7 @@ class Host:
 
     @property
     def adapter(self) -> NodeAdapter:
-        """The way to send requests to the running node."""
+        """The adapter through which requests reach the running node."""
         assert self._adapter is not None, f"{self.id} does not listen"
         return self._adapter
 
@@ -220,7 +225,7 @@ class Host:
 
     @property
     def keeps_lock(self) -> bool:
-        """Whether a standby has to go on waiting."""
+        """Whether the process still holds the database's lock, so that a standby has to go on waiting."""
         return self._lock is not None and not self._lock.can_be_taken
 
     def spawn(self, coroutine: Coroutine[Any, Any, T]) -> "asyncio.Task[T]":
@@ -266,7 +271,7 @@ class Host:
             self.kill()
 
     def supersede(self) -> None:
-        """Take the lock and the database from the process, which isn't told. From now on it must not act."""
+        """Take the lock and the database from the process without notice. From now on the process must not act."""
         assert self._lock is not None
         assert self._store is not None
         self._lock.is_held = False
@@ -282,7 +287,7 @@ class Host:
         self._store.read_from(successor.disk)
 
     def report_act(self, what: str) -> None:
-        """Note for the audit what the process did after it was superseded."""
+        """Record for the audit an act of the process after it was superseded."""
         self._shared.on_superseded_act(self.id, what)
 
     def pause(self) -> None:
@@ -385,7 +390,7 @@ class Host:
         node.start_probing()
 
     def _key_limits(self) -> list[frozenset[str] | None]:
-        """Return what the keys of the node's company would say: they are for its own nodes only."""
+        """Return the node limits of the company's signing keys: the keys are valid for the company's own nodes only."""
         return [frozenset(self._shared.companies[self.id].nodes)]
 
     def _new_archive(self, root: Path, epoch: int, process: SimulatedProcess) -> VirtualArchive:
@@ -423,7 +428,7 @@ class Host:
         stopping.add_done_callback(lambda _: self._end_process(process), context=self._shared.network.context)
 
     def _exit_soon(self, process: SimulatedProcess) -> None:
-        """End a process at its own request: the loop cannot kill the one that is running."""
+        """End a process at its own request, in the loop's next turn: the loop cannot kill the running process."""
         self._shared.loop.call_soon(self._end_process, process, context=self._shared.network.context)
 
     def _end_process(self, process: SimulatedProcess) -> None:
@@ -437,7 +442,7 @@ class Host:
             self.start()
 
     def call_in_process(self, callback: Callable[..., object], *arguments: Any) -> None:
-        """Call back as part of the node's process: at once, or when it is no longer suspended."""
+        """Call back as part of the node's process: at once, or when a suspended process resumes."""
         process = self._process
         if process is None:
             return
@@ -471,7 +476,7 @@ _POLL_S = 1.0
 
 
 async def until_done(hosts: Mapping[str, Host], node_id: str, act: Callable[[Node], Coroutine[Any, Any, T]]) -> T:
-    """Repeat an operator's act in a node's process until it is done: the node may be down, or crash meanwhile."""
+    """Repeat an operator's act in a node's process until the act succeeds: the node may be down, or crash meanwhile."""
     while True:
         host = hosts[node_id]
         if host.is_listening and host.node is not None:
@@ -485,6 +490,9 @@ async def until_done(hosts: Mapping[str, Host], node_id: str, act: Callable[[Nod
 
 
 def _check_abandoned(attempt: "asyncio.Task[Any]") -> None:
-    """An attempt that was too slow may fail later, with its node's store. Any other error is a bug, and ends the run."""
+    """Check the late result of an attempt that timed out.
+
+    The attempt may fail with a ``StoreError``. Any other error is a bug, and ends the run.
+    """
     if not attempt.cancelled() and not isinstance(attempt.exception(), StoreError):
         attempt.result()

@@ -1,4 +1,4 @@
-"""The database's lock of a node with standbys, and the watch over a process that has lost it."""
+"""The simulated database lock of a node with standbys, and the monitoring of a process that has lost the lock."""
 
 import asyncio
 from collections.abc import Callable
@@ -12,12 +12,12 @@ from sim.worlds.virtual.node_adapter import NodeAdapter
 
 
 class VirtualLock:
-    """The ``Lock`` that the nodes' ``Lease`` renews, as one process holds it."""
+    """One process's hold on the database ``Lock``, which the node's ``Lease`` renews."""
 
     has_standby = True
 
     def __init__(self, disk: VirtualDisk, silence_s: float) -> None:
-        """``silence_s``: after so long without a renewal, a standby may end the holder's session."""
+        """Acquire the lock. After ``silence_s`` without a renewal, a standby may end the holder's session."""
         self.name = str(disk.database.path)
         self.is_held = True
         self._disk = disk
@@ -27,11 +27,14 @@ class VirtualLock:
 
     @property
     def can_be_taken(self) -> bool:
-        """Whether its holder has released it, or has been silent for too long."""
+        """Whether the holder has released the lock, or has been silent for too long."""
         return not self.is_held or self._now_s() - self._heard_s >= self._silence_s
 
     async def renew(self) -> None:
-        """See ``Lock.renew``. The server answers as things are now, however late the process reads that."""
+        """See ``Lock.renew``.
+
+        The answer reflects the state at the time of the call, however late the process reads it.
+        """
         is_held = self.is_held
         takes_s = self._disk.read_s()
         self._heard_s = self._now_s() + takes_s
@@ -45,7 +48,7 @@ class VirtualLock:
 
 
 class SupersededAdapter:
-    """Passes requests to a process that has lost its lock, and reports each one that it doesn't turn away."""
+    """Passes requests to a process that has lost its lock, and reports every request that the process still serves."""
 
     def __init__(self, adapter: NodeAdapter, on_act: Callable[[str], None]) -> None:
         self._adapter = adapter
@@ -61,7 +64,7 @@ class SupersededAdapter:
         return self._watch("a search", await self._adapter.search_points(search))
 
     async def read_view(self, point_id: str) -> Answer:
-        """See ``NodeAdapter.read_view``. A view promises nothing."""
+        """See ``NodeAdapter.read_view``. Not reported, because a view carries no guarantee."""
         return await self._adapter.read_view(point_id)
 
     async def nodes(self) -> Answer:

@@ -1,4 +1,4 @@
-"""All machines of a simulated network: those on which nodes run now, and those that nodes have moved away from."""
+"""All machines of a simulated network: the nodes' current machines, and the machines that nodes have left."""
 
 import asyncio
 from collections.abc import Callable
@@ -24,12 +24,12 @@ from sim.worlds.virtual.network import machine_name, machine_number, url_of
 
 
 class FencedOffHost:
-    """A partition around a machine from which its node has moved, while the old process still runs there.
+    """A partition around a machine from which the node has moved, while the old process still runs there.
 
-    At first it separates the machine from all others. Once ``is_back`` is set, the machine reaches the broker, and
-    the nodes that have met the new process and can therefore fence off the old one. It stays separated from
-    vehicles, which know the new address, and from nodes that have met only the old process: nothing would tell them
-    that it is outdated (``docs/explanation/cluster.md``, *Fencing*).
+    At first the machine is separated from all others. Once ``is_back`` is set, the machine reaches the broker, and the
+    nodes that have met the new process and can therefore fence off the old process. The machine stays separated from
+    vehicles, which know the new address, and from nodes that have met only the old process: nothing would tell these
+    nodes that the old process is outdated (``docs/explanation/cluster.md``, *Fencing*).
     """
 
     def __init__(self, machine: str, knows_successor: Callable[[str], bool]) -> None:
@@ -51,8 +51,9 @@ _POLL_S = 0.05
 
 
 class Machines:
-    """``hosts`` holds the machine on which each node runs now, by node id; ``all`` every machine so far, by its
-    name.
+    """Creates the machines of a simulated network, and moves nodes between machines.
+
+    ``hosts`` holds each node's current machine, by node id; ``all`` holds every machine so far, by machine name.
     """
 
     def __init__(
@@ -80,11 +81,10 @@ class Machines:
             self._add(node_id, 1, folder)
 
     def move(self, node_id: str, *, keeps_address: bool = False) -> Host:
-        """Copy a node's database, as it is on disk now, to a new machine and start the node there. Returns the old
-        machine.
+        """Copy a node's database, as now on disk, to a new machine and start the node there. Returns the old machine.
 
-        The node gets a new URL, or its old one is assigned to the new machine. A process that was listening on the
-        old machine continues there, but is never restarted.
+        The node gets a new URL, or the old URL is assigned to the new machine. A process that was listening on the old
+        machine continues there, but is never restarted.
         """
         old = self.hosts[node_id]
         if not old.is_listening:
@@ -103,7 +103,7 @@ class Machines:
     async def take_over(self, old: Host) -> None:
         """Wait for the lock as a standby does, and then serve at the same URL, from the same database.
 
-        If the old process still exists then, it stays, and the successor runs on a new machine.
+        If the old process still exists by then, the old process stays, and the successor runs on a new machine.
         """
         while old.keeps_lock:  # noqa: ASYNC110 - waiting costs no time
             await asyncio.sleep(_POLL_S)
@@ -122,7 +122,7 @@ class Machines:
         successor.start_later(is_takeover=True)
 
     def end(self, old: Host) -> None:
-        """Kill the process on an old machine, and end lookups that still return it."""
+        """Kill the process on an old machine, and stop address lookups from returning the machine."""
         old.kill()
         self._shared.addresses.forget(old.url, old)
 
@@ -140,8 +140,9 @@ class Machines:
         return knows
 
     def cpu_seconds(self) -> dict[str, float]:
-        """Return the CPU time so far of each node and of its writer, on all of its machines, that of a shared core, and
-        the broker's. Empty if computing takes no time.
+        """Return the CPU seconds used so far by each node, each node's writer, one shared core, and the broker.
+
+        A node's time is summed over all its machines. The result is empty if computing takes no time.
         """
         used: dict[str, float] = {}
         for host in self.all.values():

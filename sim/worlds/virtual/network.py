@@ -1,5 +1,6 @@
-"""The simulated network: messages are delayed, and may be lost, duplicated, reordered or blocked by partitions. Also
-its name resolution.
+"""The simulated network and its name resolution.
+
+Messages are delayed, and may be lost, duplicated, reordered or blocked by partitions.
 """
 
 from array import array
@@ -23,7 +24,7 @@ _NUMBER_SEPARATOR = "~"
 
 
 def machine_name(node_id: str, number: int) -> str:
-    """Return the name of a node's machine. The first one is named like the node; later ones have a number."""
+    """Return the name of a node's machine. The first machine is named like the node; later machines have a number."""
     return node_id if number == 1 else f"{node_id}{_NUMBER_SEPARATOR}{number}"
 
 
@@ -50,19 +51,19 @@ class Chance:
         self._rng = Random(0)  # noqa: S311 - a simulation wants to repeat
 
     def number(self, label: str) -> int:
-        """Return the label's number in [0, 2**64). It suffices for one or two decisions, and is cheap."""
+        """Return the label's random number in [0, 2**64): cheap, and sufficient for one or two decisions."""
         return int.from_bytes(blake2b(label.encode(), digest_size=8, key=self._key).digest(), "big")
 
     def of(self, label: str) -> Random:
-        """Return a generator seeded with the label. It is valid until the next call."""
+        """Return a generator seeded with the label, valid until the next call."""
         self._rng.seed(self.number(label))
         return self._rng
 
 
 def number_of(label: str, start: int = 0) -> int:
-    """Return the number by which a label distinguishes the messages of one instant.
+    """Return the checksum of a label, which distinguishes the messages of one instant.
 
-    That of ``a + b`` is ``number_of(b, number_of(a))``.
+    The checksum of ``a + b`` is ``number_of(b, number_of(a))``.
     """
     return crc32(label.encode(), start)
 
@@ -111,7 +112,7 @@ class Network:
         self._latency = virtual.latency_ms
         self._latencies_s = _draw_latencies_s(self._latency, chance.of("usual latencies"))
         self._link_latencies_s: dict[int, Sequence[float]] = {}
-        """The latencies of each link, by the link's ``id``. They are drawn at the link's first message."""
+        """The table of latencies of each link, by the link's ``id``, drawn at the link's first message."""
         self._pairs: dict[tuple[str, str], int] = {}
         self._links: dict[tuple[str, str], Link] = {
             (sender, receiver): link
@@ -155,7 +156,10 @@ class Network:
     def carry_undisturbed(
         self, pair: int, which: int, arrive: Callable[[Unpack[Ts]], None], *arguments: *Ts, after_s: float = 0.0
     ) -> None:
-        """Do the same between two hosts while the network ``is_undisturbed``. See ``latency_s`` for the numbers."""
+        """Deliver a message like ``carry``, but faster, between two hosts while the network ``is_undisturbed``.
+
+        See ``latency_s`` for ``pair`` and ``which``.
+        """
         self.messages += 1
         self.loop.schedule_call(after_s + self.latency_s(pair, which), arrive, arguments)
 
@@ -256,7 +260,7 @@ class Network:
 
 
 def _draw_latencies_s(latency_ms: Distribution, rng: Random) -> Sequence[float]:
-    """Return a table of latencies. Picking one for each message is four times as fast as drawing it."""
+    """Return a table of latencies. Picking a latency from the table is four times as fast as drawing one."""
     return array("d", [max(0.0, latency_ms.draw(rng)) / 1000 for _ in range(1 << _TABLE_BITS)])
 
 
@@ -270,7 +274,7 @@ _STALE_SHARE = 0.5
 
 
 class Addresses(Generic[H]):
-    """Name resolution: which machine answers at a URL. After a change, some lookups return the previous one."""
+    """Name resolution from URLs to machines. After a change, some lookups return the previous machine."""
 
     def __init__(self, rng: Random) -> None:
         self._rng = rng
@@ -285,7 +289,7 @@ class Addresses(Generic[H]):
         self._current[url] = host
 
     def forget(self, url: str, host: H) -> None:
-        """Stop lookups from finding a host that another one has replaced."""
+        """Stop lookups from finding a host that has been replaced."""
         if self._previous.get(url) is host:
             del self._previous[url]
 

@@ -37,13 +37,13 @@ class NodeAdapter(Protocol):
     """Passes requests to one node. All expected errors are answers; an exception is a bug of the node."""
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
-        """Execute a request. ``forwarded_by`` is the node that forwards it, if one does."""
+        """Execute a request. ``forwarded_by`` is the forwarding node, if any."""
 
     async def search_points(self, search: PointSearch) -> Answer:
         """Search for points."""
 
     async def read_view(self, point_id: str) -> Answer:
-        """Return the node's local view of another node's point. Answers 404 if it has none."""
+        """Return the node's local view of another node's point. Answers 404 if the node has no such view."""
 
     async def nodes(self) -> Answer:
         """Return the node's membership list."""
@@ -92,7 +92,10 @@ class DirectAdapter:
         return Answer(200, orjson.dumps({"items": known_nodes(self._node)}))
 
     async def _read_tariff(self, tariff_id: str) -> Answer:
-        """Answer a partner that checks a bill. Of the API's response it reads only this member."""
+        """Return a tariff version to a partner that checks a bill.
+
+        The partner reads only ``tariff`` of the API's response.
+        """
         self._node.check_history()
         if named := _TARIFF_ID.fullmatch(tariff_id):
             for version in await self._node.store.read(list_tariff_versions, named["name"], int(named["number"]), 1):

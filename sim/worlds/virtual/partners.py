@@ -1,4 +1,7 @@
-"""The operators of companies in a virtual run: they make and end agreements. ``sim.audit.companies`` describes their record."""
+"""The companies' operators in a virtual run, who make and end agreements.
+
+``sim.audit.companies`` describes the record that the operators leave.
+"""
 
 import asyncio
 from collections import Counter
@@ -18,11 +21,11 @@ from sim.worlds.virtual.proxy import Proxy
 _ENDED_S = (5.0, 600.0)
 """How long an agreement stays ended."""
 _DRAIN_S = 300
-"""How long nodes have to fetch their partners' bills at the end. They repeat a failed message within 10 s."""
+"""How long nodes have to fetch their partners' bills at the end. Nodes repeat a failed message within 10 s."""
 
 
 class PartnerOperators:
-    """Life cycle:
+    """The operators of all companies, who make and end agreements between nodes. Life cycle:
 
     1. ``watch`` each process, for its contracts and for what stops it.
     2. ``agree`` before the run begins, and ``end_agreements`` while it lasts.
@@ -41,13 +44,13 @@ class PartnerOperators:
             for node_id, own in companies.of_node.items()
         }
         self._contracts: list[Mapping[str, Contract]] = []
-        """Of every process: a database that was replaced or erased doesn't have them all."""
+        """The contracts of every process so far, because a replaced or erased database lacks some contracts."""
         self._drained_ms: dict[str, int] = {}
         self._alerts: dict[str, list[tuple[str, str]]] = {}
         self._stops: list[tuple[str, str]] = []
 
     def watch(self, node: Node) -> None:
-        """Note the contracts that a new process has, and will make, and whether it stops serving."""
+        """Keep a new process's present and future contracts, and record if the process stops serving."""
         self._contracts.append(node.partners.contracts.by_id)
         node.events.fenced.add(lambda: self._note_stop(node, "fenced"))
         node.events.forked.add(lambda _evidence: self._note_stop(node, "forked"))
@@ -57,7 +60,7 @@ class PartnerOperators:
         await asyncio.gather(*(self._put(node_id, others, is_offered=True) for node_id, others in self._offers.items()))
 
     async def end_agreements(self, scenario: Scenario) -> None:
-        """End an agreement between two nodes and make it again, ``virtual.agreement_ends_per_hour`` times on average."""
+        """End and renew agreements between two nodes, ``virtual.agreement_ends_per_hour`` times an hour on average."""
         loop = asyncio.get_running_loop()
         rng = Randomness(scenario.seed).stream("agreements")
         per_hour = scenario.virtual.agreement_ends_per_hour
@@ -72,7 +75,7 @@ class PartnerOperators:
             await self._put(node_id, [other], is_offered=True)
 
     async def drain(self) -> None:
-        """Wait until every node has its partners' bills. Nothing is asked of the nodes: they must get there by themselves."""
+        """Wait until every node has its partners' bills. No request is sent: the nodes must catch up unprompted."""
         for _ in range(_DRAIN_S):
             if all(self._has_told_all(node_id) for node_id in self._hosts):
                 break
@@ -97,7 +100,10 @@ class PartnerOperators:
         )
 
     def record(self, cards: Mapping[str, str]) -> Json:
-        """Return the content of ``companies.json``. ``cards``: the node at whose station each is shown."""
+        """Return the content of ``companies.json``.
+
+        ``cards`` maps each card to the node at whose station the card is used.
+        """
         contracts = (contract for known in self._contracts for contract in known.values())
         return {
             "nodes": {node_id: company.name for node_id, company in self._companies.of_node.items()},
@@ -119,7 +125,7 @@ class PartnerOperators:
         }
 
     def _note_stop(self, node: Node, how: str) -> None:
-        """A process that has been replaced by a move or a takeover stops rightly."""
+        """Record that a node has stopped serving, unless a move or a takeover has replaced the process."""
         host = self._hosts[node.id]
         if host.node is node and not host.is_superseded:
             self._stops.append((node.id, how))
@@ -130,7 +136,10 @@ class PartnerOperators:
         return all(self._has_received(home, node_id) for home in node.partners.agreements.partners.values())
 
     def _has_received(self, home: Partner, owner: str) -> bool:
-        """``home``: as the owner knows it."""
+        """Whether a home node has received all bills that ``owner`` has for it.
+
+        ``home`` is the owner's record of the home.
+        """
         if (node := self._hosts[home.id].node) is None:
             return False
         key = node.partners.agreements.get(owner).received_key

@@ -22,7 +22,7 @@ class Peer(Listener, Protocol):
 
     @property
     def adapter(self) -> NodeAdapter:
-        """The way to send requests to the node while it listens."""
+        """The adapter through which requests reach the listening node."""
 
 
 class VirtualPeers:
@@ -38,7 +38,10 @@ class VirtualPeers:
         machine: str | None = None,
         proxy: Proxy | None = None,
     ) -> None:
-        """``machine`` is the machine's name, if it differs from the node's id. ``proxy``: that of a run with companies."""
+        """``machine`` is the machine's name, if different from the node's id.
+
+        ``proxy`` is given in a run with companies.
+        """
         self.on_request: Callable[[str, Request], None] = lambda _node_id, _request: None
         """Called with every request that is sent, and its receiver."""
         self.on_answer: Callable[[str, Request, Answer], None] | None = None
@@ -98,7 +101,10 @@ class VirtualTarget:
     ) -> None:
         self.repeat_share = repeat_share
         self.on_answer: Callable[[str, Request | None, Answer], None] = lambda _node_id, _request, _answer: None
-        """Called with every response that arrives, its node and its request. Searches and reads of views have none."""
+        """Called with the node, the request and the response of every answered call.
+
+        The request is None for searches and reads of views.
+        """
         self._hosts = hosts
         self._connections = connections
         self._chance = chance

@@ -1,7 +1,7 @@
 """The proxy in front of a company that lies, or whose feeds go back as after a restore.
 
-The company's nodes are unchanged, and their databases stay true. Only what other companies' nodes get from them differs.
-A lie about a bill depends on the seed and the bill alone, so that a repeated reply has the same.
+The company's nodes are unchanged, and their databases stay true. Only the replies to other companies' nodes differ. A
+lie about a bill depends on the seed and the bill alone, so that a repeated reply has the same lie.
 """
 
 from collections import defaultdict
@@ -32,25 +32,28 @@ from sim.worlds.virtual.false_searches import falsify_search
 
 _BILLS_SHARE = 0.5
 _STALE_EPOCH_SHARE = 0.2
-"""Of the replies to ``Sync``. A home repeats that message, so the bills still arrive."""
+"""Share of replies to ``Sync`` that falsely claim a stale epoch.
+
+A home node repeats ``Sync``, so the bills still arrive.
+"""
 _FAR_AHEAD = 1_000_000
-"""Beyond any bill's number, epoch or journal position of a run."""
+"""A number beyond any bill number, epoch or journal position of a run."""
 _INFLATED_HOURS = 100
 _POSTDATED_S = 30 * 86_400
 _REPEATS = 3
 _DEAR_PRICES = (Element((Component("ENERGY", Fraction(9)),)),)
 _TEXT_CHARS_MAX = 2_000
-"""The bound of a text in a partner's bill."""
+"""Maximum length of a text in a partner's bill."""
 
 
 class _Shown(NamedTuple):
-    """A bill and its tariff, as a home gets them."""
+    """A bill and its tariff, as shown to the driver's home node."""
 
     bill: Bill
     tariff: Tariff | None
 
     def changed(self, **members: object) -> "_Shown":
-        """Return it with other members, and the total that the tariff gives for them."""
+        """Return a copy with the given members changed, and the total recomputed by the tariff."""
         bill = replace(self.bill, **members)  # type: ignore[arg-type] # the members have many types
         if self.tariff is None:
             total_minor = cost_minor(bill.energy_wh, bill.price_per_kwh_minor)
@@ -60,14 +63,17 @@ class _Shown(NamedTuple):
         return _Shown(replace(bill, incl_minor=total_minor), self.tariff)
 
     def added(self, serial: int, **members: object) -> "_Shown":
-        """Return a further bill like this one. ``serial`` counts those that are made of it, from 1."""
+        """Return an additional bill based on this bill. ``serial`` numbers the additional bills, from 1."""
         number = self.bill.number + serial * _FAR_AHEAD
         new_id = bill_id(owner_of(self.bill.id), number)
         return self.changed(id=new_id, number=number, replaces=None, **members)
 
 
 def _inflates(true: _Shown, rng: Random) -> list[_Shown]:
-    """A total above the tariff's, or more energy than the point delivers: plainly, with a false power, or with false times."""
+    """Inflate a bill: a total above the tariff's, or more energy than the point can deliver.
+
+    The excess energy is shown plainly, or disguised by a false power or false times.
+    """
     bill = true.bill
     way = rng.choice(("total", "energy", "power", "times"))
     if way == "total":
@@ -85,7 +91,7 @@ def _inflates(true: _Shown, rng: Random) -> list[_Shown]:
 
 
 def _invents(true: _Shown, rng: Random) -> list[_Shown]:
-    """A charge at a point that nobody has booked, or one by card long after any check."""
+    """Add an invented bill: a charge at a point that nobody has booked, or a charge by card long after any check."""
     bill = true.bill
     if rng.random() < 0.5:
         invented = true.added(1, point_id=f"{bill.point_id}-x", place=replace(bill.place, station_id=None))
@@ -101,7 +107,7 @@ def _invents(true: _Shown, rng: Random) -> list[_Shown]:
 
 
 def _repeats(true: _Shown, rng: Random) -> list[_Shown]:
-    """The same charge under new ids of bills, and in half of the cases of sessions."""
+    """Bill the same charge again under new bill ids, and in half of the cases also under new session ids."""
     serials = range(1, _REPEATS + 1)
     if rng.random() < 0.5:
         return [*map(true.added, serials), true]
@@ -109,7 +115,7 @@ def _repeats(true: _Shown, rng: Random) -> list[_Shown]:
 
 
 def _reprices(true: _Shown, rng: Random) -> list[_Shown]:
-    """Another currency, a higher plain price, another version of the tariff, or other prices under the same version."""
+    """Change a bill's prices: another currency, a higher plain price, another tariff version, or a changed tariff."""
     bill, tariff = true
     way = rng.choice(("currency", "version", "prices"))
     if way == "currency":
@@ -122,7 +128,7 @@ def _reprices(true: _Shown, rng: Random) -> list[_Shown]:
 
 
 def _pads(true: _Shown, rng: Random) -> list[_Shown]:
-    """Each period several times, with the total to match; or only bulk, at the true total."""
+    """Pad a bill: repeat each period and raise the total to match, or only add bulk and keep the true total."""
     bill = true.bill
     if rng.random() < 0.5:
         padded = replace(bill, periods=bill.periods * _REPEATS, incl_minor=bill.incl_minor * _REPEATS)
@@ -138,30 +144,38 @@ _OF_BILLS: dict[str, Callable[[_Shown, Random], list[_Shown]]] = {
     "reprices": _reprices,
     "pads": _pads,
 }
-"""Each returns the bills to show in place of a true one. The last has its id."""
+"""The lies about bills, by name.
+
+Each function returns the bills to show in place of a true bill. The last returned bill has the true bill's id.
+"""
 
 
 class Proxy:
-    """Passes all calls between the nodes of a run with companies. ``companies``: that of each node."""
+    """Passes on all calls between nodes in a run with companies, and falsifies some replies.
+
+    ``companies`` maps each node to its company.
+    """
 
     def __init__(self, companies: Mapping[str, Company], randomness: Randomness, now_s: Callable[[], float]) -> None:
         self.false_replies = 0
         self.untrue_bills: dict[str, Bill] = {}
-        """By id, as they were shown."""
+        """The falsified bills as shown, by id."""
         self.renamed: dict[str, Json] = {}
-        """By the key under which a restored owner has shown an entry: its true ``key``, ``sequence``, ``bill_id`` and ``credits``."""
+        """The true ``key``, ``sequence``, ``bill_id`` and ``credits`` of each feed entry that a restored owner has
+        renamed, by the key that was shown.
+        """
         self._companies = companies
         self._randomness = randomness
         self._now_s = now_s
         self._rng = randomness.stream("false_replies")
         self._feeds: defaultdict[tuple[str, str], dict[int, Entry]] = defaultdict(dict)
-        """By a restored owner and a home: the entries from before the restore, by sequence."""
+        """The feed entries from before the restore, by (restored owner, home) and then by sequence."""
         self._reused_ids: dict[str | None, str] = {}
         self._got_oversize: set[str] = set()
-        """The homes that have got a bill beyond the bounds."""
+        """The home nodes that have received an oversized bill."""
 
     def request(self, request: Request) -> Request:
-        """Return a request as its receiver gets it: a place in a restored feed becomes the true one."""
+        """Return the request to pass on, with a position in a restored feed translated to the true position."""
         action = request.action
         if isinstance(action, AskPartner) and (true := self.renamed.get(action.message.get("received_key", ""))):
             message = action.message | {"received": true["sequence"], "received_key": true["key"]}
@@ -169,7 +183,7 @@ class Proxy:
         return request
 
     def reply(self, owner: str, home: str, request: Request, answer: Answer) -> Answer:
-        """Return the reply of ``owner`` as ``home`` gets it."""
+        """Return the reply of ``owner`` as delivered to ``home``, falsified if the owner's company lies."""
         company = self._companies[owner]
         if not company.has_proxy or home in company.nodes or answer.status != 200 or self._now_s() < 0:
             return answer
@@ -195,7 +209,7 @@ class Proxy:
         return replaced(answer, body=sync.model_dump_json().encode())
 
     def _rewritten(self, company: Company, home: str, true: Sync) -> Sync:
-        """Return a reply with as many of its entries as still fit. The home asks for the rest."""
+        """Return the falsified ``Sync`` reply, with as many entries as still fit. The home asks for the rest."""
         sync = true.model_copy(update={"entries": [], "tariffs": {}})
         for entry in true.entries:
             true_tariff = true.tariffs.get(entry.bill.tariff_id or "")
@@ -212,7 +226,10 @@ class Proxy:
         return sync
 
     def _lies_about(self, company: Company, true: _Shown) -> list[_Shown]:
-        """Return what to show for a bill or credit. The credit of a changed bill cancels it as it was shown."""
+        """Return the bills to show for a true bill or credit.
+
+        The credit of a falsified bill cancels the falsified amount.
+        """
         bill = true.bill
         if (changed := self.untrue_bills.get(bill.credits or "")) is not None:
             credit = replace(bill, currency=changed.currency, incl_minor=-changed.incl_minor)
@@ -227,9 +244,10 @@ class Proxy:
         return shown
 
     def _restored(self, home: str, entry: Entry, last_before: int) -> list[Entry]:
-        """Return what to show for an entry of an owner that was restored after the entry ``last_before``.
+        """Return the entries to show for a true entry of an owner that was restored after the entry ``last_before``.
 
-        The backup has the first half of these entries, which come again. Later ones get the places and ids of the other half.
+        The backup has the first half of the entries up to ``last_before``, and this half is sent again. Later entries
+        get the positions and ids of the lost second half.
         """
         bill = entry.bill
         before = self._feeds[owner_of(bill.id), home]

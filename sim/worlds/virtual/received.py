@@ -1,9 +1,10 @@
-"""Records what drivers, readers and subscribers of the broker receive, for the audit of P12.
+"""Records the data that drivers, readers and subscribers of the broker receive, for the audit of P12.
 
-``sim.audit.received`` describes the file. Recording schedules nothing, so it doesn't change a run.
+``sim.audit.received`` describes the file. Recording schedules nothing, and so doesn't change a run.
 
-A driver's bookings are all recorded. Everything else is nobody's, and most of it differs only in numbers: of such texts the
-first ``_ALIKE_MAX`` are kept. A name, card or trip that appears in one makes it differ in letters, so it is recorded.
+Responses with a driver's bookings are all recorded. The other texts belong to no driver, and mostly differ only in
+numbers: of such similar texts the first ``_ALIKE_MAX`` are kept. A leaked name, card or trip makes a text differ in
+letters, so the text is recorded.
 """
 
 import gzip
@@ -40,34 +41,37 @@ from sim.fleet.client import LONG_TIMEOUT_MS
 from sim.worlds.virtual.node_adapter import NodeAdapter
 
 _STRANGER = "stranger"
-"""A driver without bookings."""
+"""Id of a driver without bookings, who tries to read other drivers' data."""
 _TRIED_MAX = 5
-"""Reservations, sessions and trips of each node that the stranger asks for: the newest of each."""
+"""How many of each node's newest reservations, sessions and trips the stranger asks for, per kind."""
 _ALIKE_MAX = 10
 _NUMERALS = b"0123456789abcdef"
-"""With those of hashes."""
+"""Characters ignored when texts are compared: decimal digits, and the hexadecimal digits of hashes."""
 _LIVE_EVENTS_MAX = 100
-"""A process's stream is followed for so many events of reservations. Its gossip is costly, and the replay has all events."""
+"""Number of reservation events for which a process's live stream is followed.
+
+Following the stream causes costly gossip, and the replay has all events anyway.
+"""
 _TEXTS_AT_ONCE = 256
-"""Texts that are compared and written together, which takes half as long as one at a time."""
+"""Number of texts that are compared and written as a batch, which takes half as long as one at a time."""
 
 
 class ReceivedLog:
-    """Writes the file. Call ``close`` at the end."""
+    """Writes the log of received texts. Call ``close`` at the end."""
 
     def __init__(self, path: Path, now_s: Callable[[], float], *, has_companies: bool = False) -> None:
         self._has_companies = has_companies
-        """Whether nodes must keep drivers' names from each other, so that all their calls matter."""
+        """Whether nodes must keep drivers' names from each other, so that all calls between nodes matter."""
         self._file = gzip.GzipFile(path, "wb", compresslevel=1, mtime=0)
         self._now_s = now_s
         self._texts: list[tuple[float, bytes, str, str, bytes, bool]] = []
-        """Not written yet: the time, and the arguments of ``_add``."""
+        """Texts not written yet, each as the time and the arguments of ``_add``."""
         self._alike: defaultdict[bytes, dict[bytes, int]] = defaultdict(dict)
-        """By channel: how often each text, without its numerals, was recorded."""
+        """How often each text, without its numerals, was recorded, by channel."""
         self._sent: Counter[type] = Counter()
 
     def on_answer(self, node_id: str, request: Request | None, answer: Answer) -> None:
-        """Record a response, unless it is the operator's. ``request`` None: a search, or a read of a view."""
+        """Record a response, except to the operator. ``request`` is None for a search or a read of a view."""
         action = None if request is None else request.action
         driver_id = getattr(action, "driver_id", "")
         if driver_id is None or isinstance(action, POINT_COMMANDS):  # only operators name no driver
@@ -76,7 +80,7 @@ class ReceivedLog:
         self._add(b"response", node_id, driver_id, answer.body, if_rare=not is_booking)
 
     def on_response(self, node_id: str, driver_id: str, body: bytes) -> None:
-        """Record the response to a driver's request that is no ``Request``."""
+        """Record the response to a driver's HTTP request that has no ``Request`` object."""
         self._add(b"response", node_id, driver_id, body)
 
     def on_message(self, message: Message) -> None:
@@ -84,9 +88,10 @@ class ReceivedLog:
         self._add(b"mqtt", message.topic, "", message.payload, if_rare=True)
 
     def on_peer_request(self, node_id: str, request: Request) -> None:
-        """Record what a node sends to another, as HTTP: all that is sent for a caller, and the first of each other kind.
+        """Record a request from one node to another, as HTTP.
 
-        Between companies, only pings are left out.
+        All requests on behalf of a caller are recorded, and the first few of each other kind. In a run with companies,
+        only pings are limited.
         """
         self._sent[type(request.action)] += 1
         is_wanted = request.caller is not None or (self._has_companies and not isinstance(request.action, Ping))
@@ -114,7 +119,10 @@ class ReceivedLog:
         node.event_stream.on_item.add(on_item)
 
     async def visit_as_stranger(self, node: Node, adapter: NodeAdapter) -> None:
-        """Replay a node's events from the journal's start, then ask for the bookings in them. Changes nothing."""
+        """Replay a node's events from the journal's start as a stranger, then ask for the bookings seen.
+
+        Changes nothing.
+        """
 
         async def no_more() -> None:
             return None
@@ -144,7 +152,7 @@ class ReceivedLog:
         await _visit_as_company(node)
 
     def close(self) -> None:
-        """Write what is left."""
+        """Write the remaining texts and close the file."""
         self._flush()
         self._file.close()
 
@@ -170,7 +178,7 @@ class ReceivedLog:
 
 
 async def _visit_as_company(node: Node) -> None:
-    """Ask about other nodes' data with a token that is for this node only: what is public, a list, and a change."""
+    """Ask about other nodes' data with a token for this node only: a public read, a list, and a change."""
     caller = Caller(Principal(Role.OPERATOR, "company", nodes=frozenset([node.id])), f"token-for-{node.id}")
     for other in list(node.view.nodes)[:_TRIED_MAX]:
         point_id = f"{other}.none"

@@ -1,5 +1,7 @@
-"""What happens around a site of stations: a building's meter and a grid operator tell its node of limits, and a watch notes
-for the audit when the node had the chance to act.
+"""The surroundings of a site of stations.
+
+A building's meter and a grid operator tell the site's node of limits, and an observer records for the audit when the
+node had the chance to act.
 """
 
 import asyncio
@@ -32,7 +34,7 @@ _ANSWER_S = 10.0
 """How long the meter and the grid operator wait for the node."""
 _METER_MAX_AGE_S = 600
 _FIRM_SHARE = 1 / 3
-"""Of the connection. The building never takes more than the rest."""
+"""Share of the grid connection that is always left for charging. The building never takes more than the rest."""
 _NEW_LOAD_SHARE = 0.15
 """Share of meter values at which the building's load has changed."""
 _SILENCE_SHARE = 0.04
@@ -73,7 +75,10 @@ def _may_charge(station: Station, connector: Connector) -> bool:
 
 
 class SiteWorld:
-    """One site. Its coroutines run until they are cancelled; then ``close`` it."""
+    """Simulates one site's building meter and grid operator, and observes the site for the audit.
+
+    The coroutines run until cancelled. Call ``close`` afterwards.
+    """
 
     def __init__(
         self,
@@ -84,7 +89,7 @@ class SiteWorld:
         connections: StationConnections,
         log: PowerLog,
     ) -> None:
-        """``connectors``: by point."""
+        """``connectors`` maps each point of the site to its station and connector."""
         assert site.node_id is not None
         self._scenario = scenario
         self._site = site
@@ -97,13 +102,13 @@ class SiteWorld:
         self._log = log
         self._now_s = asyncio.get_running_loop().time
         self._open: dict[tuple[str, str | None], tuple[float, float]] = {}
-        """First and last look of the conditions that hold, by the type of their line and their point."""
+        """Times of the first and last check at which each current condition held, by (type of log line, point)."""
         self._served: set[str] = set()
         """Transactions that have been offered power."""
 
     @property
     def energy_wh(self) -> int:
-        """What its stations have delivered in the transactions that have ended."""
+        """Energy that the site's stations have delivered in ended transactions."""
         charges = (charge for station in self._stations for charge in station.charges)
         return sum(charge.end_wh - charge.start_wh for charge in charges if charge.end_wh is not None)
 
@@ -129,13 +134,16 @@ class SiteWorld:
             before = working
 
     def close(self, keep: Sequence[tuple[str, str | None]] = ()) -> None:
-        """Log the conditions that have held, except those that still do."""
+        """Log and end the observed conditions, except the conditions in ``keep``."""
         for kind, point in [key for key in self._open if key not in keep]:
             from_s, until_s = self._open.pop((kind, point))
             self._write(kind, point=point, from_s=from_s, until_s=until_s)
 
     def _waiting(self) -> list[str]:
-        """Return the points whose vehicles have never been offered power, if no vehicle is now and all stations obey."""
+        """Return the points whose vehicles have never been offered power.
+
+        The list is empty if any vehicle is being offered power, or any station disobeys.
+        """
         waiting = []
         is_idle = True
         for point, (station, connector) in self._connectors.items():
@@ -151,7 +159,10 @@ class SiteWorld:
         return waiting if is_idle else []
 
     def _standing(self) -> list[str]:
-        """Return the points whose vehicles may charge and want to, if none charges and the node has no alert about the site."""
+        """Return the points whose vehicles are authorised and want to charge while the site stands still.
+
+        The list is empty if any vehicle charges, or the node has an alert about the site.
+        """
         willing = []
         for point, (station, connector) in self._connectors.items():
             connector.measure(station.clock.now_ms())
@@ -183,7 +194,7 @@ class SiteWorld:
             self._write("wrong_clock", from_s=min(times_s))
 
     async def push_meter_values(self, rng: Random) -> None:
-        """Tell the node what the building takes, at regular times, and now and then fall silent."""
+        """Report the building's load to the node at regular times, and now and then fall silent."""
         assert self._site.definition is not None
         highest_w = max(0, _rated_w(self._site) - self._site.definition["meter"]["firm_limit_w"])
         power_w = 0
@@ -222,7 +233,7 @@ class SiteWorld:
         node.sites.change(replace(site, grid_limits=(*current, limit)))
 
     async def _tell(self, host: Host, change: Callable[[Node], None]) -> bool:
-        """Make a change in the node's process, as its API does. Return whether it was acknowledged."""
+        """Make a change in the node's process, as the API does. Return whether the change was acknowledged."""
 
         async def make(node: Node) -> bool:
             try:

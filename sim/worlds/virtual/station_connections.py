@@ -1,4 +1,4 @@
-"""Simulated WebSocket connections between charging stations and nodes: latency, breaks, and the loss of what is under way."""
+"""Simulated WebSocket connections between charging stations and nodes, with latency, breaks and lost messages."""
 
 import asyncio
 from collections.abc import Callable, Mapping
@@ -17,34 +17,42 @@ from sim.worlds.virtual.network import Network
 _CONNECT_S = 10.0
 """How long a station waits for a connection."""
 _PING_S = (20.0, 40.0)
-"""After so long either end notices that the other one is gone: pings are sent every 20 s, and have 20 s for the answer."""
+"""Range of the time until either end notices that the other end is gone.
+
+Pings are sent every 20 s, and have 20 s for the answer.
+"""
 _RETRY_S = (0.5, 60.0)
 """First and longest pause before a station connects again."""
 _CALL = "[2,"
 _RESULT = "[3,"
-"""How messages begin."""
+"""Prefix of an OCPP result message, as ``_CALL`` is the prefix of a call."""
 _OF_TRANSACTIONS = ('"StartTransaction"', '"StopTransaction"', '"Started"', '"Ended"')
-"""What messages about the begin or end of a transaction contain."""
+"""Words that identify messages about the beginning or end of a transaction."""
 _STABLE_S = 10.0
-"""After a connection of that length, the next one is made soon."""
+"""Lifetime from which a connection counts as stable, so that the station reconnects quickly."""
 _STORED_S = 300.0
-"""A node's process that lives that long after a message has had the time to store it, whatever its disk does."""
+"""Time after a message by which a surviving node process has stored the message, however slow the disk is."""
 
 
 class StationConnections:
     """Keeps stations connected with their nodes, and knows all connections."""
 
     def __init__(self, network: Network, hosts: Mapping[str, Host], tell: Callable[[str, str], None]) -> None:
-        """``hosts`` has the machine on which each node runs now. ``tell`` gets each message when it arrives, with its station."""
+        """``hosts`` has each node's current machine.
+
+        ``tell`` is called with the station's id and each arriving message.
+        """
         self._tell = tell
         self._network = network
         self._hosts = hosts
         self._open: dict[StationConnection, None] = {}
         self.received: set[tuple[str, str]] = set()
-        """Station and id of the last message before each hang-up, if a node got it and had the time to store it."""
+        """Station id and message id of the last message before each hang-up, if the node received the message and
+        had time to store it.
+        """
 
     async def keep_connected(self, station: Station, node_id: str, rng: Random) -> None:
-        """Connect a station whenever it wants to be, after ever longer pauses while that fails."""
+        """Connect a station whenever the station wants a connection, with growing pauses after failures."""
         loop = self._network.loop
         failures = 0
         while True:
@@ -62,34 +70,38 @@ class StationConnections:
             failures = 0 if is_stable else failures + 1
 
     def working(self, station: Station) -> "StationConnection | None":
-        """Return a station's connection, if the station and its node can talk over it now."""
+        """Return a station's connection, or None if the station and its node can't talk now."""
         return next(
             (connection for connection in self._open if connection.is_of(station) and connection.is_working), None
         )
 
     def lose_next(self, station: Station, *, is_answered: bool) -> None:
-        """Lose the next message that a transaction has begun or ended and, with it, the connection; if ``is_answered``, lose
-        the node's response instead.
+        """Break a station's connection at the next message about the beginning or end of a transaction.
+
+        The message is lost; with ``is_answered``, the node's response is lost instead.
         """
         for connection in self._open:
             if connection.is_of(station):
                 connection.loses = "response" if is_answered else "call"
 
     def expect_silence(self, machine: str) -> None:
-        """A machine's process has frozen: its stations hang up if their pings go unanswered."""
+        """Handle a frozen process on a machine: the connected stations hang up if their pings go unanswered."""
         for connection in self._open:
             if connection.machine == machine:
                 connection.end_if_frozen()
 
     def break_all(self, machine: str) -> None:
-        """A machine's process has died: its kernel closes the connections."""
+        """Reset all connections of a machine whose process has died, as the kernel does."""
         for connection in list(self._open):
             if connection.machine == machine:
                 connection.reset()
 
 
 class StationConnection:
-    """One connection. Each direction is a TCP stream: in order, and late rather than never."""
+    """A connection between a station and its node.
+
+    Each direction is a TCP stream: in order, and late rather than never.
+    """
 
     def __init__(
         self,
@@ -117,16 +129,18 @@ class StationConnection:
         self._last_arrived: str | None = None
         """The station's last message that has reached the node."""
         self.on_received: Callable[[tuple[str, str]], None] = lambda _: None
-        """Gets an entry of ``StationConnections.received``."""
+        """Called with each new entry for ``StationConnections.received``."""
         self.loses: str | None = None
-        """What is lost next, and the connection with it: a ``call`` of the station, or a ``response``."""
+        """The kind of message to lose next, together with the connection: a ``call`` of the station, or a
+        ``response``.
+        """
         self._is_losing = False
-        """Whether that message is under way."""
+        """Whether the message to lose is under way."""
         self._over: asyncio.Future[None] = network.loop.create_future()
-        """Done when the station knows that the connection has ended, or that there is none."""
+        """Done when the station knows that the connection has ended, or was never established."""
 
     def is_of(self, station: Station) -> bool:
-        """Whether it is a station's present connection."""
+        """Whether this is the station's current connection."""
         return self._station is station and self._at_station is not None
 
     @property
@@ -152,7 +166,10 @@ class StationConnection:
             self._on_end(self)
 
     def reset(self) -> None:
-        """The node's process has died. Behind a partition, the station notices by its pings only."""
+        """Reset the connection after the node's process has died.
+
+        Behind a partition, only the station's pings reveal this.
+        """
         self._at_node = None
         if self._host.is_retired:
             self._down.close()  # its machine is cut off from stations for good (``FencedOffHost``)
@@ -179,7 +196,7 @@ class StationConnection:
             self._down.send(f"{self._station.model.id} refuse", self._end_at_station)
 
     def _call_node(self, callback: Callable[..., None], *arguments: Any) -> None:
-        """Let the node handle a message, or the connection's begin or end, in its turn. They keep their order."""
+        """Run the node's handler of a message, a connect or a disconnect when the CPU gets to it. The order is kept."""
         host = self._host
         cpu = self._host.disk.cpu
         if cpu is None:
@@ -223,7 +240,7 @@ class StationConnection:
             self._call_node(self._at_node.receive, text)
 
     def _hang_up_at_node(self) -> None:
-        """The station's close has arrived, after all that it sent."""
+        """Handle the arrival of the station's close, which follows all messages that the station sent."""
         if self._last_arrived is not None and self._has_node:
             context = self._network.context
             self._network.loop.call_later(_STORED_S, self._confirm, self._last_arrived, context=context)
@@ -234,7 +251,7 @@ class StationConnection:
             self.on_received((self._station.model.id, text.split('"')[1]))
 
     def _end_at_node(self) -> None:
-        """The node notices that the connection has ended."""
+        """Tell the node that the connection has ended."""
         if self._at_node is not None and self._has_node:
             connection = self._at_node
             self._at_node = None
@@ -262,7 +279,7 @@ class StationConnection:
         self._watch()
 
     def close_up(self, code: int) -> None:
-        """Let the station close the connection. If it breaks, the node notices by its pings only."""
+        """Let the station close the connection. After an abnormal closure, the node notices by its pings only."""
         if code == ABNORMAL_CLOSURE:
             if self._rng.random() < 0.5:  # else what is under way still arrives
                 self._up.close()
@@ -297,7 +314,10 @@ class StationConnection:
     # Partitions
 
     def _watch(self) -> None:
-        """While a partition lasts, nothing arrives. If it outlasts the pings, the connection ends."""
+        """Start the ping timeout if a partition blocks the connection.
+
+        A partition that outlasts the pings ends the connection.
+        """
         if not self._is_watched and self._up.is_cut:
             self._is_watched = True
             self._after_pings(self._end_if_cut)
@@ -316,7 +336,7 @@ class StationConnection:
 
 
 class _NodeLink:
-    """The node's end."""
+    """The node's end of a connection."""
 
     def __init__(self, connection: StationConnection) -> None:
         self._connection = connection
@@ -330,7 +350,7 @@ class _NodeLink:
 
 
 class _StationLink:
-    """The station's end."""
+    """The station's end of a connection."""
 
     def __init__(self, connection: StationConnection) -> None:
         self._connection = connection

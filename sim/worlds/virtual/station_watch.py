@@ -1,7 +1,7 @@
-"""Notes for the audit when a node has had the time to act on what a station does.
+"""Records for the audit when a node has had the time to react to a station.
 
-Clocks may be wrong, and nodes down or cut off. So only time counts in which both can talk, and a moment is noted as the version
-that the point had then.
+Clocks may be wrong, and nodes may be down or cut off. So only time in which station and node can talk is counted, and a
+moment is recorded as the point's version at that moment.
 """
 
 import asyncio
@@ -20,13 +20,18 @@ from sim.worlds.virtual.station_connections import StationConnection, StationCon
 
 _LOOK_S = 30.0
 _FREE_CHECKS = 6
-"""Three minutes, after which a connector without a car must be free at the node (``sim.audit.p11_energy``)."""
+"""Number of checks (three minutes) after which a connector without a car must be free at the node
+(``sim.audit.p11_energy``).
+"""
 _UNASKED_CHECKS = 20
-"""Ten minutes, within which a node must ask again to stop a charge."""
+"""Number of checks (ten minutes) within which a node must ask again to stop a charge."""
 _WARNING_CHECKS = 4
-"""A warning may come two minutes before a late response, when the call has timed out."""
+"""Number of checks for which past warnings are kept.
+
+A warning may come two minutes before a late response, when the call has timed out.
+"""
 _WARN_S = 1.0
-"""How long a node has for a warning. It needs no disk for that."""
+"""Time that a node has to show a warning. Warnings don't wait for the disk."""
 
 _Warning = tuple[str | None, int | None]
 _Version = tuple[int, int]
@@ -34,39 +39,41 @@ _Version = tuple[int, int]
 
 @dataclass(slots=True)
 class _Period:
-    """Consecutive looks at which a connector was in the same state."""
+    """Consecutive checks at which a connector was in the same state."""
 
     state: tuple[str, int, bool]
-    """Its last transaction, the requests to stop that, and whether it runs."""
+    """The connector's last transaction, the number of requests to stop it, and whether the connector is charging."""
     version: _Version
-    """Of the point at the first look."""
+    """The point's version at the first check."""
     checks: int = 0
 
 
 class StationWatch:
-    """Looks at one station and its node at intervals. It changes neither."""
+    """Observes one station and its node at intervals, without changing either."""
 
     def __init__(
         self, station: Station, place: CityStation, hosts: Mapping[str, Host], connections: StationConnections
     ) -> None:
         self.notes: dict[str, Json] = {}
-        """Members of ``stations.json``, by the station's key of a transaction."""
+        """Additional members of transactions in ``stations.json``, by the station's key of the transaction."""
         self.unwarned: list[str] = []
-        """Messages of the station that the operator has to learn of, and after which its warning stayed as it was."""
+        """The station's messages that should have caused a warning to the operator, but left the node's warning
+        unchanged.
+        """
         self._station = station
         self._place = place
         self._hosts = hosts
         self._connections = connections
         self._connection: StationConnection | None = None
-        """At the last look; None: they could not talk."""
+        """The connection at the last check; None if station and node could not talk."""
         self._periods: dict[int, _Period] = {}
         self._warnings: deque[_Warning] = deque(maxlen=_WARNING_CHECKS)
-        """At the last looks over the present connection."""
+        """The node's warning at each of the last checks over the current connection."""
         self._rejection: str | None = None
-        """How the response begins that rejects the last ``ReserveNow``."""
+        """Prefix of the response that would reject the last ``ReserveNow``."""
 
     async def run(self) -> None:
-        """Look until cancelled."""
+        """Check the station at intervals until cancelled."""
         while True:
             await asyncio.sleep(_LOOK_S)
             connection = self._connections.working(self._station)
@@ -80,7 +87,9 @@ class StationWatch:
                     self._check_connector(connector)
 
     def on_message(self, text: str) -> None:
-        """A message has arrived at the station or at its node."""
+        """Inspect a message that has arrived at the station or the node, and expect a warning if the message calls
+        for one.
+        """
         if '","ReserveNow",' in text:
             self._rejection = f'[3,{text.split(",")[1]},{{"status":"Rejected"'
         is_rejection = self._rejection is not None and text.startswith(self._rejection)
@@ -92,7 +101,7 @@ class StationWatch:
             self.unwarned.append(text)
 
     def _can_talk(self) -> bool:
-        """Whether the connection of the last look still works."""
+        """Whether the connection of the last check still works."""
         return self._connection is not None and self._connections.working(self._station) is self._connection
 
     def _warning(self) -> _Warning:

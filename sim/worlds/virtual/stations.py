@@ -1,4 +1,4 @@
-"""The charging stations of a simulated network: their nodes know them, drivers use them, and much happens to them."""
+"""The charging stations of a simulated network: their registration at the nodes, their drivers, and their faults."""
 
 import asyncio
 from collections.abc import Mapping
@@ -34,10 +34,13 @@ from sim.worlds.virtual.station_connections import StationConnections
 from sim.worlds.virtual.station_watch import StationWatch
 
 _DELIVERY_S = 3_600.0
-"""How long stations have to deliver everything after the last fault. They repeat a failed message within a minute."""
+"""How long stations have to deliver all messages after the last fault.
+
+Stations repeat a failed message within a minute.
+"""
 _BLOCK_EVERY_S = 900
 _ANSWERED_SHARE = 0.7
-"""Share of broken connections on which the node has handled the last message. The station sends it again."""
+"""Share of broken connections on which the node has handled the last message. The station repeats the message."""
 
 
 class VirtualStations(StationFleet):
@@ -61,7 +64,7 @@ class VirtualStations(StationFleet):
         self._watches: dict[str, StationWatch] = {}
         self._sites: list[SiteWorld] = []
         self.log: list[str] = []
-        """What has happened at the stations, and all their messages."""
+        """Log lines with the stations' events and all their messages."""
 
     async def register(
         self, places: list[CityStation], companies: Companies | None = None, parties: OutsideParties | None = None
@@ -82,7 +85,7 @@ class VirtualStations(StationFleet):
                 await until_done(self._hosts, node_id, partial(self._register_at, account.place, known))
 
     def card_places(self) -> dict[str, str]:
-        """Return, by card, the node of the station at which its driver shows it."""
+        """Return, for each card, the node of the station at which the card is used."""
         return {
             driver.card: account.place.node_id
             for account in self._accounts
@@ -117,7 +120,7 @@ class VirtualStations(StationFleet):
             self._start_site(site, client)
 
     async def _block_cards(self, account: StationAccount) -> None:
-        """Block a card that nobody uses now and then, so that the node has to clear its stations' caches."""
+        """Now and then block an unused card, so that the node has to clear its stations' caches."""
         rng = self._randomness.stream("blocked_cards", account.name)
         for number in count():
             await asyncio.sleep(rng.expovariate(1 / _BLOCK_EVERY_S))
@@ -155,7 +158,10 @@ class VirtualStations(StationFleet):
         return (station.model.id, message_id) in self.connections.received
 
     def _on_message(self, station_id: str, line: str) -> None:
-        """A message has arrived. The line has its direction, a space, and its text."""
+        """Log a message that has arrived, and pass it to the station's watch.
+
+        ``line`` is the direction, a space, and the text.
+        """
         self._tell(station_id, line)
         self._watches[station_id].on_message(line.partition(" ")[2])
 
@@ -163,7 +169,7 @@ class VirtualStations(StationFleet):
         self.log.append(f"{self._loop.time():.3f} s {station_id}: {text}")
 
     async def close(self) -> None:
-        """Let drivers leave, and wait until the stations have delivered everything. Afterwards they are switched off."""
+        """Let drivers leave, wait until the stations have delivered all messages, and switch the stations off."""
         await self._send_drivers_away()
         if self._visiting:
             await asyncio.wait(self._visiting)
@@ -182,7 +188,7 @@ class VirtualStations(StationFleet):
             task.cancel()
 
     def figures(self) -> dict[str, int]:
-        """Return the energy that the stations of sites with a limit have delivered, if there are any."""
+        """Return the energy delivered at sites with a limit; an empty dict if there are no such sites."""
         return {"shared_wh": sum(site.energy_wh for site in self._sites)} if self._sites else {}
 
     def _record_of(self, number: int) -> Json:
@@ -199,5 +205,5 @@ async def _put_card(card: Card, node: Node) -> None:
 
 
 async def _delivered(station: Station) -> None:
-    """Wait until a station has delivered what it has stored."""
+    """Wait until a station has delivered all stored messages."""
     await station.until(lambda: not station.memory.messages)

@@ -35,7 +35,7 @@ class VirtualStore:
         await self._disk.write(batch)
 
     async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
-        """Run a query in the middle of the time that it takes."""
+        """Run a query halfway through its simulated duration."""
         self._check_open()
         takes_s = self._disk.read_s()
         cpu = self._disk.cpu
@@ -56,7 +56,7 @@ class VirtualStore:
     read_long = read
 
     async def wipe(self) -> bool:
-        """See ``Store.wipe``. Only a store with a writer process can."""
+        """See ``Store.wipe``. Does nothing here: only a store with a writer process can wipe."""
         return True
 
     async def close(self) -> None:
@@ -67,11 +67,14 @@ class VirtualStore:
             self._disk.close()
 
     def disconnect(self) -> None:
-        """Write no more: a standby has ended this process's sessions. A commit in progress completes."""
+        """Refuse further writes, because a standby has ended this process's sessions.
+
+        A commit in progress completes.
+        """
         self._is_disconnected = True
 
     def read_from(self, disk: VirtualDisk) -> None:
-        """Read what the successor writes, as a pool does after it has connected again."""
+        """Read from the successor's disk from now on, as a connection pool does after reconnecting."""
         self._disk = disk
 
     def _query(self, query: Query[*Ts, T], *arguments: *Ts) -> T:

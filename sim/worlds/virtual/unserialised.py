@@ -25,7 +25,7 @@ class Unserialised:
         self._store = store
 
     async def take(self, actor: PointActor, envelope: Envelope) -> None:
-        """Decide by what is on disk now, and write the result whatever else was written meanwhile (lost updates)."""
+        """Decide by the state now on disk, and write the result regardless of concurrent writes (lost updates)."""
         point = actor.point
         if not isinstance(point.calendar, Overlapping):
             point.calendar = Overlapping(point.reservations)

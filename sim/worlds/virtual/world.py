@@ -35,8 +35,10 @@ from sim.worlds.virtual.unserialised import Unserialised
 
 _POLL_S = 0.1
 _CRASH_AT_ANSWER_FACTOR = 5
-"""Factor on the probability of a crash right after an answer that is sent during a commit. Such a crash reveals
-answers that report what is not durable yet."""
+"""Factor on the probability of a crash right after an answer that is sent during a commit.
+
+Such a crash reveals answers that report changes before the changes are durable.
+"""
 
 
 class VirtualWorld:
@@ -89,7 +91,7 @@ class VirtualWorld:
         self._answer_rng = randomness.stream("crash_at_answer")
         self._crash_share = virtual.crash_at_commit_share
         self._awaited_commits: dict[str, asyncio.Event] = {}
-        """By node: see ``until_commit``."""
+        """The events on which ``until_commit`` waits, by node."""
         add_meters(city, scenario)
         self.machines = Machines(scenario, city, folder, self._shared, self._on_commit)
         self.hosts = self.machines.hosts
@@ -107,11 +109,17 @@ class VirtualWorld:
         self.fault_injector.on_freeze = self.stations.connections.expect_silence
 
     def record_superseded(self, on_act: Callable[[str, str], None]) -> None:
-        """Call back with its node and what it did, whenever a process acts that has lost its lock."""
+        """Set the callback for acts of a process that has lost its lock.
+
+        The callback gets the node's id and the act.
+        """
         self._shared.on_superseded_act = on_act
 
     def record_received(self, log: ReceivedLog) -> None:
-        """Record all responses to the fleet, MQTT messages, event streams and calls between nodes. Call it before ``start``."""
+        """Record all responses to the fleet, MQTT messages, event streams and calls between nodes.
+
+        Call before ``start``.
+        """
         self.target.on_answer = log.on_answer
         self.broker.on_message = log.on_message
         self._shared.on_boot = log.watch
@@ -131,7 +139,7 @@ class VirtualWorld:
             host.start()
 
     async def wait_until_ready(self, within_s: float) -> None:
-        """Wait until every node holds the points that it is to hold. Raises ``NotReadyError``."""
+        """Wait until every node holds its share of the points. Raises ``NotReadyError``."""
         total = sum(len(host.entries) for host in self.hosts.values())
         deadline_s = self.loop.time() + within_s
         while behind := [host.id for host in self.hosts.values() if not _has_its_share(host, len(self.hosts), total)]:
@@ -157,7 +165,10 @@ class VirtualWorld:
 
     @contextmanager
     def watching(self, node_id: str, point_ids: list[str]) -> Iterator[None]:
-        """Let a node receive what a tab with these points on its map needs: in a small network, everything."""
+        """Context manager that subscribes a node to the updates for a browser tab with these points on its map.
+
+        In a small network the subscription covers all points.
+        """
         host = self.hosts[node_id]
         stack = ExitStack()
         if (node := host.node) is not None and host.is_listening:
@@ -227,7 +238,7 @@ class VirtualWorld:
             await asyncio.wait_for(self._awaited_commits.setdefault(node_id, asyncio.Event()).wait(), at_most_s)
 
     def _on_commit(self, host: Host, takes_s: float) -> None:
-        """Kill a node, with some probability, during a commit or right after it, before it can answer."""
+        """Kill a node, with some probability, during or right after a commit, before the node can answer."""
         if host.id in self._awaited_commits:
             self._awaited_commits.pop(host.id).set()
         if self._crash_share and self._commit_rng.random() < self._crash_share:

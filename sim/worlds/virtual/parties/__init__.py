@@ -1,1 +1,1 @@
-"""Outside parties of OCPI in a virtual run. ``sim.audit.ocpi`` describes their record."""
+"""Outside OCPI parties in a virtual run. ``sim.audit.ocpi`` describes the record of these parties."""

@@ -1,4 +1,4 @@
-"""The side of a party that calls a node, through the node's ASGI application."""
+"""The client side of an OCPI party: calls a node through the node's ASGI application."""
 
 import asyncio
 from collections.abc import Awaitable, Callable, Mapping
@@ -29,7 +29,7 @@ _ANSWER_S = 20.0
 _RETRY_S = 5.0
 _IDLE_S = (30.0, 400.0)
 _PAGE_PAUSE_S = (0.0, 60.0)
-"""Long enough for the lists to change between two pages."""
+"""Range of the pause between two pages of a pull: long enough for the lists to change."""
 _PAGE_SIZE = 2
 _BLOCKING_SHARE = 0.15
 """Share of a party's acts that make a token invalid. The others are pulls."""
@@ -66,7 +66,7 @@ class PartyClient:
         self._pushed = self.server.listed
         self._due: list[str] = []
         self._application: tuple[object, ASGIApp] | None = None
-        """With the node's object that it belongs to."""
+        """The node's cached OCPI application, with the node object for which the application was built."""
 
     def adopt(self, driver: StationDriver, station_id: str) -> StationDriver:
         """Return a station's driver as the party's customer."""
@@ -136,7 +136,7 @@ class PartyClient:
                 self.server.fault = None
 
     async def connect(self) -> None:
-        """Register unless the party is registered, and push the tokens that the node lacks."""
+        """Register the party if necessary, and push the tokens that the node lacks."""
         while self._secret is None or self._due:
             if self._secret is None:
                 self._due = list(self._pushed)
@@ -161,7 +161,7 @@ class PartyClient:
         self.note("pulled", module=module, items=items)
 
     async def _send_credentials(self, method: str, secret: str | None) -> bool:
-        """Register or renew. Only OCPI 2.2.1 has a role for hubs; in 2.3.0 they list their clients."""
+        """Register or renew the credentials. Only OCPI 2.2.1 has a role for hubs; in 2.3.0 hubs list their clients."""
         roles = [("EMSP", party_id) for party_id in self._provider_ids]
         body: Json = {"token": self.server.new_secret(), "url": f"{self.server.origin}/versions"}
         if self.party.is_hub and self.party.version == "2.2.1":
@@ -189,7 +189,7 @@ class PartyClient:
         return True
 
     async def _start_session(self, token: Json, station_id: str, point_id: str) -> RequestOutcome:
-        """The driver knows the session by its authorisation reference."""
+        """Send ``START_SESSION`` for a driver. The returned session id is the authorisation reference."""
         if not token["valid"]:
             return RequestOutcome("fail")
         reference = self.server.consent(token["uid"])
@@ -214,7 +214,7 @@ class PartyClient:
         return f"/ocpi/{self.party.version}/{rest}"
 
     async def _call(self, method: str, path: str, body: Json | None, secret: str | None) -> _Reply | None:
-        """Return the reply of a successful call. If the node refuses the party's credentials, the party drops them."""
+        """Call the node, and return the reply if successful. Credentials that the node refuses are dropped."""
         host = self._hosts[self.node_id]
         node = host.node
         if secret is None or node is None or not host.is_listening:

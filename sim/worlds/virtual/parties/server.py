@@ -1,4 +1,4 @@
-"""The side of a party that a node calls."""
+"""The server side of an OCPI party: the endpoints that a node calls."""
 
 import asyncio
 from base64 import b64encode
@@ -37,13 +37,13 @@ class PartyServer:
         self.fails_next_cdr = False
         self.answers_incompletely = False
         self.listed: list[str] = []
-        """The uids in the party's list of tokens. The node must ask about all others."""
+        """The uids in the party's list of tokens. The node must ask about all other tokens in real time."""
         self.origin = f"https://{party.name}.example"
         self.fault: PartyFault | None = None
         self.tokens: dict[str, Json] = {}
-        """By uid."""
+        """The party's tokens, by uid."""
         self.session_ids: dict[str | None, str] = {}
-        """By authorisation reference."""
+        """The node's session ids, by authorisation reference."""
         self._party = party
         self._rng = rng
         self._note = note
@@ -66,7 +66,7 @@ class PartyServer:
         return reference
 
     def lose_state(self) -> None:
-        """Forget the node's credentials, and all that it has sent."""
+        """Forget the node's credentials, and all data that the node has sent."""
         self._authorizations.clear()
         self._cdr_ids.clear()
         self._locations.clear()

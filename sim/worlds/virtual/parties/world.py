@@ -30,17 +30,17 @@ _ADDRESS = {
     "time_zone": "Europe/Amsterdam",
 }
 _DELIVERY_S = 60
-"""Within this time, a node must send any change to a party that works."""
+"""Time within which a node must send any change to a working party."""
 _DRAIN_ROUNDS = 10
 
 
 @dataclass(frozen=True, slots=True)
 class VirtualWeb:
-    """The port ``Web`` of one process. A machine that its node has left reaches nobody."""
+    """The port ``Web`` of one process. Requests from a machine that the node has left fail."""
 
     host: Host
     servers: Mapping[str | None, PartyServer]
-    """By origin."""
+    """The parties' servers, by origin."""
 
     async def request(self, asked: WebRequest) -> WebResponse:
         """See ``Web.request``."""
@@ -55,7 +55,7 @@ class VirtualWeb:
 
 
 class OutsideParties:
-    """Each node is a CPO that publishes its stations, and each party is connected to each node.
+    """All outside parties of a run. Each node is a CPO that publishes its stations and is connected to every party.
 
     1. ``adopt`` makes some of the stations' drivers the parties' customers.
     2. ``run`` connects the parties, and lets them act and fail while drivers come.
@@ -66,7 +66,7 @@ class OutsideParties:
         self.log = bytearray()
         """The content of ``parties.jsonl``."""
         self.counts: Counter[str] = Counter()
-        """Its lines by type."""
+        """Number of lines in ``parties.jsonl``, by type."""
         self._scenario = scenario
         self._city = city
         self._hosts = hosts
@@ -84,7 +84,7 @@ class OutsideParties:
         return VirtualWeb(host, {client.server.origin: client.server for client in self._clients_of(host.id)})
 
     def adopt(self, place: CityStation, driver: StationDriver) -> StationDriver:
-        """Return a driver, as a party's customer by the parties' shares."""
+        """Return the driver, turned into a party's customer with the probability of the party's share."""
         roll = self._rng.random()
         for client in self._clients_of(place.node_id):
             roll -= client.party.share
@@ -101,7 +101,7 @@ class OutsideParties:
     async def drain(self) -> None:
         """Give the nodes time to send everything, then pull all lists and read the statements.
 
-        That is repeated if anything has happened meanwhile, such as a bill that waited for its station.
+        These steps are repeated if anything has happened meanwhile, such as a bill that waited for its station.
         """
         await asyncio.gather(*(client.connect() for client in self._clients))
         for _ in range(_DRAIN_ROUNDS):
@@ -124,7 +124,9 @@ class OutsideParties:
         return counts
 
     async def _read_owed(self, name: str, node: Node) -> list[Json]:
-        """Return what a party owes by the statements of the run's months. A node's month is of its own time zone."""
+        """Return the amounts that a party owes by the statements of the run's months, which are in the node's time
+        zone.
+        """
         start = self._scenario.time.start
         last_day = int(asyncio.get_running_loop().time() / 86_400) + 2
         months = {f"{start + timedelta(days=day):%Y-%m}" for day in range(-1, last_day + 1)}
@@ -135,7 +137,10 @@ class OutsideParties:
         return await until_done(self._hosts, client.node_id, partial(self._invite_at, client))
 
     async def _invite_at(self, client: PartyClient, node: Node) -> str:
-        """Do the whole set-up each time, because a restored node may lack it. Return token A."""
+        """Set up OCPI at a node and invite a party. Return token A.
+
+        The whole set-up is repeated each time, because a restored node may have lost it.
+        """
         name = client.party.name
         node.ocpi.tariffs.describe_company(party=f"NL-{self._city.node_ids.index(node.id):03}")
         for place in self._city.stations:
