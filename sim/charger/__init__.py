@@ -1,3 +1,5 @@
-"""A simulated charging station. ``Station`` is the station without its network; ``sim.charger.client`` connects one to a
-central system over WebSocket.
+"""A simulated charging station.
+
+``Station`` is the station without its network; ``sim.charger.client`` connects a station to a central system over
+WebSocket.
 """

@@ -1,4 +1,4 @@
-"""Stations whose drivers charge in the background of a network to try out (``recarga up``)."""
+"""Demo stations whose drivers charge in the background of a trial network (``recarga up``)."""
 
 import asyncio
 from collections.abc import Callable, Mapping, Sequence
@@ -21,23 +21,28 @@ from sim.charger.v201 import Dialect201
 from sim.errors import LaboratoryError
 
 DRIVERS = ("ana", "bruno", "carla", "davi", "elisa", "felipe", "gabi", "heitor")
-"""Each has a card with the same name, unless they are a station's guest."""
+"""Names of the demo drivers. A driver's card has the driver's name; a guest's card also has the station's id."""
 _CONNECTORS = 3
 _DRIVERS = 2
-"""For each station, so that one connector is free."""
+"""Number of drivers per station: fewer than the connectors, so that one connector is free."""
 _SHARE = 4
-"""A station gets at most every fourth point of a node, and the last ones: people begin with the first."""
+"""A station gets at most one in this many of a node's points.
+
+The last points are taken, because people try the first points first.
+"""
 _INTERVAL_S = 5
-"""Between two meter values, so that energy and cost visibly rise."""
+"""Interval between two meter values: short, so that energy and cost visibly rise."""
 _END_MAX_S = 3.0
 _SITE_ID = "demo"
 _RESERVED_W = 4_140
-"""6 A on three phases, so that vehicles charge in the minute until the node trusts a new station."""
+"""Power reserved per point of the demo site: 6 A on three phases, so that vehicles charge in the minute until the
+node trusts a new station.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class StationPlan:
-    """A station at a node, with the points of its connectors and its drivers."""
+    """The set-up of one demo station: the node, the points of the connectors, and the drivers."""
 
     id: str
     node_url: str
@@ -45,13 +50,16 @@ class StationPlan:
     power_w: int
     drivers: tuple[str, ...]
     site_limit_w: int | None = None
-    """Of a site that its points form. None: they form none."""
+    """Power limit of the station's site, or None if the station belongs to no site."""
     guest_url: str | None = None
-    """The node of another company, whose driver its last one is."""
+    """URL of another company's node, which is the home of the station's last driver; None if there is no guest."""
 
     @property
     def cards(self) -> list[tuple[str, str, str]]:
-        """Each driver, their card, and the node that has it. A guest's card is unique, although names repeat."""
+        """Each driver's name and card, and the URL of the card's node.
+
+        A guest's card is unique, although names repeat.
+        """
         cards = [(name, name.upper(), self.node_url) for name in self.drivers]
         if self.guest_url and len(cards) > 1:
             cards[-1] = self.drivers[-1], f"{self.drivers[-1].upper()}-{self.id}", self.guest_url
@@ -59,9 +67,9 @@ class StationPlan:
 
 
 def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[str, int]]]) -> list[StationPlan]:
-    """Return a station for each node that has enough points. ``points``: id and power of each node's points, in order.
+    """Plan a station for each node that has enough points. ``points`` has id and power of each node's points, in order.
 
-    The points of the first one share a grid connection that is as strong as one of them.
+    The points of the first station share a grid connection that is as strong as a single point.
     """
     plans: list[StationPlan] = []
     for number, (node_id, url) in enumerate(urls.items()):
@@ -77,17 +85,17 @@ def plan_stations(urls: Mapping[str, str], points: Mapping[str, Sequence[tuple[s
 
 
 async def charge_in_background(plans: Sequence[StationPlan], tell: Callable[[str], None]) -> None:
-    """Run stations until this is cancelled; then their charges end, so that they are billed. ``tell`` gets errors."""
+    """Run the stations until cancelled, then end all charges so that bills are issued. ``tell`` gets error messages."""
     await asyncio.gather(*(_run(plan, number, tell) for number, plan in enumerate(plans)))
 
 
 def dialect(number: int) -> type[Dialect16 | Dialect201]:
-    """Every other station speaks OCPP 2.0.1."""
+    """Return the OCPP version of the station with this number: every other station speaks 2.0.1."""
     return Dialect201 if number % 2 else Dialect16
 
 
 async def _run(plan: StationPlan, number: int, tell: Callable[[str], None]) -> None:
-    """Register a station and its cards, connect it, and let its drivers charge."""
+    """Register a station and its cards, connect the station, and let the drivers charge."""
     try:
         await _register(plan)
     except (aiohttp.ClientError, TimeoutError) as error:
@@ -123,7 +131,7 @@ async def _drive(station: Station, cards: Sequence[str]) -> None:
 
 
 async def _drive_for_apps(station: Station) -> None:
-    """Plug in a vehicle where somebody begins a charge by app, and unplug it when that charge is over."""
+    """Plug in a vehicle wherever somebody begins a charge by app, and unplug the vehicle when the charge is over."""
     mine: dict[int, Vehicle] = {}
 
     def is_awaited(connector: Connector) -> bool:
@@ -147,7 +155,7 @@ async def _drive_for_apps(station: Station) -> None:
 
 
 async def _end_charges(station: Station) -> None:
-    """Unplug all vehicles, and wait until the node knows it."""
+    """Unplug all vehicles, and wait until the node has been told."""
     for connector in station.connectors.values():
         if connector.vehicle is not None:
             station.unplug(connector.id)
@@ -157,7 +165,10 @@ async def _end_charges(station: Station) -> None:
 
 
 async def _register(plan: StationPlan) -> None:
-    """Accept the station before it connects. Sessions that it began in an earlier start, if that was killed, end now."""
+    """Register a station with its cards and site before the station connects.
+
+    Sessions left open by an earlier, killed start are stopped.
+    """
     async with aiohttp.ClientSession(timeout=aiohttp.ClientTimeout(total=10)) as session:
 
         async def ask(method: str, path: str, body: Any = None, url: str = plan.node_url) -> Any:

@@ -1,4 +1,4 @@
-"""Whether a card may charge: by the local list, the cache, or the central system."""
+"""Authorization of cards: by the local list, the cache, or the central system."""
 
 from nodes.ports import Clock
 from sim.charger.dialect import Dialect
@@ -36,7 +36,7 @@ class Cards:
         return Authorization("Invalid")
 
     def known(self, card: str) -> Authorization | None:
-        """Return what the station itself knows of a card. The local list comes before the cache."""
+        """Return a card's locally stored authorization, or None. The local list takes precedence over the cache."""
         configuration = self._memory.configuration
         memory = self._memory
         found = memory.local_list.get(card) if configuration.is_on("LocalAuthListEnabled") else None
@@ -47,7 +47,7 @@ class Cards:
         return found
 
     def learn(self, card: str, found: Authorization) -> None:
-        """Keep what the central system has said about a card."""
+        """Cache the central system's authorization of a card."""
         if not self._memory.configuration.is_on("AuthorizationCacheEnabled"):
             return
         self._memory.cache.pop(card, None)

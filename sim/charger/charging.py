@@ -1,4 +1,4 @@
-"""Charging: which card may charge where, transactions with their readings, and the power of every connector."""
+"""Charging at a station: card checks, transactions with their readings, and the power of every connector."""
 
 from collections.abc import Callable, Iterator, Mapping
 from functools import partial
@@ -18,7 +18,10 @@ from sim.charger.uplink import Uplink
 from sim.scenario.quirks import Quirk
 
 _READINGS_MAX = 50
-"""Readings that a transaction keeps for its end. Beyond that, every other one is dropped."""
+"""Maximum number of readings kept for a transaction's stop message.
+
+Beyond this number, every other reading is dropped.
+"""
 _ENDS_AT_ZERO_S = 5.0
 _RESERVED = "reserved for another card"
 
@@ -40,7 +43,7 @@ class Charging:
         tell: Callable[[str], None],
     ) -> None:
         self.charges: list[Charge] = []
-        """Every transaction since the station was made, as it really was."""
+        """The true record of every transaction since the station was created."""
         self._clock = clock
         self._memory = memory
         self._timers = timers
@@ -55,7 +58,7 @@ class Charging:
         self._tell = tell
 
     def plug_in(self, connector: Connector, vehicle: Vehicle) -> None:
-        """A vehicle is plugged in."""
+        """Plug a vehicle into a connector, and start a transaction if a card has been accepted."""
         connector.measure(self._clock.now_ms())
         connector.vehicle = vehicle
         self._tell(f"connector {connector.id}: a vehicle is plugged in, {vehicle.soc} % charged")
@@ -65,7 +68,7 @@ class Charging:
             self.refresh()
 
     def unplug(self, connector: Connector) -> None:
-        """The vehicle is unplugged, which ends its transaction."""
+        """Unplug the vehicle, and end the running transaction."""
         connector.measure(self._clock.now_ms())
         if connector.vehicle is not None:
             connector.permit = None  # one that has waited for energy
@@ -81,14 +84,14 @@ class Charging:
             self.refresh()
 
     async def present_card(self, connector: Connector, card: str) -> bool:
-        """Start or end a transaction with a card. Return whether that is allowed."""
+        """Start or end a transaction with a card. Return whether the card was accepted."""
         refusal = await self._check_card(connector, card)
         if refusal is not None:
             self._tell(f"connector {connector.id}: card {card} is refused: {refusal}")
         return refusal is None
 
     async def _check_card(self, connector: Connector, card: str) -> str | None:
-        """Do what a card is for, or return why it is refused."""
+        """Start or end a transaction with a card. Return the reason for a refusal, or None."""
         transaction = connector.transaction
         reserved = self._reservation_of(connector)
         if transaction is not None and transaction.charge.card == card:
@@ -113,7 +116,10 @@ class Charging:
         return None
 
     def permit(self, connector: Connector, permit: Permit) -> str | None:
-        """Let an accepted card start a transaction, now or when a vehicle is plugged in. Return why not, if so."""
+        """Let an accepted card start a transaction, now or when a vehicle is plugged in.
+
+        Return the reason for a refusal, or None.
+        """
         parent = permit.authorization.parent
         refusal = self.refusal(connector, permit.card, parent, is_remote=permit.is_remote)
         if refusal is not None:
@@ -138,8 +144,9 @@ class Charging:
     def refusal(
         self, connector: Connector, card: str, parent: str | None = None, *, is_remote: bool = False
     ) -> str | None:
-        """Return why a card can't start a transaction at a connector. ``is_remote``: by app, perhaps from afar, while somebody
-        else's vehicle is still plugged in.
+        """Return the reason why a card can't start a transaction at a connector, or None.
+
+        ``is_remote`` marks a start by app, which may come from afar while somebody else's vehicle is still plugged in.
         """
         if connector.error is not None or not self._statuses.is_operative(connector):
             return "out of service"
@@ -158,7 +165,9 @@ class Charging:
         return _RESERVED
 
     def free(self) -> Iterator[Connector]:
-        """Yield the connectors at which anybody could start a transaction, but for reservations of any connector."""
+        """Yield the connectors at which anybody could start a transaction, ignoring reservations for any connector
+        (0).
+        """
         for connector in self._connectors.values():
             is_used = connector.transaction is not None or connector.permit is not None or connector.error is not None
             if not is_used and self._statuses.is_operative(connector) and self._reservation_of(connector) is None:
@@ -169,7 +178,9 @@ class Charging:
         return next((reservation for reservation in found if reservation.connector_id == connector.id), None)
 
     def _usable_reservation(self, connector: Connector, card: str, parent: str | None) -> Reservation | None:
-        """Return the reservation that a card uses at a connector: the connector's own, or one for any connector."""
+        """Return the reservation that a card uses at a connector: preferably for this connector, else for any
+        connector.
+        """
         usable = [
             reservation for reservation in self._memory.reservations.values() if _may_use(reservation, card, parent)
         ]
@@ -254,13 +265,13 @@ class Charging:
         self._tell(f"connector {connector.id}: charging ends ({reason}) after {energy_wh} Wh, at {charge.end_wh} Wh")
 
     def report_end(self, transaction: Transaction) -> None:
-        """Store the message that a transaction has ended, and forget it."""
+        """Queue the message about a transaction's end, and remove the transaction from memory."""
         if not transaction.charge.has_no_stop:
             self._uplink.store(self._dialect.ended(transaction), transaction)
         self._memory.transactions.pop(transaction.charge.connector_id, None)
 
     def lose_power(self, reason: str) -> None:
-        """Everything stops. What has to be reported of transactions is in the memory."""
+        """Stop all charging at a loss of power. The transactions stay in memory, to be reported after the restart."""
         for connector in self._connectors.values():
             if connector.transaction is not None:
                 self._close(connector, connector.transaction, reason)
@@ -269,7 +280,7 @@ class Charging:
             connector.is_finishing = False
 
     def deauthorize(self, transaction: Transaction, status: str) -> None:
-        """The central system has refused the card of a transaction that has started."""
+        """Stop or block a running transaction whose card the central system has refused."""
         transaction.is_refused = True
         connector = self._connectors[transaction.charge.connector_id]
         if connector.transaction is not transaction:
@@ -287,7 +298,7 @@ class Charging:
         self._timers.cancel(("reservation", reservation_id))
 
     def refresh(self) -> None:
-        """Something has changed: set the power of every connector, and report new statuses."""
+        """Recompute the power of every connector after a change, and report new statuses."""
         self._share_power()
         for connector in self._connectors.values():
             if connector.permit is not None and connector.vehicle is not None and not self._waits_for_energy(connector):
@@ -302,7 +313,9 @@ class Charging:
         self._statuses.report()
 
     def _share_power(self) -> None:
-        """Offer each vehicle what the charging profiles allow, and look again when that may change."""
+        """Offer each vehicle the power that the charging profiles allow, and schedule a check for the next possible
+        change.
+        """
         now_ms = self._clock.now_ms()
         for connector in self._connectors.values():
             connector.measure(now_ms)
@@ -312,7 +325,7 @@ class Charging:
                 self._supply.offer(connector, transaction, self.limited(connector))
 
     def limited(self, connector: Connector | None) -> Limited:
-        """Return what decides about a connector's limit; without a connector, about the station's."""
+        """Return the inputs for computing a connector's limit, or the station's limit if ``connector`` is None."""
         if connector is None:
             return Limited(0, None, self._clock.now_ms(), sum(other.power_w for other in self._connectors.values()))
         sharing = sum(other.transaction is not None for other in self._connectors.values())
@@ -321,7 +334,7 @@ class Charging:
         return Limited(connector.id, transaction.key, transaction.charge.start_ms, connector.power_w, sharing)
 
     def set_clocks(self) -> None:
-        """Begin to read the meters at the intervals of the configuration, which may have changed."""
+        """Reschedule the meter readings at the configured intervals, which may have changed."""
         for connector in self._connectors.values():
             self._sample_next(connector)
         interval_ms = self._memory.configuration.number("ClockAlignedDataInterval") * 1000
@@ -358,7 +371,7 @@ class Charging:
         self.set_clocks()
 
     def send_reading(self, connector: Connector, context: str, trigger: str) -> None:
-        """Read a meter now, and send what it shows."""
+        """Read a connector's meter now, and send the reading."""
         reading: Reading = connector.read(self._clock.now_ms(), context)
         if connector.transaction is not None:
             self._firmware.report(connector.transaction, reading, trigger, self._uplink.store)
@@ -373,5 +386,5 @@ class Charging:
 
 
 def _may_use(reservation: Reservation, card: str, parent: str | None) -> bool:
-    """Whether a reservation is for a card, or for its group."""
+    """Whether a reservation is for a card, or for the card's group."""
     return reservation.card == card or (parent is not None and reservation.parent == parent)

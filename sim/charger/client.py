@@ -1,4 +1,4 @@
-"""Connects a station to a central system over WebSocket (OCPP-J), again and again."""
+"""Connects a station to a central system over WebSocket (OCPP-J), and reconnects after failures."""
 
 import asyncio
 import os
@@ -30,7 +30,7 @@ from sim.errors import LaboratoryError
 _WAIT_MAX_S = 60.0
 """Longest pause between two attempts to connect."""
 _STABLE_S = 10.0
-"""After a connection of that length, the next one is made soon."""
+"""Lifetime from which a connection counts as stable, so that the station reconnects quickly."""
 _HANDSHAKE_MAX_S = 10.0
 _CLOSE_MAX_S = 2.0
 
@@ -73,7 +73,7 @@ class _SocketLink:
         self._waiting.put_nowait((code, reason))
 
     async def write(self) -> None:
-        """Send what waits, until the connection is closed."""
+        """Send the queued messages until the connection is closed."""
         with suppress(ConnectionClosed):
             while isinstance(item := await self._waiting.get(), str):
                 await self._socket.send(item)
@@ -87,11 +87,14 @@ class _ConnectWithoutRedirects(connect):
 
 
 class Client:
-    """Gives a station its connections."""
+    """A station's WebSocket client, which opens connections to the central system."""
 
     follows_redirects = True
     trust: ssl.SSLContext | Literal[True] = True
-    """For ``wss://`` without a client certificate. True: a new context with the system's authorities."""
+    """TLS context for ``wss://`` without a client certificate.
+
+    True means a new context with the system's authorities.
+    """
 
     def __init__(
         self, station: Station, url: str, tell: Callable[[str], None], tls: ssl.SSLContext | None = None
@@ -106,14 +109,14 @@ class Client:
 
     @property
     def is_open(self) -> bool:
-        """Whether it has a socket that isn't closed yet."""
+        """Whether the client has an open socket."""
         return self._socket is not None
 
     async def run(self, *, gives_up: bool = True) -> None:
         """Keep the station connected.
 
-        Raises ``ConnectError`` if the first attempt fails: the URL or the password is probably wrong. Later, or unless it
-        ``gives_up``, it tries again after ever longer pauses.
+        With ``gives_up``, raises ``ConnectError`` if the first attempt fails: the URL or the password is probably
+        wrong. All other failures are retried after growing pauses.
         """
         socket: ClientConnection | None = None
         try:
@@ -131,7 +134,7 @@ class Client:
             socket = await self._wait_and_connect(backoff(1.0, _WAIT_MAX_S, failures))
 
     async def _wait_and_connect(self, pause_s: float) -> ClientConnection | None:
-        """Connect after a pause, when the station wants it. None: it has failed."""
+        """Wait until the station wants a connection, pause, and connect. Return None if the attempt fails."""
         await self._station.until(lambda: self._station.wants_connection)
         await asyncio.sleep(uniform(0.5, 1) * pause_s)  # noqa: S311 - jitter
         if not self._station.wants_connection:
@@ -143,12 +146,12 @@ class Client:
             return None
 
     async def close(self) -> None:
-        """Close the connection, if there is one, and tell the central system."""
+        """Close the connection, if any, with a closing handshake."""
         if self._socket is not None:
             await self._socket.close()
 
     async def _open_again(self) -> ClientConnection:
-        """Connect. If a new password is refused, try the one before."""
+        """Reconnect. If a new password is refused, try the previous password."""
         station = self._station
         try:
             return await self._open(station.password)
@@ -204,7 +207,10 @@ class Client:
         return socket
 
     def _closed_after_tls(self) -> ConnectError:
-        """In TLS 1.3 a client's handshake is complete before the server checks its certificate."""
+        """Return the error for a connection that the server closed right after the TLS handshake.
+
+        In TLS 1.3 a client's handshake is complete before the server checks the client's certificate.
+        """
         guess = "wants a client certificate" if self._tls is None else "refuses the client certificate"
         return ConnectError(f"{self._shown}: the server has closed the connection; probably it {guess}")
 

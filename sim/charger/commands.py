@@ -1,4 +1,4 @@
-"""What the commands of a central system do, whatever the OCPP version. Results are the words of 1.6."""
+"""Execution of a central system's commands, independent of the OCPP version. Results use the status words of 1.6."""
 
 from collections.abc import Callable, Mapping
 from urllib.parse import urlsplit
@@ -34,7 +34,7 @@ class Commands:
             "CancelReservation": lambda payload: accepted_if(self.cancel_reservation(payload["reservationId"])),
             "DataTransfer": lambda _: {"status": "UnknownVendorId"},
         }
-        """By action. These are the same in all versions, and each version adds its own."""
+        """Handlers by action. The initial handlers are common to all versions, and each version adds more."""
 
     def answer(self, action: str, payload: Json) -> Json:
         """Answer a call. Raises ``CallFailed``."""
@@ -76,7 +76,7 @@ class Commands:
         self._station.start(self._reset(is_hard=is_hard))
 
     def reset_when_idle(self) -> bool:
-        """Restart when no transaction is running. Return whether that is now."""
+        """Restart as soon as no transaction is running. Return whether the station is idle now."""
         station = self._station
 
         def is_idle() -> bool:
@@ -103,7 +103,7 @@ class Commands:
         station.restart("RemoteReset", stop_reason="HardReset")
 
     def unlock(self, number: int) -> bool:
-        """Unlock a connector, which ends its transaction. False: there is no such connector."""
+        """Unlock a connector and end its transaction. Return False if there is no such connector."""
         connector = self._station.connectors.get(number)
         if connector is not None and connector.transaction is not None:
             self._station.charging.stop(connector, "UnlockCommand")
@@ -124,7 +124,10 @@ class Commands:
         return "Scheduled" if is_busy and not is_operative else "Accepted"
 
     def connector_for(self, number: int | None, card: str, parent: str | None = None) -> Connector | None:
-        """Return where a card may start: at that connector, or first at one with a vehicle that waits."""
+        """Return the connector at which a card may start remotely, or None.
+
+        Without ``number``, a connector with a waiting vehicle is preferred.
+        """
         station = self._station
         asked = station.connectors.values() if number is None else [station.connectors.get(number)]
         refusal = station.charging.refusal
@@ -160,7 +163,7 @@ class Commands:
         station.start(start())
 
     def remote_stop(self, is_meant: Callable[[Transaction], bool]) -> bool:
-        """End a transaction. False: it isn't running."""
+        """End the running transaction that ``is_meant`` selects. Return False if there is none."""
         for connector in self._station.connectors.values():
             if connector.transaction is not None and is_meant(connector.transaction):
                 self._station.start(self._remote_stop(connector, connector.transaction))
@@ -204,7 +207,7 @@ class Commands:
         return None if connector.vehicle is None and connector in station.charging.free() else "Occupied"
 
     def cancel_reservation(self, reservation_id: int) -> bool:
-        """End a reservation. False: there is none of that id."""
+        """End a reservation. Return False if the id is unknown."""
         if reservation_id not in self._station.memory.reservations:
             return False
         self._station.charging.end_reservation(reservation_id)
@@ -230,7 +233,10 @@ class Commands:
         return "Accepted"
 
     def set_profile(self, profile: Profile) -> bool:
-        """Install a charging profile. False: there is no such connector, or the station doesn't take such a profile."""
+        """Install a charging profile.
+
+        Return False if there is no such connector, or the station rejects the profile.
+        """
         station = self._station
         if (profile.connector_id != 0 and profile.connector_id not in station.connectors) or not self._takes(profile):
             return False
@@ -244,7 +250,7 @@ class Commands:
         return True
 
     def _takes(self, profile: Profile) -> bool:
-        """Whether a profile is within what the station's configuration announces, and what its firmware takes."""
+        """Whether a profile is within the limits of the station's configuration, and acceptable to the firmware."""
         configuration = self._station.configuration
         is_of_transaction = profile.purpose is Purpose.TRANSACTION
         is_dc = not self._station.connectors[1].is_ac
@@ -264,7 +270,7 @@ class Commands:
         )
 
     def clear_profiles(self, is_meant: Callable[[Profile], bool]) -> bool:
-        """Remove charging profiles. False: there were none."""
+        """Remove the charging profiles that ``is_meant`` selects. Return False if there were none."""
         profiles = self._station.memory.profiles
         accepted = self._station.memory.accepted_profiles
         accepted[:] = [profile for profile in accepted if not is_meant(profile)]
@@ -291,7 +297,7 @@ class Commands:
         ]
 
     def change_setting(self, setting: Setting, value: str) -> bool:
-        """Change a setting, which takes effect at once. False: it is read-only, or the value is invalid."""
+        """Change a setting with immediate effect. Return False if the setting is read-only, or the value is invalid."""
         station = self._station
         password = station.password
         if setting.name == "MeterValuesSampledData" and Quirk.RESTARTS_ON_SETTING in station.model.quirks:
@@ -311,7 +317,7 @@ class Commands:
         return True
 
     def update_firmware(self, location: str, from_ms: int, status: Callable[[str], Call]) -> None:
-        """Play an update: its statuses, and a restart."""
+        """Simulate a firmware update: send the status messages, and restart."""
         station = self._station
 
         def begin() -> None:
@@ -329,7 +335,7 @@ class Commands:
         station.restart("FirmwareUpdate")
 
     def upload_log(self, status: Callable[[str], Call]) -> str:
-        """Play an upload: its statuses. Return the name of the file."""
+        """Simulate a log upload by sending the status messages. Return the name of the file."""
         self._station.start(self._upload_log(status))
         return f"{self._station.model.id}.log"
 
@@ -347,7 +353,7 @@ def accepted_if(is_accepted: bool) -> Json:
 def is_chosen(
     profile: Profile, profile_id: int | None, connector_id: int | None, purpose: Purpose | None, stack_level: int | None
 ) -> bool:
-    """Whether a profile meets the criteria of ``ClearChargingProfile``. An id makes the others irrelevant."""
+    """Whether a profile meets the criteria of ``ClearChargingProfile``. An id overrides the other criteria."""
     if profile_id is not None:
         return profile.id == profile_id
     return (

@@ -13,18 +13,18 @@ MEASURANDS = (
     "Voltage",
     "SoC",
 )
-"""What the station can measure."""
+"""The measurands that the station supports."""
 STARTED_MEASURANDS = "SampledDataCtrlr.TxStartedMeasurands"
 """The name of a setting that 1.6 doesn't have."""
 
 
 class Access(StrEnum):
-    """Who may read and write a setting."""
+    """The central system's access rights to a setting."""
 
     READ = auto()
     READ_WRITE = auto()
     WRITE = auto()
-    """A password."""
+    """Write-only, for a password."""
 
 
 def _is_flag(text: str) -> bool:
@@ -57,7 +57,10 @@ _TYPES: dict[Callable[[str], bool], str] = {
 
 @dataclass(frozen=True, slots=True)
 class Setting:
-    """A setting: its key in 1.6, its component and variable in 2.0.1 (None: it isn't there), and which values are valid."""
+    """A setting with its key in 1.6, its component and variable in 2.0.1, and a check for valid values.
+
+    The key or the variable is None if the version lacks the setting.
+    """
 
     key: str | None
     variable: tuple[str, str] | None
@@ -67,12 +70,12 @@ class Setting:
 
     @property
     def name(self) -> str:
-        """The name under which ``Configuration`` keeps it."""
+        """The name under which ``Configuration`` keeps the setting."""
         return self.key or ".".join(self.variable or ())
 
     @property
     def data_type(self) -> str:
-        """The type of its values, as 2.0.1 calls it."""
+        """The setting's data type, as named in 2.0.1."""
         return _TYPES.get(self.is_valid, "string")
 
 
@@ -140,7 +143,7 @@ def _lowered(component: str, variable: str) -> tuple[str, str]:
 
 @cache
 def _indexed_settings(connectors: int) -> tuple[dict[str, Setting], dict[tuple[str, str], Setting]]:
-    """Return the settings by name and by variable. Stations share them, because a run has thousands."""
+    """Return the settings by name and by variable. The result is cached, because a run has thousands of stations."""
     settings = {setting.name: setting for setting in _settings(connectors)}
     return settings, {_lowered(*setting.variable): setting for setting in settings.values() if setting.variable}
 
@@ -167,7 +170,7 @@ class Configuration:
         self._of_variable = {key: setting for key, setting in self._of_variable.items() if setting.name != name}
 
     def number(self, name: str) -> int:
-        """Return the value of a number."""
+        """Return the value of a numeric setting."""
         return int(self._values[name])
 
     def is_on(self, name: str) -> bool:
@@ -175,19 +178,22 @@ class Configuration:
         return self._values[name] == "true"
 
     def of_key(self, key: str) -> Setting | None:
-        """Return the setting with that key of 1.6; the standard compares without case."""
+        """Return the setting with a key of 1.6. Case is ignored, as the standard requires."""
         return next((setting for setting in self if setting.key and setting.key.lower() == key.lower()), None)
 
     def of_variable(self, component: str, variable: str) -> Setting | None:
-        """Return the setting of that component and variable of 2.0.1; the standard compares without case."""
+        """Return the setting with a component and variable of 2.0.1. Case is ignored, as the standard requires."""
         return self._of_variable.get(_lowered(component, variable))
 
     def has_component(self, component: str) -> bool:
-        """Whether there is a component of that name."""
+        """Whether any setting belongs to the named component."""
         return any(component.lower() == name for name, _ in self._of_variable)
 
     def change(self, setting: Setting, value: str) -> bool:
-        """Change a setting at the request of the central system. False: it is read-only, or the value is invalid."""
+        """Change a setting for the central system.
+
+        Return False if the setting is read-only, or the value is invalid.
+        """
         text = value.lower() if setting.data_type == "boolean" else value
         if setting.access is Access.READ or not setting.is_valid(text):
             return False

@@ -1,4 +1,4 @@
-"""A connector: what is plugged in, what its meter counts, and its status."""
+"""A station's connector, with the plugged-in vehicle, the meter and the status."""
 
 from dataclasses import dataclass
 from enum import StrEnum
@@ -33,30 +33,33 @@ class Permit:
 
 
 class Connector:
-    """A connector, which is also an EVSE of its own in 2.0.1. Its number begins at 1."""
+    """A connector, numbered from 1. In 2.0.1 each connector is also a separate EVSE."""
 
     def __init__(self, number: int, power_w: int, register_wh: int, now_ms: int) -> None:
         self.id = number
         self.power_w = power_w
-        """The most that it can give."""
+        """The connector's maximum power."""
         self.meter = Meter(register_wh, now_ms)
         self.vehicle: Vehicle | None = None
         self.transaction: Transaction | None = None
         self.permit: Permit | None = None
         self.error: str | None = None
-        """Error code (1.6) while it is faulted."""
+        """The error code (1.6) of the current fault, or None."""
         self.started_ms = 0
-        """When its last transaction began."""
+        """Start time of the connector's last transaction."""
         self.is_reading = False
         """Whether a card is being checked."""
         self.is_finishing = False
         """Whether the vehicle has been charged and is still plugged in."""
         self.offered_w = 0
-        """What the vehicle may take: 0 without a transaction."""
+        """Power offered to the vehicle: 0 without a transaction."""
         self.usable_w = 0
-        """What it can take of that, with its phases and its minimum current, once it has reacted."""
+        """The part of the offered power that the vehicle can use, given its phases and minimum current.
+
+        Follows the offer after the reaction time.
+        """
         self.conduct = Conduct.UNMANAGED
-        """Of ``usable_w``."""
+        """Whether the offer behind ``usable_w`` obeys the accepted charging profiles."""
         self.has_disobeyed = False
         self.phases = 3
         self.is_ac = True
@@ -64,7 +67,7 @@ class Connector:
         self.voltage_v = VOLTAGE_V
 
     def measure(self, now_ms: int) -> None:
-        """Count the energy up to now. Call it before ``usable_w`` or the vehicle changes."""
+        """Count the energy up to now. Must be called before ``usable_w`` or the vehicle changes."""
         self.meter.advance(now_ms, self.vehicle, self.usable_w, self.conduct)
 
     def read(self, now_ms: int, context: str = "Sample.Periodic") -> Reading:
@@ -77,7 +80,7 @@ class Connector:
 
     @property
     def phases_used(self) -> int:
-        """On how many phases the vehicle draws, from the first pin on."""
+        """Number of phases on which the vehicle draws current, from the first pin on."""
         return min(self.phases, self.vehicle.phases) if self.vehicle and self.is_ac else self.phases
 
     def status(self, *, is_operative: bool, is_reserved: bool) -> Status:

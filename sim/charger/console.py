@@ -23,7 +23,7 @@ class Console:
     def __init__(self, station: Station, quit_program: Callable[[], None]) -> None:
         self._station = station
         self._regaining: asyncio.TimerHandle | None = None
-        """The end of the time offline, which also comes if the station restarts meanwhile."""
+        """Timer that ends the time offline, even if the station restarts meanwhile."""
         self._events: dict[str, Callable[[], object]] = {
             "": lambda: None,
             "quit": quit_program,
@@ -38,7 +38,7 @@ class Console:
         }
 
     def execute(self, line: str) -> str | None:
-        """Execute a command, and return what to print."""
+        """Execute a command, and return the text to print, if any."""
         words = line.split()
         if (event := self._events.get(" ".join(words))) is not None:
             event()
@@ -95,4 +95,4 @@ class Console:
 
 
 _AT_A_CONNECTOR = {("plug", 0), ("unplug", 0), ("card", 1), ("fault", 0), ("repair", 0)}
-"""Commands about a connector, and how many words follow its number."""
+"""Commands about a connector, each with the number of words that follow the connector's number."""

@@ -1,4 +1,4 @@
-"""What differs between the OCPP versions."""
+"""The interface that hides the differences between the OCPP versions."""
 
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
@@ -11,7 +11,7 @@ from sim.charger.connector import Connector, Status
 from sim.charger.memory import Authorization, Json, Reading, StoredMessage, Transaction
 
 Call = tuple[str, Json]
-"""Action and payload."""
+"""An OCPP call: action and payload."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -25,7 +25,7 @@ class Sample:
 
 
 def samples(reading: Reading, measurands: Iterable[str], phases: int) -> list[Sample]:
-    """Return the values of a reading that were asked for, as far as there are any, or else the register."""
+    """Return a reading's values for the requested measurands; the energy register if none of these is available."""
     register = Sample("Energy.Active.Import.Register", reading.register_wh, "Wh")
     known = {
         register.measurand: register,
@@ -51,8 +51,10 @@ class _Configured(Protocol):
 
 
 class Dialect(ABC):
-    """The messages and commands of an OCPP version. The station and its parts know only this interface; its
-    implementations (``Dialect16``, ``Dialect201``) use the whole station.
+    """The messages and commands of an OCPP version.
+
+    The station and its parts know only this interface. The implementations (``Dialect16``, ``Dialect201``) use the
+    whole station.
     """
 
     version: ClassVar[Version]
@@ -70,7 +72,10 @@ class Dialect(ABC):
 
     @abstractmethod
     def status(self, connector: Connector | None, status: Status) -> Json | None:
-        """Return the payload of ``StatusNotification``; without a connector that of the station, if there is one."""
+        """Return the payload of ``StatusNotification`` for a connector or, with None, for the station.
+
+        Return None if the OCPP version has no status of the station.
+        """
 
     @abstractmethod
     def authorize(self, card: str) -> Json:
@@ -78,33 +83,33 @@ class Dialect(ABC):
 
     @abstractmethod
     def authorization(self, response: Json) -> Authorization | None:
-        """Return what a response says about a card, if anything."""
+        """Return the card authorization in a response, or None."""
 
     @abstractmethod
     def started(self, transaction: Transaction, reading: Reading, trigger: str) -> Call:
-        """Return the message that a transaction has started. Triggers are 2.0.1's."""
+        """Return the message about a transaction's start. Triggers are 2.0.1's."""
 
     @abstractmethod
     def updated(self, transaction: Transaction, reading: Reading | None, trigger: str) -> Call | None:
-        """Return the message with a reading, or that the transaction's state has changed."""
+        """Return the message with a reading, or about a change of the transaction's state."""
 
     @abstractmethod
     def ended(self, transaction: Transaction) -> Call:
-        """Return the message that a transaction has ended. Its last reading is the closing one."""
+        """Return the message about a transaction's end. The transaction's last reading is the closing reading."""
 
     @abstractmethod
     def idle(self, connector: Connector, reading: Reading) -> Call:
         """Return the message with a reading outside of a transaction."""
 
     def complete(self, message: StoredMessage) -> Json:
-        """Return a stored message's payload, with what wasn't known when it was stored."""
+        """Return a stored message's payload, completed with values that were unknown when the message was stored."""
         return message.payload
 
     def on_stored_response(self, message: StoredMessage, response: Json | None) -> None:  # noqa: B027 - not every version needs it
-        """Learn from the response to a stored message; None: it was given up."""
+        """Handle the response to a stored message. ``response`` is None if the message was given up."""
 
     def reservation_ended(self, reservation_id: int) -> None:  # noqa: B027 - not every version needs it
-        """A reservation has expired."""
+        """Notify the central system, if the OCPP version requires it, that a reservation has expired."""
 
     @abstractmethod
     async def answer(self, action: str, payload: Json) -> Json:

@@ -1,4 +1,4 @@
-"""Drivers who use a station: they arrive, charge with their card, stay a while, and leave."""
+"""Simulated drivers of a station, who arrive, charge with a card, stay a while, and leave."""
 
 import asyncio
 from random import Random
@@ -14,7 +14,7 @@ _LOOK_MS = 30_000
 
 
 class Driver:
-    """A driver with a card. Whatever else happens at the connector, the driver reacts to it."""
+    """A driver who charges with a card, and copes with other events at the connector."""
 
     def __init__(self, station: Station, card: str, energy_wh: int | None, random: Random) -> None:
         """Without ``energy_wh``, each charge takes something between 5 and 30 kWh."""
@@ -52,7 +52,7 @@ class Driver:
         return not task.cancelled() and task.result()
 
     async def _wait_for(self, connector: Connector, vehicle: Vehicle, energy_wh: int) -> None:
-        """Wait until the vehicle has that energy or is full, or the transaction has ended."""
+        """Wait until the vehicle has taken ``energy_wh`` or is full, or the transaction has ended."""
         transaction = connector.transaction
         clock = self._station.clock
         while connector.transaction is transaction and transaction is not None:

@@ -1,7 +1,7 @@
-"""Energy: a vehicle at a station, and a connector's meter.
+"""The energy model of a vehicle at a station, and of a connector's meter.
 
-Amounts are integers in millijoules, the energy of one watt in one millisecond. They are computed from the last change of the
-offered power, so it makes no difference how often a meter is read.
+Amounts are integers in millijoules, the energy of one watt in one millisecond. Amounts are computed from the last
+change of the offered power, and so don't depend on how often a meter is read.
 """
 
 import math
@@ -17,15 +17,15 @@ class Conduct(StrEnum):
     """How a connector's power relates to the charging profiles that its station has accepted."""
 
     UNMANAGED = "unmanaged"
-    """None has been in force yet."""
+    """No profile has been in force yet."""
     OBEYS = "obeys"
     DISOBEYS = "disobeys"
-    """It offers more than they allow."""
+    """The connector offers more power than the profiles allow."""
 
 
 @dataclass(slots=True)
 class Flow:
-    """A time in which a vehicle's power was constant, or fell with its charging curve. Times are the station's."""
+    """A period in which a vehicle's power was constant, or fell with the charging curve. Times are the station's."""
 
     from_ms: int
     until_ms: int
@@ -37,15 +37,15 @@ class Flow:
 
 @dataclass(frozen=True, slots=True)
 class Visit:
-    """Whose a vehicle is and what it came for, for the log of a run. Times are seconds since the scenario's start."""
+    """A vehicle's identity and charging wish, for the log of a run. Times are seconds since the scenario's start."""
 
     vehicle: int | str
     class_name: str
     wanted_wh: float
     arrival_s: float | None = None
-    """None: when it is plugged in."""
+    """Time of arrival; None means the time of plugging in."""
     departure_s: float | None = None
-    """As planned."""
+    """Planned time of departure."""
 
 
 @dataclass(slots=True)
@@ -54,9 +54,9 @@ class _Period:
 
     offered_w: int
     battery: Battery
-    """As it was at the beginning."""
+    """The battery's state at the beginning of the period."""
     full_ms: int
-    """Time from the beginning until it is full."""
+    """Time from the beginning of the period until the battery is full."""
     first_mj: int
     last_mj: int
     """The vehicle's ``charged_mj`` at the beginning, and after ``elapsed_ms``."""
@@ -71,17 +71,17 @@ class Vehicle:
     soc_percent: int = 30
     """State of charge on arrival."""
     power_w: int = 11_000
-    """The most that it takes."""
+    """The vehicle's maximum charging power."""
     charged_mj: int = 0
-    """Energy that it has taken since its arrival."""
+    """Energy taken since the vehicle's arrival."""
     curve: Curve = typical_curve(None, 0)  # noqa: RUF009 - a tuple
-    """For AC, until a station that it is plugged into says otherwise."""
+    """The charging curve. The default is for AC; a station sets the curve when the vehicle is plugged in."""
     phases: int = 3
-    """Phases of its own charger. With AC it draws the offered current on these only."""
+    """Number of phases of the on-board charger. With AC the vehicle draws the offered current on these phases only."""
     min_current_a: float = 0
-    """With AC it takes nothing if it is offered less."""
+    """Lowest AC current at which the vehicle charges. A lower offer is not used at all."""
     flows: list[Flow] | None = field(default=None, repr=False, compare=False)
-    """If this is a list, it gets all that the meter counts for the vehicle."""
+    """Optional list to which the meter appends all energy flows of the vehicle."""
     visit: Visit | None = field(default=None, repr=False, compare=False)
     _period: _Period | None = field(default=None, init=False, repr=False, compare=False)
 
@@ -91,11 +91,11 @@ class Vehicle:
         return min(100, self._level_mj * 100 // self._capacity_mj)
 
     def wanted_w(self) -> int:
-        """Return the power that it takes now, if it gets it."""
+        """Return the power that the vehicle would draw now from an unlimited supply."""
         return math.ceil(self._battery.power_w(self.power_w))
 
     def charge(self, duration_ms: int, offered_w: int) -> int:
-        """Charge for that long, and return the energy in mJ."""
+        """Charge for ``duration_ms``, and return the energy in mJ."""
         if duration_ms <= 0 or (period := self._period_at(offered_w)) is None:
             return 0
         period.elapsed_ms += duration_ms
@@ -109,12 +109,15 @@ class Vehicle:
         return gained_mj
 
     def full_after_ms(self, offered_w: int) -> int | None:
-        """Return how long it takes until it is full; None if it gets no power or is full."""
+        """Return the time until the battery is full; None if the vehicle gets no power or is full already."""
         period = self._period_at(offered_w)
         return None if period is None else period.full_ms - period.elapsed_ms
 
     def _period_at(self, offered_w: int) -> _Period | None:
-        """Return the period that goes on with this offer, or else a new one. None if it takes nothing."""
+        """Return the current period if the offer is unchanged, else a new period.
+
+        None if the vehicle draws no power.
+        """
         if min(offered_w, self.power_w) <= 0 or self._level_mj >= self._capacity_mj:
             return None
         last = self._period
@@ -139,7 +142,7 @@ class Vehicle:
 
 
 class Meter:
-    """The energy register of a connector. It never goes back and, like a real one, doesn't begin at 0."""
+    """The energy register of a connector. The register never goes back and, as in a real meter, doesn't begin at 0."""
 
     def __init__(self, register_wh: int, now_ms: int) -> None:
         self._register_mj = register_wh * MJ_PER_WH
@@ -147,13 +150,13 @@ class Meter:
 
     @property
     def register_wh(self) -> int:
-        """The register in whole watt-hours. A fraction counts for the next one."""
+        """The register in whole watt-hours. A fraction is carried over to the next watt-hour."""
         return self._register_mj // MJ_PER_WH
 
     def advance(
         self, now_ms: int, vehicle: Vehicle | None, offered_w: int, conduct: Conduct = Conduct.UNMANAGED
     ) -> None:
-        """Count the energy since the last call, in which the vehicle was offered that power."""
+        """Count the energy since the last call. The vehicle was offered ``offered_w`` meanwhile."""
         # Negative if the clock was set back.
         duration_ms = now_ms - self._read_ms
         self._read_ms = now_ms
@@ -168,7 +171,7 @@ class Meter:
 
 
 def _add(flows: list[Flow], new: Flow) -> None:
-    """Append a flow, or extend the last one if the power has stayed the same."""
+    """Append a flow, or extend the last flow if the power has stayed the same."""
     last = flows[-1] if flows else None
     goes_on = last is not None and (last.until_ms, last.conduct) == (new.from_ms, new.conduct)
     if last is not None and goes_on and last.first_w == last.last_w == new.first_w == new.last_w:

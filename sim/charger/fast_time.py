@@ -4,7 +4,7 @@ import time
 
 
 class FastTime:
-    """The ``CivilTime`` of a clock: it begins with the machine's time, and runs ``speed`` times as fast."""
+    """A ``CivilTime`` that begins with the machine's time, and runs ``speed`` times as fast."""
 
     def __init__(self, speed: float) -> None:
         self._speed = speed

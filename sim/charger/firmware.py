@@ -1,4 +1,4 @@
-"""The quirks of a station's firmware. They change what it reports and how it answers; its meter stays right."""
+"""The quirks of a station's firmware. Quirks change the station's reports and answers; the meter stays correct."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -14,27 +14,31 @@ from sim.charger.times import to_text
 from sim.scenario.quirks import Quirk
 
 BROKEN_JSON = '"sampledValue":[,'
-"""What a message with the quirk ``broken-json`` contains."""
+"""The invalid fragment in a message with the quirk ``broken-json``."""
 _NO_TRANSACTION = -1
 """Id in the messages of a transaction whose start the central system has never accepted (1.6)."""
 _CONSTANT_IDS = {Quirk.ID_MAX: 2**63 - 1, Quirk.ID_MINUS_ONE: -1, Quirk.ID_ZERO: 0}
 _ID_MASK = 0xFFFF
 _FORGETS_AFTER_S = 300.0
 _STOPS_RESISTED = 2
-"""Requests to stop a transaction that fail, before one works."""
+"""Number of failing requests to stop a transaction, before a request works."""
 _LATE_S = 45.0
-"""Longer than central systems wait for a response."""
+"""Delay of a late response: longer than central systems wait."""
 _BROKEN_EVERY = 5
 _PROFILE_LATE_EVERY = 3
 _BEHIND_H = (1, 3, 960)
 _SET_AFTER_S = (20, 200, 400, 700)
-"""How far a clock is behind, and how long after the first start it is set. The other quirks and the start's time choose."""
+"""Possible delays from the first transaction until a late clock is set; ``_BEHIND_H`` has the possible errors of the
+clock.
+
+The transaction's start time selects the delay, and the station's quirks select the error.
+"""
 _REMOTE_STOPS = ("RemoteStopTransaction", "RequestStopTransaction")
 _OF_START_AND_STOP = ("Transaction.Begin", "Transaction.End")
 
 
 class Firmware:
-    """Plays the quirks of a station's model. Without any, it changes nothing."""
+    """Applies the quirks of a station's model to messages and answers. Without quirks, nothing is changed."""
 
     def __init__(
         self,
@@ -52,20 +56,20 @@ class Firmware:
         self._quirks = quirks
         self._restart = restart
         self._ended: dict[int, Transaction] = {}
-        """By connector, the last transaction that has ended since the station's start."""
+        """The last transaction that has ended at each connector since the station's start."""
         self._readings = 0
         self._profiles = 0
         self._behind_h = _BEHIND_H[sum("".join(quirks).encode()) % len(_BEHIND_H)]
         self._set_ms = inf if Quirk.CLOCK_SET_LATE in quirks else 0
-        """When its clock is set."""
+        """The time at which the station's late clock is corrected."""
 
     @property
     def quirks(self) -> tuple[Quirk, ...]:
-        """All that it has. ``Supply`` plays those that change the power."""
+        """All quirks of the station. ``Supply`` applies the quirks that change the power."""
         return self._quirks
 
     def stamp(self, time_ms: int) -> str:
-        """Return a time as the station reports it."""
+        """Return a time as the timestamp that the station reports, which may be behind."""
         return to_text(time_ms - self._behind_ms(time_ms))
 
     def _behind_ms(self, time_ms: int) -> int:
@@ -74,7 +78,10 @@ class Firmware:
     # Transactions
 
     def on_start(self, transaction: Transaction) -> None:
-        """A transaction has begun. Quirks that lose its stop affect every other one, beginning with the first."""
+        """Apply the quirks to a new transaction.
+
+        Quirks that lose the stop affect every other transaction, from the first.
+        """
         charge = transaction.charge
         if self._set_ms == inf:
             self._set_ms = charge.start_ms + 1000 * _SET_AFTER_S[charge.start_ms % len(_SET_AFTER_S)]
@@ -93,13 +100,15 @@ class Firmware:
             self._restart("Watchdog")
 
     def on_stop(self, transaction: Transaction) -> None:
-        """A transaction has ended while the station has power, and its stop is to be made."""
+        """Apply the quirks to a transaction that has ended while the station has power, before the stop message is
+        built.
+        """
         if transaction.is_refused and Quirk.REFUSED_WITHOUT_ID in self._quirks:
             transaction.stop_card = transaction.charge.card
         self._ended[transaction.charge.connector_id] = transaction
 
     def on_power_loss(self) -> None:
-        """The station has lost its power."""
+        """Forget the ended transactions at a loss of power."""
         self._ended.clear()
 
     def shown(self, reading: Reading, charge: Charge) -> Reading:
@@ -141,7 +150,7 @@ class Firmware:
             store(self._dialect.ended(before), before).is_stray = True
 
     def _garbled(self, sample: Json) -> Json | None:
-        """Return a sample of a running transaction as the station sends it; None: it leaves it out."""
+        """Return a sample of a running transaction as changed by the quirks; None if the sample is left out."""
         without_unit = {name: value for name, value in sample.items() if not name.startswith("unit")}
         if not sample["measurand"].startswith("Energy"):
             phase = {"phase": f"{sample['phase']}-N"} if "phase" in sample else {}
@@ -182,7 +191,10 @@ class Firmware:
         return response
 
     async def _resist_stop(self, meant: int | str) -> Json | None:
-        """Count a request to stop. Return the response with which the station goes on charging; None: it obeys."""
+        """Count a request to stop a transaction.
+
+        Return the response if the station goes on charging, or None if it obeys.
+        """
         running = [transaction for _, transaction in sorted(self._memory.transactions.items())]
         charges = [
             transaction.charge
@@ -204,17 +216,17 @@ class Firmware:
 
 
 class FirmwareLink:
-    """A ``Link`` that can break the JSON of one call, or call back when it has been sent."""
+    """A ``Link`` that can corrupt the JSON of one call, or call back after the call has been sent."""
 
     def __init__(self, link: Link) -> None:
         self._link = link
         self._begin: str | None = None
-        """How that call begins."""
+        """Prefix of the call that ``expect`` has announced."""
         self._is_broken = False
         self._on_sent: Callable[[], None] | None = None
 
     def expect(self, message_id: str, *, is_broken: bool, on_sent: Callable[[], None] | None) -> None:
-        """Say what happens to the call with that id."""
+        """Set the treatment of the call with the given id: broken JSON, a callback after sending, or both."""
         self._begin = f'[2,"{message_id}"'
         self._is_broken = is_broken
         self._on_sent = on_sent

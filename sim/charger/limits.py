@@ -9,17 +9,17 @@ from sim.charger.times import to_ms
 
 VOLTAGE_V = 230
 OWN_LIMIT_A = 8
-"""Of the default profile that an installer has left in a station."""
+"""Current limit of the default profile that an installer has left in a station."""
 _RECURRENCE_MS = {"Daily": 86_400_000, "Weekly": 604_800_000}
 
 
 class Purpose(IntEnum):
-    """What a profile limits."""
+    """The scope of a charging profile."""
 
     STATION = 0
     """All connectors of the station together."""
     DEFAULT = 1
-    """Transactions without a profile of their own."""
+    """Transactions without a transaction profile."""
     TRANSACTION = 2
 
 
@@ -38,29 +38,29 @@ class Profile:
 
     id: int
     connector_id: int
-    """0: all connectors."""
+    """The connector to which the profile applies; 0 means all connectors."""
     purpose: Purpose
     stack_level: int
     transaction: str | None
-    """Key of the only transaction that it is for."""
+    """Key of the only transaction to which the profile applies, or None."""
     start_ms: int | None
-    """None: it begins with the transaction."""
+    """Start of the schedule; None means the start of the transaction."""
     duration_ms: int | None
     recurrence_ms: int | None
     valid_from_ms: int
     valid_to_ms: int | None
     periods: tuple[tuple[int, int], ...]
-    """Beginning after the start in ms, and limit in W."""
+    """Each period's offset from the schedule's start in ms, and limit in W."""
     content: dict[str, Any]
-    """The profile as it was received."""
+    """The profile's JSON as received."""
     phases: int = 3
-    """How many its first period may use."""
+    """Number of phases that the first period may use."""
     unit: str = "W"
     names_phases: bool = False
     """Whether a period has ``numberPhases``."""
 
     def starts_ms(self, at_ms: int, transaction_start_ms: int) -> int:
-        """Return when the schedule began that is in force at a time."""
+        """Return the start of the schedule in force at ``at_ms``."""
         start_ms = transaction_start_ms if self.start_ms is None else self.start_ms
         if self.recurrence_ms is None:
             return start_ms
@@ -76,7 +76,9 @@ class Profile:
         return next((limit_w for from_ms, limit_w in reversed(self.periods) if from_ms <= passed_ms), None)
 
     def changes_ms(self, at_ms: int, transaction_start_ms: int) -> Iterator[int]:
-        """Yield the times at which the limit may change, in the schedule that is in force at a time and at its end."""
+        """Yield the times at which the limit may change, up to and including the end of the schedule in force at
+        ``at_ms``.
+        """
         yield self.valid_from_ms
         if self.valid_to_ms is not None:
             yield self.valid_to_ms
@@ -88,7 +90,7 @@ class Profile:
 def read_profile(
     content: dict[str, Any], connector_id: int, transaction: str | None, phases: int, voltage_v: int = VOLTAGE_V
 ) -> Profile:
-    """Read a profile from a message. Raises ``ValueError``: the reason why the station rejects it."""
+    """Read a profile from a message. Raises ``ValueError`` with the reason if the station must reject the profile."""
     schedule = content["chargingSchedule"]
     if isinstance(schedule, list):  # 2.0.1, where more than one is for ISO 15118
         schedule = schedule[0]
@@ -135,7 +137,10 @@ def read_profile(
 
 
 def add_profile(profiles: Sequence[Profile], new: Profile) -> list[Profile]:
-    """Return the profiles with a new one, which replaces those with its id or its place."""
+    """Return the profiles with ``new`` added.
+
+    ``new`` replaces profiles with the same id, or the same connector, purpose, stack level and transaction.
+    """
     place = new.connector_id, new.purpose, new.stack_level, new.transaction
     kept = [
         profile
@@ -148,22 +153,24 @@ def add_profile(profiles: Sequence[Profile], new: Profile) -> list[Profile]:
 
 @dataclass(frozen=True, slots=True)
 class Charging:
-    """What decides about the limit of a connector, besides the profiles."""
+    """The inputs, besides the profiles, for computing a connector's limit."""
 
     connector_id: int
-    """0: the station."""
+    """The connector's number; 0 means the whole station."""
     transaction: str | None
     start_ms: int
     """Beginning of the transaction."""
     power_w: int
-    """The most that the connector can give."""
+    """The connector's maximum power."""
     sharing: int = 1
     """Number of connectors that share the station's limit."""
 
 
 def limit_w(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> int:
-    """Return the power that a connector may give at a time: the lowest of its own, the transaction's and the station's
-    limit. Of the same purpose, the highest stack level counts.
+    """Return the power that a connector may give at a time.
+
+    The lowest of the connector's, the transaction's and the station's limit applies. Among profiles of the same
+    purpose, the highest stack level counts.
     """
     found = _in_force(profiles, charging, at_ms)
     station = found.get(Purpose.STATION)
@@ -175,14 +182,14 @@ def limit_w(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> int:
 
 
 def own_profile(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> Profile | None:
-    """Return the profile that is in force for a transaction at a time: its own, or else the default."""
+    """Return the profile in force for a transaction at a time: the transaction profile, or else the default profile."""
     found = _in_force(profiles, charging, at_ms)
     own = found.get(Purpose.TRANSACTION) or found.get(Purpose.DEFAULT)
     return None if own is None else own[1]
 
 
 def _in_force(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> dict[Purpose, tuple[int, Profile]]:
-    """Return, by purpose, the limit that counts at a time, with its profile."""
+    """Return the limit in force at a time and its profile, by purpose."""
     found: dict[Purpose, tuple[int, Profile]] = {}
     for profile in sorted(profiles, key=lambda profile: (profile.stack_level, profile.connector_id)):
         limit = profile.limit_w(at_ms, charging.start_ms) if _applies(profile, charging) else None
@@ -192,7 +199,7 @@ def _in_force(profiles: Iterable[Profile], charging: Charging, at_ms: int) -> di
 
 
 def next_change_ms(profiles: Iterable[Profile], charging: Charging, after_ms: int) -> int | None:
-    """Return when the limit may change next; None: it stays."""
+    """Return the next time at which the limit may change, or None if the limit is final."""
     times = (
         time_ms
         for profile in profiles

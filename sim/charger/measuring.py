@@ -14,7 +14,10 @@ _CODE_CHARS_MAX = 40
 
 
 class MessageLog:
-    """Writes one JSON object a line. It gets no payloads and no texts of errors, which may contain cards and passwords."""
+    """Writes the log of OCPP messages, one JSON object a line.
+
+    Payloads and error texts are never logged, because they may contain cards and passwords.
+    """
 
     def __init__(self, write: Callable[[bytes], object], now_s: Callable[[], float]) -> None:
         """``now_s`` returns the history's time."""
@@ -25,7 +28,7 @@ class MessageLog:
         self.calling: set[str] = set()
         """Stations that wait for a response."""
         self.is_over = False
-        """Whether the run has stopped waiting: a call that is cut off now counts as an error."""
+        """Whether the run has stopped waiting. From then on, an interrupted call counts as an error."""
         self._write = write
 
     def add(self, kind: str, station: str, outcome: str, **more: object) -> None:
@@ -34,14 +37,14 @@ class MessageLog:
         self._write(orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE))
 
     def add_call(self, station: str, action: str, sent_s: float, outcome: str, reason: str = "") -> None:
-        """Write a line about a call or a handshake that has ended."""
+        """Write a line about a finished call or handshake."""
         self.calls += 1
         self.errors += outcome == "error"
         self.add("call", station, outcome, action=action, reason=reason, ms=round(1000 * (self.now_s() - sent_s), 3))
 
 
 class MeasuredConnection(Connection):
-    """A station's connection that logs its beginning, its end, and all calls in both directions."""
+    """A station's connection that logs opening, closing, and all calls in both directions."""
 
     def __init__(
         self,
@@ -59,7 +62,7 @@ class MeasuredConnection(Connection):
         self._dialect = dialect
         self._station_answer = answer
         self._sent_s: dict[asyncio.Task[Any] | None, float] = {}
-        """By calling task. A call that still waits for its turn isn't here."""
+        """Send time of each open call, by calling task. Calls that are still queued have no entry."""
         self._end_outcome = ""
         log.connected += 1
         log.add("connection", station_id, "opened")
@@ -93,7 +96,7 @@ class MeasuredConnection(Connection):
         return response
 
     def _refusal(self, action: str, response: Json) -> str:
-        """Return the status with which a response refuses the station or a card; empty if it doesn't."""
+        """Return the status with which a response refuses the station or a card; empty if nothing is refused."""
         try:
             found = self._dialect.authorization(response)
         except (ValueError, OverflowError) as error:  # the schemas don't check times
@@ -155,5 +158,5 @@ class _InvalidResponse(CallFailed):
 
 
 def _word(text: str) -> str:
-    """Return a name that the central system has chosen, if it is a plain word."""
+    """Return a name chosen by the central system if the name is a plain word, else a placeholder."""
     return str(text) if text.isascii() and text.isalpha() and len(text) <= _CODE_CHARS_MAX else "(other)"

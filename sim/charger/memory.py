@@ -1,4 +1,4 @@
-"""What a station remembers, and what really happened at it."""
+"""A station's persistent memory, and the true record of the station's transactions."""
 
 from collections import deque
 from dataclasses import dataclass, field
@@ -13,49 +13,49 @@ Json = dict[str, Any]
 
 @dataclass(slots=True)
 class Charge:
-    """What really happened in a transaction, whatever the central system was told. For audits of simulations."""
+    """The true record of a transaction, whatever the central system was told. For audits of simulations."""
 
     transaction: str
-    """The station's key of the transaction; in 2.0.1 also its id."""
+    """The station's key of the transaction; in 2.0.1 also the transaction's id."""
     connector_id: int
     card: str
     start_ms: int
     start_wh: int
-    """The register of the connector's meter."""
+    """The register of the connector's meter at the start."""
     end_ms: int | None = None
     end_wh: int | None = None
     reason: str | None = None
-    """Why it ended, as in 1.6."""
+    """The stop reason, in the words of 1.6."""
     remote_id: int | None = None
-    """The central system's id (1.6), if its response has arrived."""
+    """The central system's id of the transaction (1.6), once the response to the start has arrived."""
     is_forgotten: bool = False
-    """Whether the station lost its memory before it had reported everything."""
+    """Whether the station lost its memory before the transaction was fully reported."""
     has_no_stop: bool = False
-    """Whether the firmware never reports its end."""
+    """Whether the firmware never reports the transaction's end."""
     unanswered_stop: str | None = None
-    """Message id of its stop, if the firmware sent that once and didn't wait for the response."""
+    """Id of the stop message, if the firmware sent the message once and didn't wait for the response."""
     first_sample_wh: int | None = None
-    """The register at the first reading that was reported while it ran."""
+    """The register at the first reading reported during the transaction."""
     last_sample_wh: int | None = None
     is_end_shown: bool = False
-    """Whether a reading without a transaction has reported the register of its end."""
+    """Whether a later reading outside a transaction has reported the closing register."""
     stop_requests: int = 0
-    """How often the central system has asked to stop it while it ran."""
+    """How often the central system has asked to stop the running transaction."""
     is_confirmed: bool = False
-    """Whether the central system has answered the message about its end, and not with an error."""
+    """Whether the central system has answered the stop message without an error."""
     full_ms: int | None = None
-    """Since when the vehicle has asked for nothing, because it is full."""
+    """The time since which the vehicle has been full and has asked for no power."""
     told_cost: float | None = None
     """The last cost that the central system has named (2.0.1)."""
     left_ms: int | None = None
     """When the vehicle was unplugged."""
     behind_ms: int = 0
-    """By how much the time that was reported for its start is too early."""
+    """How much too early the reported start time is."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """What a connector's meter shows."""
+    """A reading of a connector's meter."""
 
     time_ms: int
     register_wh: int
@@ -64,18 +64,18 @@ class Reading:
     soc: int | None
     context: str = "Sample.Periodic"
     phases: int = 3
-    """On how many the power flows."""
+    """Number of phases on which the power flows."""
     voltage_v: int = VOLTAGE_V
 
 
 @dataclass(frozen=True, slots=True)
 class Authorization:
-    """What is known about a card."""
+    """The authorization of a card: status, group and expiry."""
 
     status: str
-    """``Accepted``, or why not."""
+    """``Accepted``, or the reason for the refusal."""
     parent: str | None = None
-    """The group of the card. A card may end and use what another card of its group has started or reserved."""
+    """The group of the card. A card may end the transactions and use the reservations of other cards in the group."""
     expires_ms: int | None = None
 
 
@@ -86,28 +86,30 @@ class Transaction:
     charge: Charge
     parent: str | None
     readings: list[Reading]
-    """Readings for the end of the transaction: the first one, periodic ones, the last one."""
+    """Readings for the transaction's stop message: the opening reading, periodic readings, and the closing reading."""
     reservation_id: int | None = None
     remote_start_id: int | None = None
-    """Id of the request that started it (2.0.1)."""
+    """Id of the request that started the transaction (2.0.1)."""
     sequence: int = 0
-    """Number of its next message (2.0.1)."""
+    """Sequence number of the transaction's next message (2.0.1)."""
     state: str | None = None
-    """Status of the connector when it was last reported."""
+    """The connector's last reported status."""
     is_blocked: bool = False
     """Whether the central system has refused the card, and the station only stops giving energy."""
     stop_card: str | None = None
-    """The card that has ended it."""
+    """The card that has ended the transaction."""
     number: int = 0
-    """Its place among the station's transactions, from 1."""
+    """The transaction's number among the station's transactions, from 1."""
     is_refused: bool = False
-    """Whether the central system has refused its card."""
+    """Whether the central system has refused the transaction's card."""
     is_stopped_twice: bool = False
-    """Whether the firmware has reported its end a second time."""
+    """Whether the firmware has reported the transaction's end a second time."""
     signal: tuple[int, Conduct] | None = None
-    """The last ``Connector.usable_w`` and ``conduct`` that the vehicle was told, and follows after its reaction time."""
+    """The last ``Connector.usable_w`` and ``conduct`` signalled to the vehicle, which follows after the reaction
+    time.
+    """
     was_paused: bool = False
-    """Whether a profile has interrupted its current."""
+    """Whether a profile has interrupted the transaction's current."""
     is_asleep: bool = False
     """Whether the vehicle no longer reacts to an offer."""
 
@@ -123,7 +125,7 @@ class Reservation:
 
     id: int
     connector_id: int
-    """0: any connector."""
+    """The reserved connector; 0 means any connector."""
     card: str
     parent: str | None
     expires_ms: int
@@ -131,24 +133,26 @@ class Reservation:
 
 @dataclass(slots=True)
 class StoredMessage:
-    """A message about a transaction, which is kept until the central system has answered it."""
+    """A message about a transaction, kept until the central system has answered."""
 
     serial: int
-    """Order among all messages."""
+    """Position in the order of all messages."""
     action: str
     payload: Json
     transaction: Transaction | None
     attempts: int = 0
-    """How often the central system has answered it with an error."""
+    """How often the central system has answered the message with an error."""
     is_stray: bool = False
-    """Whether the firmware made it after the transaction's stop, so that the transaction is complete without it."""
+    """Whether the firmware created the message after the transaction's stop, so that the transaction is complete
+    without the message.
+    """
     is_broken: bool = False
-    """Whether the firmware sends it as invalid JSON the next time."""
+    """Whether the firmware sends the message as invalid JSON the next time."""
 
 
 @dataclass(slots=True)
 class Memory:
-    """What a station keeps when it has no power."""
+    """The state that a station keeps through a loss of power."""
 
     configuration: Configuration
     messages: deque[StoredMessage] = field(default_factory=deque)
@@ -162,7 +166,7 @@ class Memory:
     inoperative: set[int] = field(default_factory=set)
     """Connectors that the central system has taken out of service; 0 is the station."""
     accepted_profiles: list[Profile] = field(default_factory=list)
-    """What ``profiles`` would be if the station never lost any. For audits of simulations."""
+    """The profiles that the station would have if none were ever lost. For audits of simulations."""
 
     def forget(self) -> None:
         """Lose everything but the configuration."""

@@ -12,9 +12,9 @@ _KINDS = {"Transaction.Begin": "B", "Transaction.End": "E"}
 
 
 def signed_value(station_id: str, transaction: Transaction, reading: Reading) -> Json | None:
-    """Return a reading as 2.0.1's ``SignedMeterValueType``; None if it is only a sample.
+    """Return a reading as 2.0.1's ``SignedMeterValueType``; None unless the reading begins or ends a transaction.
 
-    The private key follows from the meter's name, so that runs repeat. It is no secret.
+    The private key is derived from the meter's name, so that runs repeat. The key is no secret.
     """
     if (kind := _KINDS.get(reading.context)) is None:
         return None

@@ -1,4 +1,4 @@
-"""A simulated charging station without its network: what happens to it, and how it reacts."""
+"""A simulated charging station without a network: the external events, and the station's reactions."""
 
 import asyncio
 from collections.abc import Callable, Coroutine
@@ -24,54 +24,57 @@ from sim.charger.uplink import Uplink
 from sim.scenario.quirks import Quirk
 
 ABNORMAL_CLOSURE = 1006
-"""Close code of a connection that breaks: a ``Link`` sends nothing more."""
+"""Close code of a broken connection. With this code, a ``Link`` sends nothing more."""
 
 
 @dataclass(frozen=True, slots=True)
 class Model:
-    """What a station is."""
+    """The fixed properties of a station: identity, hardware and firmware."""
 
     id: str = "CP1"
     connectors: int = 2
     power_w: int = 11_000
-    """The most that a connector gives."""
+    """Maximum power of each connector."""
     register_wh: int = 1_234_567
-    """The meter of connector 1 when the station is made; each further one shows 10,007 Wh more."""
+    """Initial register of connector 1's meter. Each further connector's meter shows 10,007 Wh more."""
     password: str = ""
-    """For Basic authentication. ``AuthorizationKey`` changes it."""
+    """Initial password for Basic authentication. The setting ``AuthorizationKey`` changes the password."""
     free_card: str | None = None
-    """A card that plugging in presents, so that everybody may charge."""
+    """A card that is presented automatically at plugging in, so that everybody may charge."""
     restart_s: float = 5.0
     """How long a restart takes."""
     vendor: str = "Recarga"
     name: str = "Simulated charger"
     firmware: str = "1.0.0"
     quirks: tuple[Quirk, ...] = ()
-    """How its firmware deviates from OCPP."""
+    """The firmware's deviations from OCPP."""
     standard: str | None = None
-    """Of its connectors, such as ``IEC_62196_T2``: it says whether vehicles charge with AC or DC. None: ``power_w`` does."""
+    """The connectors' standard, such as ``IEC_62196_T2``, which decides between AC and DC.
+
+    If None, ``power_w`` decides.
+    """
     reaction_s: float = 0.0
-    """Time from a new limit until the vehicle's current follows it. Real ones take 10 to 60 s."""
+    """Time from a new limit until the vehicle's current follows. Real stations take 10 to 60 s."""
     wired_phases: int | None = None
-    """None: ``power_w`` says how many."""
+    """Number of connected phases. If None, the number follows from ``power_w``."""
     voltage_v: int = VOLTAGE_V
 
     @property
     def phases(self) -> int:
-        """Phases of a connector: one up to 32 A."""
+        """Number of phases of a connector: as wired, or else one phase up to 32 A and three phases above."""
         return self.wired_phases or (1 if self.power_w <= 7_360 else 3)
 
 
 class Station:
-    """A charging station. Its methods are what happens to it; it reacts by itself.
+    """A simulated charging station. The methods are external events, to which the station reacts by itself.
 
-    1. Create it in a running event loop. It has power, and its network works.
-    2. While ``wants_connection``, give it one: ``connection = station.connect(link)``; then pass on what arrives to
+    1. Create the station in a running event loop. A new station has power and a working network.
+    2. While ``wants_connection``, connect with ``connection = station.connect(link)``; then pass messages to
        ``connection.receive``, and call ``connection.end`` when the connection is lost.
-    3. ``plug_in``, ``present_card``, ``unplug``, ``lose_power`` and so on. ``until`` waits for what follows.
-    4. ``close`` ends its timers and tasks.
+    3. ``plug_in``, ``present_card``, ``unplug``, ``lose_power`` and so on. ``until`` waits for the effects.
+    4. ``close`` ends the timers and tasks.
 
-    ``charges`` has every transaction as it really was.
+    ``charges`` has the true record of every transaction.
     """
 
     def __init__(
@@ -81,7 +84,7 @@ class Station:
         dialect: Callable[["Station"], Dialect],
         tell: Callable[[str], None] = lambda _: None,
     ) -> None:
-        """``dialect`` is that of an OCPP version: ``Dialect16`` or ``Dialect201``. ``tell`` gets a line for each event."""
+        """Create the station. ``dialect`` is ``Dialect16`` or ``Dialect201``. ``tell`` gets a line for each event."""
         self.model = model
         self.clock = clock
         self.configuration = Configuration(model.connectors)
@@ -134,7 +137,7 @@ class Station:
         """Messages to send when the station is online."""
         self.on_plug_in: Callable[[Connector], None] = lambda _: None
         self.on_unplug: Callable[[Connector], None] = lambda _: None
-        """Both are called while the vehicle is at the connector."""
+        """Called at unplugging. Like ``on_plug_in``, the callback runs while the vehicle is at the connector."""
         self._write = tell
         self._began_ms = clock.now_ms()
         self._serial = 0
@@ -142,7 +145,9 @@ class Station:
         self._changed: list[asyncio.Future[None]] = []
 
     def _configure(self) -> None:
-        """Set the keys that say which charging profiles the station takes, and what its maker and installer have set."""
+        """Apply the quirks to the configuration: the supported charging profiles, and the maker's and installer's
+        settings.
+        """
         quirks = self.model.quirks
         current, power = ("Current", "Power") if self.dialect.version is Version.V1_6 else ("A", "W")
         units = [
@@ -178,7 +183,7 @@ class Station:
 
     @property
     def charges(self) -> list[Charge]:
-        """Every transaction as it really was, whatever was reported."""
+        """The true record of every transaction, whatever was reported."""
         return self.charging.charges
 
     @property
@@ -238,7 +243,7 @@ class Station:
         self.charging.unplug(self.connectors[connector])
 
     def present_card(self, connector: int, card: str) -> "asyncio.Task[bool]":
-        """Present a card, to begin or to end. The task's result is whether the station accepts it."""
+        """Present a card, to begin or end a transaction. The task's result is whether the station accepts the card."""
         return self.start(self._present_card(connector, card))
 
     async def _present_card(self, connector: int, card: str) -> bool:
@@ -256,7 +261,7 @@ class Station:
             self.repair(number)
 
     def fail(self, connector: int, error: str = "InternalError") -> None:
-        """Give a connector a fault, which ends its transaction. Error codes are 1.6's."""
+        """Give a connector a fault, and end the running transaction. Error codes are 1.6's."""
         self._fail(connector, error, "Other")
 
     def _fail(self, connector: int, error: str, reason: str) -> None:
@@ -275,18 +280,21 @@ class Station:
         self.charging.refresh()
 
     def lose_network(self) -> None:
-        """Lose the network. The connection ends without a word; the station goes on charging."""
+        """Lose the network. The connection ends without a closing handshake; the station goes on charging."""
         self.tell("offline")
         self.has_network = False
         self.uplink.disconnect(ABNORMAL_CLOSURE, "the network is lost")
 
     def regain_network(self) -> None:
-        """The network works again."""
+        """Regain the network, so that the station can connect again."""
         self.tell("the network works again")
         self.has_network = True
 
     def lose_power(self, reason: str = "PowerLoss") -> None:
-        """Lose power: charging ends at once, and the connection with it. The reason (1.6's) is reported after the start."""
+        """Lose power: charging and the connection end at once.
+
+        The stop reason (1.6's) is reported after the restart.
+        """
         self.timers.cancel("start")
         if not self.has_power:
             return
@@ -297,7 +305,7 @@ class Station:
         self._stop()
 
     def regain_power(self, reason: str = "PowerUp", *, keeps_memory: bool = True) -> None:
-        """Start again, with or without what it knew of transactions, cards and reservations. Reasons are 2.0.1's.
+        """Start again, with or without the memory of transactions, cards and reservations. Reasons are 2.0.1's.
 
         The configuration and the meters stay in any case.
         """
@@ -327,7 +335,7 @@ class Station:
         self._stop()
 
     def watch_reservation(self, reservation_id: int, expires_ms: int) -> None:
-        """End a reservation when it expires."""
+        """Schedule the end of a reservation at ``expires_ms``."""
 
         def expire() -> None:
             self.tell(f"reservation {reservation_id} has expired")
@@ -345,7 +353,7 @@ class Station:
         return task
 
     def new_id(self) -> str:
-        """Return an id that this station uses only once, even without its memory."""
+        """Return an id that this station never uses again, even after a loss of memory."""
         self._serial += 1
         return f"{self._began_ms:x}-{self._serial}"
 
@@ -367,7 +375,7 @@ class Station:
         self._wake()
 
     def _wake(self) -> None:
-        """Something has changed: look at the conditions that ``until`` waits for."""
+        """Wake the callers of ``until`` after a change, to check their conditions."""
         for change in self._changed:
             if not change.done():
                 change.set_result(None)

@@ -1,4 +1,4 @@
-"""Which status the connectors have, and what the central system knows of it."""
+"""The connectors' statuses, and their reporting to the central system."""
 
 from collections.abc import Callable, Mapping
 
@@ -9,7 +9,7 @@ from sim.charger.uplink import Uplink
 
 
 class Statuses:
-    """Sends ``StatusNotification`` for every change. After a time offline it sends what has changed meanwhile."""
+    """Sends ``StatusNotification`` for every change. After a time offline, only changed statuses are sent."""
 
     def __init__(
         self,
@@ -27,7 +27,7 @@ class Statuses:
         self._told: dict[int, Status] = {}
         self._sent: dict[int, Json] = {}
         self._confirmed: dict[int, Json] = {}
-        """What the central system has answered."""
+        """The last status message that the central system has answered, by connector."""
 
     def of(self, connector: Connector) -> Status:
         """Return the present status of a connector."""
@@ -68,11 +68,11 @@ class Statuses:
         self._uplink.notify("StatusNotification", payload, confirm)
 
     def on_online(self) -> None:
-        """The station is online again: what was sent and not answered may be lost."""
+        """Report the statuses after a reconnect. Unanswered statuses may have been lost, and are sent again."""
         self._sent = dict(self._confirmed)
         self.report()
 
     def restart(self) -> None:
-        """After a start of the station everything is reported anew."""
+        """Forget the sent statuses after a start of the station, so that all statuses are reported anew."""
         self._sent = {}
         self._confirmed = {}

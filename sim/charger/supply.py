@@ -1,4 +1,4 @@
-"""From charging profiles to current: what the firmware offers, and when the vehicle follows."""
+"""From charging profiles to current: the power that the firmware offers, and the vehicle's delayed reaction."""
 
 from collections.abc import Callable
 
@@ -29,7 +29,10 @@ class Supply:
         self._on_change = on_change
 
     def offer(self, connector: Connector, transaction: Transaction, limited: Charging) -> None:
-        """Offer what the profiles allow now. The vehicle starts at that power, and follows changes after its reaction time."""
+        """Offer the power that the profiles allow now.
+
+        The vehicle starts at the offered power, and follows later changes after the reaction time.
+        """
         now_ms = self._clock.now_ms()
         profiles = self._memory.profiles
         vehicle = connector.vehicle
@@ -73,7 +76,7 @@ class Supply:
         return connector.power_w if is_ignored else allowed_w
 
     def _conduct(self, connector: Connector, transaction: Transaction, limited: Charging) -> Conduct:
-        """Compare the offer with the profiles that the station has accepted, whether it still has them or not."""
+        """Compare the offer with all profiles that the station has accepted, including lost profiles."""
         accepted = self._memory.accepted_profiles
         now_ms = self._clock.now_ms()
         if connector.offered_w > limit_w(accepted, limited, now_ms):

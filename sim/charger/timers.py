@@ -1,4 +1,4 @@
-"""Named timers on a clock. Setting one replaces the previous one of that name."""
+"""Named timers on a clock. Setting a timer replaces the previous timer of the same name."""
 
 from collections.abc import Callable, Hashable
 
@@ -6,7 +6,7 @@ from nodes.ports import Clock, Timer
 
 
 class Timers:
-    """All timers of a station, so that a loss of power ends them."""
+    """All timers of a station, kept together so that a loss of power can cancel them."""
 
     def __init__(self, clock: Clock) -> None:
         self._clock = clock
@@ -26,7 +26,7 @@ class Timers:
         self._timers[name] = self._clock.call_at_ms(when_ms, check)
 
     def after_s(self, name: Hashable, delay_s: float, callback: Callable[[], None]) -> None:
-        """Call back after that much process time."""
+        """Call back after ``delay_s`` of process time."""
 
         def fire() -> None:
             self._timers.pop(name, None)
@@ -36,7 +36,7 @@ class Timers:
         self._timers[name] = self._clock.call_later_s(delay_s, fire)
 
     def cancel(self, name: Hashable) -> None:
-        """Cancel a timer, if there is one of that name."""
+        """Cancel the named timer, if there is one."""
         if (timer := self._timers.pop(name, None)) is not None:
             timer.cancel()
 

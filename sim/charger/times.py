@@ -1,4 +1,4 @@
-"""Times as OCPP writes them."""
+"""Conversion between milliseconds and OCPP's timestamps."""
 
 from datetime import UTC, datetime
 
@@ -9,6 +9,6 @@ def to_text(time_ms: int) -> str:
 
 
 def to_ms(text: str) -> int:
-    """Return the time of an RFC 3339 text; without a time zone it is UTC. Raises ``ValueError``."""
+    """Return the time of an RFC 3339 text. A text without a time zone is read as UTC. Raises ``ValueError``."""
     time = datetime.fromisoformat(text)
     return round((time if time.tzinfo else time.replace(tzinfo=UTC)).timestamp() * 1000)

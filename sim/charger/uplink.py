@@ -1,4 +1,4 @@
-"""The station's side of the connection to its central system: registration, heartbeats, and messages in their order."""
+"""The station's side of the connection to the central system: registration, heartbeats, and ordered messages."""
 
 import asyncio
 from collections import deque
@@ -19,7 +19,7 @@ from sim.scenario.quirks import Quirk
 _RESPONSE_MAX_S = 30.0
 """How long the station waits for a response."""
 _REGISTER_AGAIN_S = 60
-"""Time until the next ``BootNotification`` if the central system doesn't give one."""
+"""Time until the next ``BootNotification`` if the central system names no interval."""
 _INTERVAL_MAX_S = 2**31 - 1
 _SLOW_QUEUE_S = 0.3
 """Pause between stored messages with the quirk ``wipes-queue``, as over a mobile network."""
@@ -29,7 +29,7 @@ class Registration(StrEnum):
     """The central system's answer to ``BootNotification``."""
 
     NONE = "None"
-    """There is none since the station's start."""
+    """No answer has arrived since the station's start."""
     ACCEPTED = "Accepted"
     PENDING = "Pending"
     REJECTED = "Rejected"
@@ -37,7 +37,7 @@ class Registration(StrEnum):
 
 @dataclass(slots=True)
 class _Notice:
-    """A message that is only of interest now. It is dropped when the connection ends."""
+    """A transient message, which is dropped when the connection ends."""
 
     serial: int
     action: str
@@ -48,9 +48,9 @@ class _Notice:
 class Uplink:
     """Sends the station's messages, one at a time.
 
-    Messages about transactions are stored until they are answered: without a response, as after a lost connection, they are
-    sent again with the same content. An error is a response, too: after ``TransactionMessageAttempts`` of them the message
-    is given up, as the standard says.
+    Messages about transactions are stored until answered. Without a response, as after a lost connection, a message is
+    sent again with the same content. An error is a response, too: after ``TransactionMessageAttempts`` errors the
+    message is given up, as the standard says.
     """
 
     def __init__(
@@ -68,14 +68,16 @@ class Uplink:
         self.registration = Registration.NONE
         self.firmware = firmware or Firmware(clock, memory, timers, dialect)
         self.new_connection: Callable[[Version, Link, Answer, Callable[[], str]], Connection] = Connection
-        """A run replaces it, to measure the calls."""
+        """Factory for connections. A run replaces the factory to measure the calls."""
         self._clock = clock
         self._memory = memory
         self._timers = timers
         self._dialect = dialect
         self._new_id = new_id
         self._on_accepted = on_accepted
-        """Called when messages can be sent: after a registration or, if that is still valid, a new connection."""
+        """Called when messages can be sent: after a registration, or after a new connection if the registration is
+        still valid.
+        """
         self._on_change = on_change
         """Called after each response."""
         self._tell = tell
@@ -91,7 +93,7 @@ class Uplink:
         """Process time at which the first stored message may be sent again."""
         self._boot_reason = "PowerUp"
         self._may_register = asyncio.Event()
-        """Unset while the station has to wait until it may send ``BootNotification`` again."""
+        """Event that is unset while the station has to wait before sending ``BootNotification`` again."""
         self._may_register.set()
 
     @property
@@ -106,7 +108,7 @@ class Uplink:
 
     @property
     def is_idle(self) -> bool:
-        """Whether everything that was to be sent has been answered."""
+        """Whether all queued messages have been answered."""
         return not self._notices and not self._memory.messages
 
     def connect(self, link: Link) -> Connection:
@@ -163,7 +165,7 @@ class Uplink:
         return message
 
     async def ask(self, action: str, payload: Json) -> Json | None:
-        """Send a call before all that wait, and return its response; None if there is none."""
+        """Send a call ahead of all queued messages, and return the response; None if there is none."""
         if self._connection is None or not self.is_online:
             return None
         try:
@@ -232,7 +234,7 @@ class Uplink:
         self._timers.after_s("register", delay_s, self._may_register.set)
 
     async def _send_next(self, connection: Connection) -> None:
-        """Send the oldest message that may be sent, or wait for one."""
+        """Send the oldest message that may be sent, or wait for a message."""
         notice = self._notices[0] if self._notices else None
         stored = self._memory.messages[0] if self._memory.messages else None
         pause_s = self._retry_s - self._clock.monotonic_s()
@@ -258,7 +260,7 @@ class Uplink:
         self._on_change()
 
     async def _send_stored(self, connection: Connection, message: StoredMessage) -> None:
-        """Send a message about a transaction. It is removed when it is answered, and not before."""
+        """Send a message about a transaction. The message leaves the queue only after a response."""
         response: Json | None = None
         payload = self._dialect.complete(message)
         message_id = self._with_quirks(message)
@@ -278,7 +280,10 @@ class Uplink:
             await self._clock.sleep_s(_SLOW_QUEUE_S)
 
     def _with_quirks(self, message: StoredMessage) -> str | None:
-        """Let the link treat a message as the firmware does. Return the id to send it with; None: it is an ordinary one."""
+        """Prepare the link for the firmware's quirks on a message.
+
+        Return the message id to use; None if no quirk applies.
+        """
         hangs_up = self.firmware.hangs_up_after(message)
         if self._link is None or not (hangs_up or message.is_broken):
             return None
@@ -289,7 +294,7 @@ class Uplink:
         return message_id
 
     def _hang_up(self, message_id: str) -> None:
-        """Take the stop that was just sent for delivered, and close the connection."""
+        """Treat the stop message just sent as delivered, and close the connection."""
         transaction = self._memory.messages.popleft().transaction
         assert transaction is not None and self._connection is not None
         transaction.charge.unanswered_stop = message_id
@@ -297,7 +302,7 @@ class Uplink:
         self._tell("hangs up without waiting for the response to its stop")
 
     def _has_to_repeat(self, message: StoredMessage, error: TimeoutError | CallFailed) -> bool:
-        """Whether a message that has failed is sent again, after a pause. Without a response that is always so."""
+        """Whether a failed message is sent again, after a pause. A message without a response is always repeated."""
         pause_s = self._memory.configuration.number("TransactionMessageRetryInterval")
         if isinstance(error, CallFailed):
             if error.code == ErrorCode.SECURITY_ERROR:  # the central system doesn't know the station any more

@@ -21,7 +21,7 @@ _NO_ERROR = "NoError"
 
 
 class Dialect16(Dialect):
-    """OCPP 1.6J, with the messages for logs and firmware of its security extension."""
+    """OCPP 1.6J, with the security extension's messages for logs and firmware."""
 
     version = Version.V1_6
     station: Station
@@ -145,7 +145,7 @@ class Dialect16(Dialect):
         return self.commands.answer(action, payload)
 
     def _signed(self, transaction: Transaction, reading: Reading) -> list[Json]:
-        """Return a reading's signed sample, if it has one: as JSON text, which the Open Charge Alliance recommends."""
+        """Return a reading's signed sample, if any, as JSON text, which the Open Charge Alliance recommends."""
         signs = self.station.configuration.is_on("SampledDataSignReadings")
         if not signs or (signed := signed_value(self.station.model.id, transaction, reading)) is None:
             return []
@@ -243,7 +243,7 @@ class Dialect16(Dialect):
         return {"status": "Accepted"}
 
     def _profile(self, content: Json, number: int) -> Profile:
-        """Read a charging profile. One of a transaction is for that which runs now, or begins next."""
+        """Read a charging profile. A transaction profile applies to the running transaction, or else to the next."""
         transaction = None
         if (remote_id := content.get("transactionId")) is not None:
             running = (

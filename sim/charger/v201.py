@@ -19,7 +19,7 @@ _STATUSES = {
     Status.UNAVAILABLE: "Unavailable",
     Status.FAULTED: "Faulted",
 }
-"""All others are ``Occupied``."""
+"""Connector statuses of 2.0.1 for the statuses of 1.6. All other statuses become ``Occupied``."""
 _CHARGING_STATES = {
     Status.CHARGING: "Charging",
     Status.SUSPENDED_EV: "SuspendedEV",
@@ -33,7 +33,10 @@ _ENDS = {
     "SoftReset": ("ImmediateReset", "ResetCommand"),
     "HardReset": ("ImmediateReset", "ResetCommand"),
 }
-"""Stopped reason and trigger for the reasons of 1.6. The others are the same words, with ``AbnormalCondition``."""
+"""Stopped reason and trigger for the stop reasons of 1.6.
+
+Other reasons keep their word, with the trigger ``AbnormalCondition``.
+"""
 
 
 class Dialect201(Dialect):
@@ -46,7 +49,7 @@ class Dialect201(Dialect):
         super().__init__(station)
         self.answers = Answers(station, self.card, self.read_authorization)
         self._types: dict[str, str] = {}
-        """Types of the tokens that the central system has named. All others are RFID cards."""
+        """Types of the tokens that the central system has named. All other tokens are RFID cards."""
 
     def token(self, card: str) -> Json:
         """Return a card as an ``IdTokenType``."""
@@ -76,7 +79,7 @@ class Dialect201(Dialect):
         return {"reason": reason, "chargingStation": station}
 
     def status(self, connector: Connector | None, status: Status) -> Json | None:
-        """See ``Dialect.status``. The station has none of its own."""
+        """See ``Dialect.status``. In 2.0.1 the station as a whole has no status."""
         if connector is None:
             return None
         return {
@@ -158,7 +161,7 @@ class Dialect201(Dialect):
         return self.answers.answer(action, payload)
 
     def _event(self, kind: str, transaction: Transaction, time_ms: int, trigger: str) -> Json:
-        """Return what all transaction events have."""
+        """Return the members common to all transaction events."""
         connector = self.station.connectors[transaction.charge.connector_id]
         state = "EVConnected" if connector.vehicle is not None else "Idle"
         if connector.transaction is transaction:
@@ -179,7 +182,7 @@ class Dialect201(Dialect):
         return payload
 
     def _signed_values(self, transaction: Transaction, readings: list[Reading], setting: str) -> list[Json]:
-        """Return the readings of a transaction's beginning or end, signed if the station is set to do that."""
+        """Return the readings of a transaction's beginning or end, signed if the configuration says so."""
         values = self._meter_values(readings, setting)
         if self.station.configuration.is_on("SampledDataSignReadings"):
             for value, reading in zip(values, readings, strict=True):

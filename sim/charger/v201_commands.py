@@ -11,13 +11,13 @@ from sim.charger.station import Station
 from sim.charger.times import to_ms, to_text
 
 _REPORT_SIZE = 10
-"""Variables in one ``NotifyReport``."""
+"""Number of variables in one ``NotifyReport``."""
 _INSTANCES = {
     "MessageAttempts": "TransactionEvent",
     "MessageAttemptInterval": "TransactionEvent",
     "Entries": "ChargingProfiles",
 }
-"""Instances of variables that have them."""
+"""The instance name of each variable that has one."""
 _MOST_PROFILES = "MaxChargingProfilesInstalled"
 _MUTABILITY = {Access.READ: "ReadOnly", Access.READ_WRITE: "ReadWrite", Access.WRITE: "WriteOnly"}
 
@@ -64,7 +64,7 @@ class Answers:
         return self.commands.answer(action, payload)
 
     def show_cost(self, charge: Charge, cost: float) -> None:
-        """Show what a charge costs so far, or in the end (I02, I03)."""
+        """Show a charge's running or final cost (I02, I03)."""
         if cost != charge.told_cost:
             charge.told_cost = cost
             self._station.tell(f"connector {charge.connector_id}: the charge costs {cost}")
@@ -108,7 +108,7 @@ class Answers:
         return {**asked, "attributeStatus": "Accepted", "attributeValue": self._value(setting)}
 
     def _value(self, setting: Setting) -> str:
-        """Return a variable's value. What 1.6 calls the maximum of profiles is their present count here."""
+        """Return a variable's value. 1.6's maximum number of profiles corresponds to the present count in 2.0.1."""
         station = self._station
         return (
             str(len(station.memory.profiles)) if setting.name == _MOST_PROFILES else station.configuration[setting.name]
@@ -127,7 +127,7 @@ class Answers:
         return {**place, "attributeStatus": status}
 
     def _find(self, asked: Json) -> tuple[Setting | None, str]:
-        """Return the setting of a variable, or why there is none."""
+        """Return the setting of a variable, or None and the refusal's status."""
         configuration = self._station.configuration
         component = asked["component"]["name"]
         setting = configuration.of_variable(component, asked["variable"]["name"])
@@ -266,7 +266,7 @@ class Answers:
         return accepted_if(self.commands.set_profile(profile))
 
     def _check_profile(self, profile: Profile) -> None:
-        """Raise ``ValueError`` for what 1.6 allows, and 2.0.1 doesn't (K01.FR.06 and 38 to 41)."""
+        """Raise ``ValueError`` for a profile that 1.6 allows, and 2.0.1 doesn't (K01.FR.06 and 38 to 41)."""
         is_relative = profile.content["chargingProfileKind"] == "Relative"
         if is_relative == ("startSchedule" in profile.content["chargingSchedule"][0]):
             raise ValueError("a relative profile has no startSchedule, and all others have one")
@@ -355,7 +355,7 @@ class Answers:
 
 
 def _is_asked(setting: Setting, asked: Json) -> bool:
-    """Whether a report asks for a setting: by its component, or also by its variable."""
+    """Whether a report asks for a setting, by component alone or by component and variable."""
     component, variable = setting.variable or ("", "")
     name = asked.get("variable", {"name": variable})["name"]
     return (asked["component"]["name"].lower(), name.lower()) == (component.lower(), variable.lower())
