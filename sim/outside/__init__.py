@@ -1,26 +1,26 @@
 """Tests any reservation server from outside, by its responses alone (``docs/guides/write_an_adapter.md``).
 
 =============  ==============================================================
-``adapter``    what an adapter is, and how its file is loaded
+``adapter``    the adapter interface, and the loading of an adapter's file
 ``seed``       the adapter for ``POST /``, ``GET /`` and ``POST /reservar``
-``openapi``    reads a server's routes from its own description
-``http``       an adapter's requests to one target, and their record
+``openapi``    reads a server's routes from the server's OpenAPI document
+``http``       sends and records an adapter's requests to one target
 ``mqtt``       an adapter's requests over a broker
-``hiding``     keeps passwords and tokens out of that record
-``record``     points, calls and races: who certainly holds what, and who may
-``servers``    calls the adapter, and records what came of each call
+``hiding``     keeps passwords and tokens out of the record
+``record``     points, calls and races: certain and possible holders of places
+``servers``    calls the adapter, and records the outcome of each call
 ``processes``  starts and kills the servers that a scenario has commands for
 ``supply``     finds points with a free place
-``trial``      finds out what the servers can do, before any load
+``trial``      finds out the servers' abilities, before any load
 ``races``      plays probes, crowds, handovers and churn
 ``routes``     chooses stops that a server takes as a trip
 ``trips``      plays the races that have trips
-``recount``    counts a point's taken places by booking the free ones
-``hangs``      tells a server that has hung from a slow one
-``crashes``    kills a server during bookings, and checks what is left
-``run``        plays all of that within a time limit
+``recount``    counts a point's taken places by booking the free places
+``hangs``      tells a hung server from a slow server
+``crashes``    kills a server during bookings, and checks the surviving bookings
+``run``        plays all phases within a time limit
 ``checks``     finds violations in the record
-``gaps``       finds what was asked for, but not decided
+``gaps``       finds tests that were asked for, but not decided
 ``advice``     the usual cause and the remedy of each violation
 ``evidence``   a violation as a diagram and as ``curl`` lines
 ``report``     ``report.json``, ``report.html`` and ``history.jsonl``

@@ -24,7 +24,7 @@ _PARAMETERS = {
 
 
 class Driver(str):
-    """A driver's name, as adapters get it. ``number`` is for servers that identify drivers by numbers."""
+    """A driver's name, as passed to adapters. ``number`` is for servers that identify drivers by numbers."""
 
     __slots__ = ("number",)
     number: int
@@ -32,29 +32,29 @@ class Driver(str):
 
 @dataclass(frozen=True, slots=True)
 class Adapter:
-    """The functions of an adapter. It has either ``create`` or ``points``."""
+    """The functions of an adapter. Every adapter has either ``create`` or ``points``."""
 
     file: str
     reserve: Function
-    """Returns None or False if it was refused, or else anything, which ``cancel`` gets."""
+    """Reserves a point. Returns None or False after a refusal; any other value is later passed to ``cancel``."""
     create: Function | None = None
-    """Returns the point's id, or that and its number of places. None: the name is the id."""
+    """Creates a point. Returns the point's id, a pair of id and number of places, or None if the name is the id."""
     points: Function | None = None
-    """Returns the ids of the server's points, or a dict from these to their numbers of places."""
+    """Returns the ids of the server's points, or a dict from ids to numbers of places."""
     login: Function | None = None
     taken: Function | None = None
-    """Returns for the id of each listed point whether it is taken, or how many of its places are."""
+    """Returns a dict from each listed point's id to whether the point is taken, or to the number of taken places."""
     cancel: Function | None = None
     trip: Function | None = None
-    """Like ``reserve``, for all points or none."""
+    """Books several points, all or none. The result is like the result of ``reserve``."""
     calls_login_itself: bool = False
-    """Whether the adapter's ``login`` is a helper of its own, which the run doesn't call."""
+    """Whether the adapter's ``login`` is a private helper, which the run doesn't call."""
     is_route: Callable[[Any, Any], Any] | None = None
     """Tells from the ids of two existing points whether a trip may have these stops, in this order."""
     refusals: frozenset[int] = frozenset()
     """Statuses outside 4xx with which the server refuses, from the adapter's ``REFUSALS``."""
     has_imports: bool = False
-    """Whether the adapter imports anything. Without an import, it can reach a server only through ``http``."""
+    """Whether the adapter imports anything. Without an import, an adapter can reach a server only through ``http``."""
 
     @property
     def has_windows(self) -> bool:
@@ -63,7 +63,10 @@ class Adapter:
 
     @property
     def has_lists(self) -> bool:
-        """Whether lists can be checked. One that says what is taken now says nothing about a window."""
+        """Whether the servers' lists of points can be checked.
+
+        A list of points taken now says nothing about a time window.
+        """
         return self.taken is not None and not self.has_windows
 
 
@@ -73,7 +76,7 @@ def takes_window(function: Function) -> bool:
 
 
 def load_adapter(file: str) -> Adapter:
-    """Run an adapter's file, and return its functions. Raises ``TargetError``."""
+    """Run an adapter's file, and return the adapter's functions. Raises ``TargetError``."""
     try:
         found = runpy.run_path(file)
     except Exception as error:
@@ -111,7 +114,7 @@ def _is_called(file: str, name: str) -> bool:
 
 
 def _route_test(file: str, function: Any) -> Callable[[Any, Any], Any] | None:
-    """Return the adapter's ``is_route``. A helper of the adapter that only has that name is ignored."""
+    """Return the adapter's ``is_route``. A private helper with the same name is ignored."""
     if isfunction(function) and not iscoroutinefunction(function) and len(signature(function).parameters) == 2:
         return function
     if function is None or _is_called(file, "is_route"):
@@ -120,7 +123,7 @@ def _route_test(file: str, function: Any) -> Callable[[Any, Any], Any] | None:
 
 
 def _refusals(file: str, statuses: Any) -> frozenset[int]:
-    """Return the adapter's ``REFUSALS``. Other data of the adapter that only has that name is ignored."""
+    """Return the adapter's ``REFUSALS``. Unrelated data with the same name is ignored."""
     if isinstance(statuses, list | tuple | set | frozenset) and all(type(status) is int for status in statuses):
         return frozenset(statuses)
     if statuses is None or _is_called(file, "REFUSALS"):
@@ -145,6 +148,9 @@ def _heading(name: str) -> str:
 
 
 def adapter_error(file: str, error: Exception, more: str = "") -> TargetError:
-    """Return an adapter's exception as an error that names its file and line. A ``SyntaxError`` has the line in its text."""
+    """Return an adapter's exception as an error with file and line.
+
+    A ``SyntaxError`` has the line in its text already.
+    """
     lines = [f":{frame.lineno}" for frame in traceback.extract_tb(error.__traceback__) if frame.filename == file]
     return TargetError(f"{file}{lines[-1] if lines else ''}: {type(error).__name__}: {error}{more}")

@@ -6,7 +6,7 @@ from sim.outside.checks import Check
 
 
 class Advice(NamedTuple):
-    """The usual cause of a broken promise, and the change to the server that removes it."""
+    """The usual cause of a broken promise, and the change to the server that fixes the cause."""
 
     cause: str
     remedy: str

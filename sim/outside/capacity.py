@@ -1,4 +1,4 @@
-"""The capacity of other servers. Each vehicle of a step creates a point, and two drivers race for it."""
+"""Capacity search against other servers. Each vehicle of a step creates a point, for which two drivers race."""
 
 import asyncio
 import time
@@ -28,7 +28,7 @@ from sim.scenario.limits import Figure
 from sim.scenario.schema import Scenario
 
 POINTS_MAX = 18_000
-"""Points that a search leaves behind. A node of Recarga owns at most 20,000."""
+"""Maximum number of points that a capacity search leaves behind. A node of Recarga owns at most 20,000."""
 _START_RATE = 10.0
 _RELEASE_S = 20.0
 _LIST_TRIES = 3
@@ -116,7 +116,7 @@ class _Player:
         return self._measure(rate, folder, calls, began_s + WARM_UP_S, busy, is_broken=is_broken)
 
     async def _drive(self, race: Race, due_s: float, calls: list[tuple[float, Call]]) -> None:
-        """Play a vehicle, and add its calls with the times at which they were due."""
+        """Play a vehicle, and add the vehicle's calls to ``calls``, each with its due time."""
         await asyncio.sleep(due_s - time.perf_counter())
         point = await self._bench.supply.create(race.owner)
         assert point.creation is not None
@@ -131,7 +131,7 @@ class _Player:
         race.is_finished = True
 
     async def _read_list(self, target: str, races: list[Race]) -> None:
-        """Check all points of an owner with one list. Waiting for it also lets an overloaded server catch up."""
+        """Check all points of an owner with one list. Waiting for the list also lets an overloaded server catch up."""
         points = [race.points[0] for race in races]
         call = await self._servers.read_list(target, points)
         for _ in range(_LIST_TRIES):
@@ -181,14 +181,14 @@ class _Player:
 
 
 def _own_limit(busy: Busy, calls: list[Call]) -> str | None:
-    """Return what the load generator has run out of, if anything."""
+    """Return a description of the resource that the load generator has run out of, or None."""
     if any(exchange.is_own_fault for call in calls for exchange in call.exchanges):
         return "the load generator could open no more connections; raise its limit of open files (ulimit -n)"
     return "the load generator's CPU was busy" if busy.highest >= SATURATED else None
 
 
 def _kind(call: Call) -> str:
-    """Return the kind of request, as limits name it."""
+    """Return the name that limits use for a call's kind of request."""
     return "operate" if call.function == "create" else call.function
 
 

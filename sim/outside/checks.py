@@ -1,4 +1,4 @@
-"""Finds violations in the record of a race, and says which promises it has put to the test."""
+"""Finds violations in the record of a race, and the promises that the race has tested."""
 
 from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass
@@ -12,7 +12,7 @@ from sim.wording import count
 
 
 class Check(StrEnum):
-    """The promises that responses can show, the gravest first."""
+    """The promises that can be checked from responses alone, the gravest first."""
 
     CHECKED = "a taken point is refused when nobody else is asking"
     ONE_WINNER = "at most one driver wins a point"
@@ -29,7 +29,7 @@ class Check(StrEnum):
 
     @property
     def unit(self) -> str:
-        """The kind of attempt that tests this promise, as reports count it."""
+        """The kind of attempt that tests this promise, as counted in reports."""
         if self in (Check.CHECKED, Check.RELEASED_ONCE):
             return "probe"
         return "kill" if self in _OF_CRASHES else "race"
@@ -46,11 +46,11 @@ class Violation:
     summary: str
     race: Race
     calls: list[Call]
-    """The fewest calls that show it."""
+    """The smallest set of calls that shows the violation."""
 
 
 def violations_of(races: Sequence[Race]) -> list[Violation]:
-    """Return the violations, the gravest first, and among those the one with the fewest bookings."""
+    """Return the violations, sorted by gravity and then by the number of bookings, fewest first."""
     found: list[Violation] = []
     for race in races:
         found += _of_grants(race)
@@ -70,7 +70,7 @@ def violations_of(races: Sequence[Race]) -> list[Violation]:
 
 
 def _of_grants(race: Race) -> Iterator[Violation]:
-    """Yield that more drivers held a point than it has places."""
+    """Yield a violation if more drivers held a point than the point has places."""
     overbookings = race.overbookings()
     if not overbookings:
         return
@@ -108,7 +108,7 @@ def _of_grants(race: Race) -> Iterator[Violation]:
 
 
 def _handover_before(race: Race, grant: Call) -> tuple[Call, Call] | None:
-    """Return the reservation of a race that was cancelled before a grant, and its cancellation."""
+    """Return a race's reservation that was cancelled before a grant, and the cancellation."""
     cancelled = (won for won in race.winners if won.given_up_s < grant.sent_s)
     return next(((won, won.cancellations[won.points[0]]) for won in cancelled if won.cancellations), None)
 
@@ -130,7 +130,10 @@ def _of_crowd(race: Race) -> Iterator[Violation]:
 
 
 def _must_have_a_winner(race: Race) -> bool:
-    """Trips may all give way to each other, and a server may not know another's point yet."""
+    """Whether some driver of the race must win.
+
+    Trips may all give way to each other, and a server may not know another server's point yet.
+    """
     return bool(race.attempts) and race.was_free and not race.has_trips and race.owner in race.through
 
 
@@ -211,7 +214,7 @@ def _of_crash(race: Race) -> Iterator[Violation]:
 
 
 def half_trips(race: Race) -> Iterator[tuple[Call, list[Reading]]]:
-    """Yield the trips of a crash that weren't granted, and of which one stop is taken and one is free."""
+    """Yield the trips of a crash that weren't granted, and have one stop taken and another stop free."""
     for trip in race.attempts:
         readings = [reading for reading in (*race.in_the_end, *race.recounts) if reading.point in trip.points]
         # A taken stop proves something only if nobody else can hold it.
@@ -260,7 +263,7 @@ def _since(earlier: Call, later: Call) -> str:
 
 
 def is_decided(race: Race) -> bool:
-    """Whether a conflict was seen: two decisions, or a winner and a loser's 500."""
+    """Whether a race had a real conflict: two decisions, or a winner and a loser's 500."""
     decisions = sum(call.outcome is not Outcome.UNKNOWN for call in race.attempts)
     has_crashed_loser = bool(race.winners) and any(call.is_crashed for call in race.attempts)
     return race.kind in (Kind.CROWD, Kind.CHURN) and (decisions > 1 or has_crashed_loser)
@@ -297,7 +300,7 @@ def tested_by(race: Race) -> list[Check]:
 def _could_keep_a_stop(race: Race) -> bool:
     """Whether the first stop of a refused trip was counted, and had to have a free place.
 
-    If the first stop is the full one, most servers have nothing to undo.
+    If the first stop is the full stop, most servers have nothing to undo.
     """
     stops = {call.points[0] for call in race.attempts if call.function == "trip" and call.is_refused}
     counted = (reading for reading in (*race.in_the_end, *race.recounts) if reading.shown is not None)
@@ -310,7 +313,7 @@ def _is_kept_after_handover(race: Race) -> bool:
 
 
 def _is_turned_away(call: Call) -> bool:
-    """Whether a booking failed while one of its points was certainly full."""
+    """Whether a booking failed while one of the requested points was certainly full."""
     is_full = any(len(point.holders(call.sent_s, call.done_s)) >= point.room for point in call.points)
     return is_full and (call.is_refused or call.is_crashed) and call.last.status != HTTPStatus.UNAUTHORIZED
 
@@ -329,7 +332,7 @@ def _tested_by_crash(race: Race) -> list[Check]:
 
 
 def warnings_of(races: Sequence[Race], refusals: Collection[int] = ()) -> Iterator[str]:
-    """Yield what is no violation, but should be known. ``refusals`` are the statuses that the adapter names as such."""
+    """Yield warnings about findings that are no violations. ``refusals`` are the adapter's statuses for a refusal."""
     crowds = [race for race in races if race.kind is Kind.CROWD]
     attempts = [call for race in crowds for call in race.attempts if call.exchanges]
     odd = [

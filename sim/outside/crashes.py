@@ -1,4 +1,4 @@
-"""Kills a server while drivers book, starts it again, and reads what is left of their bookings."""
+"""Kills a server while drivers book, restarts the server, and checks which bookings have survived."""
 
 import asyncio
 import random
@@ -16,14 +16,16 @@ from sim.outside.trial import Bench
 from sim.outside.trips import TripRacer
 
 BOOKINGS = 24
-"""The bookings around one kill. Each has points of its own, so that the lists show what has become of it."""
+"""Number of bookings around one kill. Each booking has separate points, so that the lists show the booking's fate."""
 _POINTS_MIN = 5
-"""A kill gets this many of an owner's last free points, even if later kills then get none: two trips and a reservation."""
+"""Minimum number of an owner's free points that a kill may use, even if later kills then get none: enough for two
+trips and a reservation.
+"""
 _POLL_S = 0.5
 
 
 async def play_crash(victim: Process, racer: Racer, trips: TripRacer, bench: Bench, kills_left: int) -> Race | None:
-    """Play one kill, with its share of the free points. None: there are too few free points for it."""
+    """Play one kill with a share of the free points. Return None if there are too few free points."""
     lists_tell = bench.servers.adapter.has_lists and not bench.servers.hides_full_points
     spare = [] if lists_tell else (await _free_points(victim.url, 1, bench))[:1]
     calls = await _planned(victim.url, trips, bench, spare, kills_left)
@@ -49,7 +51,10 @@ async def play_crash(victim: Process, racer: Racer, trips: TripRacer, bench: Ben
 
 
 async def _free_points(owner: str, count: int, bench: Bench) -> list[Point]:
-    """Return points to choose ``count`` from: nobody can hold a place of these, and the list has them, if there is one."""
+    """Return certainly unbooked points to choose ``count`` from.
+
+    If the adapter has lists, the points must be listed.
+    """
     points = [point for point in await bench.supply.offer(owner, count) if not point.most_holders()]
     if not points or not bench.servers.adapter.has_lists:
         return points
@@ -59,7 +64,9 @@ async def _free_points(owner: str, count: int, bench: Bench) -> list[Point]:
 
 
 async def _planned(victim: str, trips: TripRacer, bench: Bench, spare: list[Point], kills_left: int) -> list[Call]:
-    """Return bookings that involve the victim: trips across servers, or else its own trips, and reservations."""
+    """Return bookings that involve the victim: trips across servers, or else the victim's own trips, and
+    reservations.
+    """
     if victim not in bench.owners:
         return []
     pairs = [pair for pair in trips.pairs if victim in pair]
@@ -89,7 +96,7 @@ async def _planned(victim: str, trips: TripRacer, bench: Bench, spare: list[Poin
 
 
 async def _book_and_kill(race: Race, calls: list[Call], victim: Process, bench: Bench) -> None:
-    """Send the bookings, a crowd at a time, and kill the victim when some of them have been granted, or else at the end."""
+    """Send the bookings, a crowd at a time, and kill the victim after a random number of grants, or else at the end."""
     waiting = iter(calls)
     grants = random.randint(1, max(1, len(calls) // 2))  # noqa: S311 - no secret
 
@@ -110,7 +117,7 @@ async def _book_and_kill(race: Race, calls: list[Call], victim: Process, bench: 
 
 
 async def _watch_lists(race: Race, bench: Bench) -> None:
-    """Read the owners' lists until all bookings are as they should be, or ``sync_s`` have passed."""
+    """Read the owners' lists until all bookings are shown correctly, or ``sync_s`` have passed."""
     points = list(dict.fromkeys(point for call in race.attempts for point in call.points))
     owners = list(dict.fromkeys(point.owner for point in points))
     until_s = time.perf_counter() + bench.servers.settings.sync_s
@@ -126,9 +133,9 @@ async def _watch_lists(race: Race, bench: Bench) -> None:
 
 
 async def _book_again(race: Race, spare: list[Point], bench: Bench) -> None:
-    """Recount the stops of unconfirmed trips, and try to overbook what was won.
+    """Recount the stops of unconfirmed trips, and try to overbook the points that were won.
 
-    A refusal proves nothing unless a point that stayed free is still granted, and unless nobody else holds a place.
+    A refusal proves something only if a point that stayed free is still granted, and nobody else holds a place.
     """
     won = [point for call in race.winners for point in call.points]
     for point in won:

@@ -1,4 +1,4 @@
-"""Shows a violation: as a sequence diagram, and as shell commands that repeat it on a fresh point."""
+"""Shows a violation as a sequence diagram, and as shell commands that repeat the violation on a fresh point."""
 
 import re
 import shlex
@@ -15,9 +15,9 @@ from sim.report.diagram import BookedWindow, Diagram, Draft, Lane, Step
 from sim.wording import count, numeral
 
 _CALLS_MAX = 8
-"""Most calls in a diagram: more lanes don't fit a phone. A point with many places has more holders."""
+"""Maximum number of calls in a diagram: more lanes don't fit a phone. A point with many places has more holders."""
 _READER = "?"
-"""The lane of whoever reads a list."""
+"""Name of the diagram's lane for reads of lists."""
 
 
 def diagram_of(violation: Violation) -> Diagram:
@@ -56,12 +56,12 @@ def diagram_of(violation: Violation) -> Diagram:
 
 
 def _breaking_call(violation: Violation) -> Call | None:
-    """Return the call whose response breaks the promise, if there is one such call."""
+    """Return the call whose response breaks the promise; None if no single call does."""
     return None if violation.check is Check.FAIR_REFUSAL or violation.race.restart_error else violation.calls[-1]
 
 
 def _asked_words(call: Call) -> str:
-    """Return what a booking is for, where its address may not tell."""
+    """Return the words for a booking's points and window, unless the request's address already names them."""
     if call.function not in ("reserve", "trip"):
         return ""
     first = call.points[0]
@@ -90,9 +90,9 @@ def _points(violation: Violation) -> list[Point]:
 
 
 def curl_lines(violation: Violation, wait_s: float) -> list[str]:
-    """Return commands for a POSIX shell; none if it takes the load or a kill to repeat the violation.
+    """Return POSIX shell commands that repeat a violation; none if the violation needs load or a kill.
 
-    ``wait_s``: how long the servers get to learn of each other's changes.
+    ``wait_s`` is the time that the servers get to learn of each other's changes.
     """
     race = violation.race
     lines = []
@@ -146,7 +146,7 @@ def _at_once(calls: list[Call], variables: dict[str, str]) -> list[str]:
 
 
 def _reading_id(command: str, creation: Call, point_id: Any, variable: str) -> str:
-    """Return a line that creates a point, and keeps the id that the server gives it."""
+    """Return a shell line that creates a point, and stores the server's id of the point in a variable."""
     with suppress(ValueError, AttributeError):
         for key, value in creation.last.json().items():
             if value == point_id and key.isidentifier() and len(creation.exchanges) == 1:

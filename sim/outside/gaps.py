@@ -1,4 +1,4 @@
-"""Finds what a run was asked to test, but has not decided. A run with such a gap doesn't pass."""
+"""Finds gaps: tests that a run was asked for, but has not decided. A run with a gap doesn't pass."""
 
 from collections import Counter
 from collections.abc import Collection, Iterator, Sequence
@@ -12,7 +12,7 @@ from sim.outside.trial import Bench
 
 
 class Phase(StrEnum):
-    """The phases that follow the crowds, if the scenario and the adapter ask for them."""
+    """The optional phases after the crowds. The scenario and the adapter determine which phases are played."""
 
     CHURN = auto()
     TRIPS = auto()
@@ -20,7 +20,7 @@ class Phase(StrEnum):
 
 
 def gaps_of(bench: Bench, races: Sequence[Race], phases: Collection[Phase]) -> Iterator[str]:
-    """Yield each gap of a run that has played its crowds, and what would help."""
+    """Yield a description of each gap, with advice, for a run that has played the crowds."""
     tested = {check for race in races for check in tested_by(race)}
     yield from _of_unknown_outcomes(races)
     if Check.ONE_WINNER not in tested and any(map(is_decided, races)):
@@ -73,7 +73,7 @@ def _for_other_holders(bench: Bench) -> str:
 
 
 def _for_routes(bench: Bench, races: Sequence[Race]) -> str:
-    """Return the advice for a server that has refused a trip over free points, with a space after it; or else nothing."""
+    """Return advice, with a trailing space, if a server has refused a trip over free points; else an empty string."""
     adapter = bench.servers.adapter
     in_races = {call for race in races for call in race.attempts}
     tries = (call for call in bench.servers.history if call.function == "trip" and call not in in_races)
@@ -87,7 +87,7 @@ def _for_routes(bench: Bench, races: Sequence[Race]) -> str:
 
 
 def _for_points(bench: Bench) -> str:
-    """Return the advice for servers whose points were taken or can run out, with a space after it; or else nothing."""
+    """Return advice, with a trailing space, if the servers' points were taken or can run out; else an empty string."""
     if bench.supply.held_by_others():
         return f"{_for_other_holders(bench)} "
     if all(bench.supply.free_count(owner) == inf for owner in bench.owners):

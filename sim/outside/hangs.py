@@ -1,4 +1,4 @@
-"""Tells a server that has hung from one that is slow, or that answers losers with silence."""
+"""Tells a hung server from a slow server, and from a server that doesn't answer losers."""
 
 import asyncio
 
@@ -8,14 +8,20 @@ from sim.outside.record import Call, Kind, Race, letter
 from sim.outside.trial import Bench
 
 _PATIENCE = 2
-"""The last booking may take so many timeouts."""
+"""Number of timeouts that the last booking may take."""
 _REST_MAX_S = 30
-"""A server is left alone for twice its backlog. With a longer one than this, no hang can be proved."""
+"""Longest time for which a stalled server is left alone.
+
+A server gets twice the time of its backlog; if the backlog needs more, no hang can be proved.
+"""
 _SPARE_DRIVERS = 2
 
 
 async def stall_after(race: Race, bench: Bench) -> list[Call] | None:
-    """If a race left calls unanswered and one more booking is too, return the first of each kind and that booking."""
+    """Detect a stall: a race left calls unanswered, and a further booking is unanswered too.
+
+    Return the first unanswered call of each kind and the further booking; None if there is no stall.
+    """
     calls = [call for attempt in race.attempts for call in (attempt, *attempt.cancellations.values())]
     lost = [call for call in (*calls, *race.rebookings) if call.is_unanswered]
     if not lost or _may_ignore_losers(lost[0], bench):
@@ -27,7 +33,7 @@ async def stall_after(race: Race, bench: Bench) -> list[Call] | None:
 
 
 async def check_alone(stall: list[Call], racer: Racer, bench: Bench) -> None:
-    """Leave a stalled server alone, and send it one booking. That is a race of its own if it can prove a hang."""
+    """Leave a stalled server alone, then send a single booking. If the result proves a hang, record a separate race."""
     servers = bench.servers
     needed_s = 2 * _backlog_s(bench)
     rest_s = needed_s if needed_s <= _REST_MAX_S else 0
@@ -60,7 +66,7 @@ def _like(lost: Call, bench: Bench, number: int) -> Call:
 
 
 def _may_ignore_losers(lost: Call, bench: Bench) -> bool:
-    """Whether silence may be how the server refuses: a point of that call is full, and no booking was ever refused."""
+    """Whether silence may be the server's way to refuse: a requested point is full, and no booking was ever refused."""
     is_full = any(len(point.holders()) >= point.room for point in lost.points)
     bookings = (call for call in bench.servers.history if call.function == "reserve")
     return is_full and not any(call.is_refused or call.is_crashed for call in bookings)

@@ -9,11 +9,11 @@ _IN_JSON = re.compile(rf'("{_NAME}"\s*:\s*)("(?:[^"\\]|\\.)*"?|\d+)', re.IGNOREC
 _IN_FORM = re.compile(rf"(?<![\w-])({_NAME}=)([^&\s\"]*)", re.IGNORECASE)
 _WORD = re.compile(r"[\w.~+-]{4,}")
 _TOKEN_CHARS = 12
-"""A secret of that length is hidden in requests wherever it stands. A shorter one may also be the name of a route."""
+"""Length from which a secret is hidden anywhere in a request. A shorter secret may also be the name of a route."""
 
 
 class Secrets:
-    """Knows secrets by the names of their fields and headers, and remembers their words for where they appear again."""
+    """Recognises secrets by the names of fields and headers, and remembers the values to hide later occurrences."""
 
     def __init__(self) -> None:
         self._words: set[str] = set()
@@ -26,7 +26,7 @@ class Secrets:
         return _WORD.sub(lambda word: HIDDEN if word[0] in self._words and len(word[0]) >= shortest else word[0], text)
 
     def hide_headers(self, headers: dict[str, str]) -> dict[str, str]:
-        """Return headers without the values of secret ones."""
+        """Return headers with the values of secret headers hidden."""
         return {name: self._remember(value) if SECRET_HEADER.search(name) else value for name, value in headers.items()}
 
     def _remember(self, secret: str) -> str:

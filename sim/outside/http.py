@@ -1,4 +1,4 @@
-"""The ``http`` object of adapters: sends requests to one target, and records them."""
+"""The ``http`` object of adapters: sends and records requests to one target."""
 
 import copy
 import errno
@@ -19,33 +19,33 @@ from sim.errors import TargetError
 from sim.outside.hiding import Secrets
 
 BODY_BYTES_MAX = 16_000_000
-"""Enough for a list of 50,000 points."""
+"""Size limit of a response's body: enough for a list of 50,000 points."""
 KEPT_CHARS = 1_000
-"""The characters of a response that are recorded. They are few, because a run reads hundreds of lists."""
+"""Number of recorded characters of a response: few, because a run reads hundreds of lists."""
 OPTIONS = "json=, data=, params=, headers= and follow_redirects="
 OWN_PROTOCOL = "CALL"
-"""The method in the record of a call in which the adapter has talked to the server by itself."""
+"""The method recorded for a call in which the adapter has talked to the server without ``http``."""
 TCP = "tcp://"
-"""The beginning of the address of a server that doesn't speak HTTP."""
+"""Address prefix of a server that doesn't speak HTTP."""
 _EXCERPT_CHARS = 160
 _REDIRECTS_MAX = 5
 _BUSY = (408, 429)
 _OWN_ERRORS = (errno.EMFILE, errno.ENFILE, errno.EADDRNOTAVAIL)
-"""Errors that mean that this machine has run out of files or ports."""
+"""Error numbers for a lack of files or ports on this machine."""
 
 
 class NoDecision(Exception):
-    """A request got no response, or one that leaves its effect open. Adapters let it pass."""
+    """A request got no response, or a response that leaves the effect open. Adapters must not catch this exception."""
 
 
 @dataclass(slots=True)
 class Response:
-    """A response, as an adapter gets it."""
+    """A response, as passed to an adapter."""
 
     status: int = 0
     """The HTTP status; 0 if no response came."""
     text: str = "no response"
-    """The body, or why there is none."""
+    """The body, or the reason why there is no response."""
     headers: Mapping[str, str] = field(default_factory=dict)
 
     def json(self) -> Any:
@@ -100,7 +100,7 @@ class Exchange(Response):
         return f"{status} {' '.join(excerpt.split())}".strip()
 
     def hide(self, secrets: Secrets) -> None:
-        """Replace its passwords and tokens."""
+        """Hide the passwords and tokens in the exchange."""
         self.sent_headers = secrets.hide_headers(self.sent_headers)
         self.path = secrets.hide(self.path, is_response=False)
         self.body = self.body and secrets.hide(self.body, is_response=False)
@@ -111,14 +111,14 @@ class Exchange(Response):
 
 
 class Broker(Protocol):
-    """See ``sim.outside.mqtt``."""
+    """The MQTT broker as ``Http`` needs it. See ``sim.outside.mqtt``."""
 
     def asker(self, exchanges: list[Exchange], timeout_s: float) -> Any:
-        """Return what adapters know as ``http.mqtt``."""
+        """Return the object that adapters know as ``http.mqtt``."""
 
 
 class Http:
-    """One driver's client for one target. It keeps cookies, default headers, and the attributes that an adapter sets."""
+    """One driver's HTTP client for one target. Keeps cookies, default headers, and attributes set by the adapter."""
 
     def __init__(
         self,
@@ -134,7 +134,7 @@ class Http:
         self.host = URL(target).host
         self.port = URL(target).port
         self.was_used = False
-        """Whether the adapter has begun a request. If none is recorded all the same, an ``await`` is missing."""
+        """Whether the adapter has begun a request. If no request is recorded all the same, an ``await`` is missing."""
         self.headers: dict[str, str] = {}
         self.exchanges: list[Exchange] = []
         self.chosen: list[Any] | None = None
@@ -147,7 +147,7 @@ class Http:
         self._refusals = refusals
 
     def for_call(self, exchanges: list[Exchange], timeout_s: float) -> "Http":
-        """Return the same client with a record of its own, because one driver's calls may overlap."""
+        """Return a copy of the client with a separate record, because one driver's calls may overlap."""
         http = copy.copy(self)
         http.exchanges = exchanges
         http.timeout_s = timeout_s
@@ -157,7 +157,7 @@ class Http:
         return http
 
     def got(self, *points: Any) -> None:
-        """Say which points the server has granted, if it chooses them."""
+        """Report which points the server has granted, for a server that chooses the points."""
         if not all(isinstance(point, Hashable) for point in points):
             raise TypeError(f"expected ids, as in http.got(first, second), found {points[0]!r:.80}")
         self.chosen = list(points)
@@ -260,7 +260,7 @@ def json_text(value: Any) -> str:
 
 
 def _encoded(json: Any, data: Mapping[str, Any] | str | None) -> tuple[str | None, dict[str, str]]:
-    """Return a request's body, and the header with its type."""
+    """Return a request's body, and the ``Content-Type`` header."""
     if json is not None:
         return json_text(json), {"Content-Type": "application/json"}
     if isinstance(data, Mapping):

@@ -29,7 +29,7 @@ class _Wait:
 
 
 class Broker:
-    """One connection, which all drivers share."""
+    """The connection to the MQTT broker, which all drivers share."""
 
     def __init__(self, client: aiomqtt.Client, url: str) -> None:
         self.client = client
@@ -43,7 +43,7 @@ class Broker:
         return Asker(self, exchanges, timeout_s)
 
     async def listen(self) -> None:
-        """Pass each message to the request that waits for it. When the connection is lost, requests get no reply."""
+        """Pass each message to the waiting request. When the connection is lost, requests get no reply."""
         with suppress(aiomqtt.MqttError):
             async for message in self.client.messages:
                 response = Response(200, message.payload.decode(errors="replace"))
@@ -62,14 +62,17 @@ def _offer(wait: _Wait, response: Response) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Asker:
-    """Sends the requests of one call, and records them."""
+    """Sends and records the MQTT requests of one call."""
 
     broker: Broker
     exchanges: list[Exchange]
     timeout_s: float
 
     async def ask(self, topic: str, payload: Any, reply_topic: str, match: Match | None = None) -> Response:
-        """Return the first reply, or the first that ``match`` accepts. Its status is 200. Raises ``NoDecision``."""
+        """Publish a request, and return the first reply that ``match`` accepts, with status 200.
+
+        Raises ``NoDecision``.
+        """
         broker = self.broker
         if match is None and any(wait.topic == reply_topic for wait in broker.waits):
             raise TargetError(f"several drivers wait on {reply_topic}; tell their replies apart with match=")

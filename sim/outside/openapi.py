@@ -1,4 +1,4 @@
-"""Reads a server's routes from its ``/openapi.json``, as FastAPI serves it."""
+"""Reads a server's routes from ``/openapi.json``, as served by FastAPI."""
 
 from contextlib import suppress
 

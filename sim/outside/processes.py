@@ -16,7 +16,7 @@ from sim.outside.http import TCP, Http, NoDecision
 from sim.scenario.race import StartedServer
 
 START_S = 60.0
-"""How long a server may take until it answers."""
+"""Time limit for a server to start answering."""
 _PORT_BLOCKED_S = 130.0
 """Longest time for which closed connections keep a port from a server that doesn't set ``SO_REUSEADDR``."""
 _PORT_RETRY_S = 2.0
@@ -26,7 +26,7 @@ _POLL_S = 0.1
 
 
 class Process:
-    """A server's shell command, in a process group of its own. Its output is appended to a log."""
+    """A server started by a shell command, in a separate process group. The output is appended to a log."""
 
     def __init__(self, session: aiohttp.ClientSession, server: StartedServer, log: Path) -> None:
         self.url = server.url.rstrip("/")
@@ -36,7 +36,7 @@ class Process:
         self._shell: subprocess.Popen[bytes] | None = None
 
     async def start(self) -> None:
-        """Start the server, and wait until it answers. Raises ``TargetError``."""
+        """Start the server, and wait for the first answer. Raises ``TargetError``."""
         if await self._answers():
             raise TargetError(f"race.servers: {self.url} answers already; stop that server, because the run starts it")
         self._log.parent.mkdir(parents=True, exist_ok=True)
@@ -65,7 +65,7 @@ class Process:
             await asyncio.sleep(_POLL_S)
 
     async def restart(self) -> None:
-        """Start the server after a kill. A port that the old connections still block is waited for. Raises ``TargetError``."""
+        """Start the server after a kill, waiting if old connections still block the port. Raises ``TargetError``."""
         until_s = time.monotonic() + _PORT_BLOCKED_S
         while True:
             logged_bytes = self._log.stat().st_size
@@ -78,20 +78,20 @@ class Process:
             await asyncio.sleep(_PORT_RETRY_S)
 
     def _log_end(self, from_byte: int) -> bytes:
-        """Return the end of what the server has written since the log had that size."""
+        """Return the end of the server's log, starting no earlier than ``from_byte``."""
         with self._log.open("rb") as log:
             log.seek(max(from_byte, self._log.stat().st_size - _LOG_END_BYTES))
             return log.read()
 
     def kill(self) -> None:
-        """End all of its processes at once, as ``kill -9`` does."""
+        """End all of the server's processes at once, as ``kill -9`` does."""
         if self._shell is not None:
             self._signal(signal.SIGKILL)
             self._shell.wait()
             self._shell = None
 
     async def wait_until_gone(self) -> None:
-        """Wait for the end of a server that was killed. Raises ``TargetError`` if it has survived that."""
+        """Wait for the end of a killed server. Raises ``TargetError`` if the server has survived."""
         until_s = time.monotonic() + _END_S
         while await self._answers():
             if time.monotonic() > until_s:
@@ -102,7 +102,7 @@ class Process:
             await asyncio.sleep(_POLL_S)
 
     def stop(self) -> None:
-        """Ask the server to end, and kill what is left of it after some seconds."""
+        """Ask the server to end, and kill any remaining processes after some seconds."""
         if self._shell is not None:
             self._signal(signal.SIGTERM)
             with suppress(subprocess.TimeoutExpired):

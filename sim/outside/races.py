@@ -22,15 +22,16 @@ _HANDOVER_CHECKS = 10
 
 
 class Racer:
-    """Plays races. They wait for lists side by side, but only one at a time writes, so that each crowd arrives together.
+    """Plays races. Races wait for lists side by side, but only one race writes at a time, so that each crowd arrives
+    together.
 
-    A race is added to ``races`` before it is played. So if it is cancelled, its record has what happened until then.
+    A race is added to ``races`` before being played, so the record of a cancelled race has the calls made until then.
     """
 
     def __init__(self, bench: Bench) -> None:
         self.races: list[Race] = []
         self.turn = asyncio.Lock()
-        """Held by the race that writes."""
+        """The lock held by the race that is writing."""
         self._bench = bench
         self._servers = bench.servers
         self._supply = bench.supply
@@ -44,7 +45,9 @@ class Racer:
     # One request at a time
 
     async def probe(self, owner: str, held: Window = Window.EQUAL) -> None:
-        """Fill a point for a window, and try to book it in each kind of window; and again after the cancellation."""
+        """Fill a point for a window, and try to book the point in each kind of window, and again after the
+        cancellation.
+        """
         points = [self._bench.tried[owner]] if self._supply.is_scarce else await self._supply.take(owner)
         if not points:
             return
@@ -71,7 +74,10 @@ class Racer:
     # Crowds
 
     async def crowd(self, owner: str, through: Sequence[str], size: int) -> Race | None:
-        """Let drivers race for a point: ``size`` of them for its last place. None: the owner has no point left."""
+        """Let drivers race for a point, ``size`` drivers for the last place.
+
+        Return None if the owner has no point left.
+        """
         async with self.turn:
             points = await self._supply.take(owner)
         if not points:
@@ -85,7 +91,7 @@ class Racer:
         return race
 
     async def play_crowd(self, race: Race, calls: list[Call]) -> None:
-        """Send the calls of a race at the same moment, and check what becomes of its points."""
+        """Send the calls of a race at the same moment, and check the resulting state of the points."""
         contested = race.points[0]
         holders = {call.driver for call in contested.holders()}
         drivers = (driver for driver in map(letter, range(len(calls) + len(holders))) if driver not in holders)
@@ -104,13 +110,17 @@ class Racer:
         race.is_finished = True
 
     def _has_place(self, point: Point) -> bool:
-        """Whether a place is certainly free. Unless a list has shown that, a cancellation may take ``sync_s``."""
+        """Whether a point certainly has a free place.
+
+        Without lists, a cancellation may take ``sync_s`` to have effect.
+        """
         lag_s = 0 if self._adapter.has_lists else self._servers.settings.sync_s
         return point.most_holders(time.perf_counter() - lag_s) < point.room
 
     async def _was_due(self, refused: Call) -> bool:
-        """Whether a driver of a crowd that was refused should have won. If the cause may be the driver's account, or a
-        booking from before the run, they ask again alone.
+        """Whether a driver of a wholly refused crowd should have won.
+
+        If the cause may be the driver's account, or a booking from before the run, the driver asks again alone.
         """
         is_known_free = refused.points[0].creation is not None or self._adapter.has_lists
         if is_known_free and self._adapter.login is None:
@@ -122,7 +132,7 @@ class Racer:
         return call.is_accepted and refused.last.status != HTTPStatus.UNAUTHORIZED
 
     async def are_listed(self, race: Race) -> bool:
-        """Wait until the asked servers list a race's new points. False if one doesn't."""
+        """Wait until the asked servers list a race's new points. Return False if any server doesn't."""
         newest = {point.owner: point for point in race.points if point.creation is not None}.values()
         readings = await together(
             self._servers.watch(target, point)
@@ -144,7 +154,10 @@ class Racer:
         await together(map(drive, calls))
 
     async def _read_at_once(self, race: Race) -> None:
-        """Read the lists of a winner's owner and server. Another server's stop of a trip may be confirmed later."""
+        """Read the lists of the won point's owner and of the winner's server, right after the race.
+
+        Trips with stops of several owners are skipped, because another server's stop may be confirmed later.
+        """
         if not self._adapter.has_lists or not race.winners:
             return
         won = race.winners[0]
@@ -158,7 +171,7 @@ class Racer:
                 race.at_once += [Reading.of(call, point) for point in points]
 
     async def follow(self, race: Race) -> None:
-        """Check what was won and refused, by the lists or else by recounts. Then cancel the race's bookings."""
+        """Check the grants and refusals, by the lists or else by recounts. Then cancel the race's bookings."""
         if not race.overbookings():
             race.in_the_end += await self._watch(race, everywhere=bool(race.winners))
             refused = [call for call in race.attempts if call.function == "trip" and call.is_refused]
@@ -167,7 +180,10 @@ class Racer:
         await self._cancel_all(race, rebooks=False)
 
     async def _watch(self, race: Race, *, everywhere: bool) -> list[Reading]:
-        """Watch the race's points in their owners' lists. ``everywhere``: those that were granted in all other lists, too."""
+        """Watch the race's points in the owners' lists.
+
+        With ``everywhere``, watch granted points in all other lists too.
+        """
         points = dict.fromkeys([*race.points, *(point for call in race.winners for point in call.points)])
         return await together(
             self._servers.watch(target, point)
@@ -177,7 +193,10 @@ class Racer:
         )
 
     async def release(self, bookings: Sequence[Call]) -> None:
-        """Cancel bookings. Without lists, the stops of trips are then recounted, because ``cancel`` may not free these."""
+        """Cancel bookings.
+
+        Without lists, the stops of trips are then recounted, because ``cancel`` may not free the stops.
+        """
         await self._servers.release(bookings)
         if not self._adapter.has_lists:
             await recount_stops(
@@ -185,7 +204,7 @@ class Racer:
             )
 
     async def _cancel_all(self, race: Race, *, rebooks: bool) -> None:
-        """Cancel a race's bookings, and check that its points are free again. A trip's cancellation isn't checked."""
+        """Cancel a race's bookings, and check that the points are free again. A trip's cancellation isn't checked."""
         async with self.turn:
             await self.release(race.winners)
         cancelled = [call for call in race.winners if call.cancellations]
@@ -219,7 +238,10 @@ class Racer:
     # Cancellations
 
     async def hand_over(self, owner: str, hold_s: float) -> Race | None:
-        """Let a driver take a place as soon as it is cancelled, and keep it. A second release lets a third driver in."""
+        """Let a second driver take and keep a place right after a cancellation, while a third driver keeps asking.
+
+        A server that releases the place twice lets the third driver in.
+        """
         points = await self._supply.take(owner)
         if not points:
             return None
@@ -247,7 +269,7 @@ class Racer:
         return cancellation.is_accepted
 
     async def _take_over(self, race: Race, is_cancelled: asyncio.Event) -> bool:
-        """Ask for a point again and again until ``sync_s`` after its cancellation. Returns whether the point was granted."""
+        """Ask for a point repeatedly until ``sync_s`` after the cancellation. Returns whether the point was granted."""
         successor = self._servers.new_driver()
         until_s = inf
         while True:
@@ -259,7 +281,7 @@ class Racer:
                 return call.is_accepted
 
     async def _attempt(self, race: Race, driver: str) -> Call:
-        """Reserve a race's point at its owner."""
+        """Reserve a race's point at the point's owner."""
         race.attempts.append(Call("reserve", race.owner, race.points[:1], driver))
         return await self._servers.book(race.attempts[-1])
 
@@ -294,5 +316,5 @@ class Racer:
 
 
 def _is_bookable(point: Point) -> bool:
-    """Whether the server is known to grant a point. An existing one may be closed, or another server's."""
+    """Whether the server is known to grant a point. An existing point may be closed, or belong to another server."""
     return point.creation is not None or any(call.is_accepted for call in point.bookings)

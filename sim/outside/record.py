@@ -1,8 +1,8 @@
-"""The record of a run: points, the calls about them, and races. Times are those of ``time.perf_counter``.
+"""The record of a run: points, calls and races. Times are from ``time.perf_counter``.
 
-A driver *certainly* holds a place from the acknowledgement until they send a cancellation. They *may* hold one from sending
-the request until it is refused, or its cancellation acknowledged. A violation contradicts these bounds, so a call without a
-decision never causes one.
+A driver *certainly* holds a place from the acknowledgement until the driver sends a cancellation. A driver *may* hold a
+place from sending the request until the request is refused, or the cancellation is acknowledged. A violation
+contradicts these bounds, so a call without a decision never causes a violation.
 """
 
 from collections.abc import Iterator
@@ -17,7 +17,10 @@ from sim.outside.http import Exchange
 
 
 class Window(Enum):
-    """The hours of a booking. They are whole, for servers with hourly slots. All but ``TOUCHING`` share one."""
+    """The start and end hour of a booking: whole hours, for servers with hourly slots.
+
+    All windows but ``TOUCHING`` have an hour in common.
+    """
 
     EQUAL = (10, 12)
     OVERLAPPING = (11, 13)
@@ -26,7 +29,7 @@ class Window(Enum):
 
     @property
     def words(self) -> str:
-        """The hours as reports give them: ``10:00 to 12:00``."""
+        """The hours as written in reports: ``10:00 to 12:00``."""
         return " to ".join(f"{hour}:00" for hour in self.value)
 
 
@@ -35,29 +38,32 @@ CONFLICTING = (Window.EQUAL, Window.OVERLAPPING, Window.ENCLOSING)
 
 @dataclass(slots=True, eq=False)
 class Point:
-    """A point of a server. With time windows, each of its days is a point of its own."""
+    """A point of a server. With time windows, each day of a point counts as a separate point."""
 
     name: str
     owner: str
     id: Any
     creation: "Call | None" = None
-    """The call that created it; None if it existed before the run."""
+    """The call that created the point; None if the point existed before the run."""
     places: int = 1
     day: date | None = None
     taken_before: int = 0
-    """Places that the list showed as taken before the run used it."""
+    """Number of places that the list showed as taken before the run used the point."""
     is_doubtful: bool = False
-    """Whether somebody may hold it who isn't in ``bookings``."""
+    """Whether a place may be held by somebody who isn't in ``bookings``."""
     bookings: list["Call"] = field(default_factory=list)
-    """The reservations and trips that asked for it, or got it."""
+    """The reservations and trips that asked for the point, or were granted the point."""
 
     @property
     def room(self) -> int:
-        """The places that this run can get."""
+        """The number of places available to this run."""
         return self.places - self.taken_before
 
     def holders(self, from_s: float = inf, to_s: float = inf) -> list["Call"]:
-        """Return the bookings that certainly held a place during all of a period, one for each driver. Default: from now on."""
+        """Return the bookings that certainly held a place throughout a period, at most one per driver.
+
+        The default period is from now on.
+        """
         held = (call for call in self.bookings if call.is_accepted and call.done_s <= from_s)
         return list({call.name: call for call in held if call.given_up_s >= to_s}.values())
 
@@ -70,17 +76,17 @@ class Point:
 
     @property
     def is_certain(self) -> bool:
-        """Whether the record tells exactly how many of its places are taken."""
+        """Whether the record tells exactly how many of the point's places are taken."""
         return not self.is_doubtful and self.most_holders() == len(self.holders())
 
     @property
     def was_filled(self) -> bool:
-        """Whether this run has ever held all of its places at once."""
+        """Whether this run has ever held all of the point's places at once."""
         grants = (call for call in self.bookings if call.is_accepted)
         return any(len(self.holders(grant.done_s, grant.done_s)) >= self.room for grant in grants)
 
     def overbookings(self) -> Iterator[list["Call"]]:
-        """Yield the certain holders, the newest last, each time that a grant made them more than there is room for."""
+        """Yield the certain holders, the newest last, after each grant that exceeded the available places."""
         holders: list[Call] = []
         for grant in sorted((call for call in self.bookings if call.is_accepted), key=lambda call: call.done_s):
             holders = [call for call in holders if call.given_up_s > grant.done_s and call.name != grant.name]
@@ -97,7 +103,7 @@ class Call:
     target: str
     points: list[Point] = field(default_factory=list)
     driver: str = ""
-    """A letter, for the report."""
+    """The driver's letter in the report."""
     window: Window = Window.EQUAL
     name: str = ""
     """The driver's name at the server."""
@@ -106,10 +112,12 @@ class Call:
     done_s: float = inf
     outcome: Outcome = Outcome.UNKNOWN
     is_unanswered: bool = False
-    """Whether it ended without a response, or the adapter took one for a timeout."""
+    """Whether the call ended without a response, or the adapter treated the response as a timeout."""
     result: Any = None
     given_up_s: float = inf
-    """When its driver sent a cancellation of anything: some servers then cancel all that the driver has."""
+    """The time at which the driver first sent any cancellation: some servers then cancel all of the driver's
+    bookings.
+    """
     cancellations: dict[Point, "Call"] = field(default_factory=dict)
 
     @property
@@ -119,17 +127,20 @@ class Call:
 
     @property
     def write(self) -> Exchange:
-        """The last exchange that may change something. Before it a driver may sign in, and after it follow a redirect."""
+        """The last exchange that may change something.
+
+        A sign-in may come before this exchange, and a redirect after.
+        """
         return next((exchange for exchange in reversed(self.exchanges) if exchange.method != "GET"), self.last)
 
     @property
     def is_accepted(self) -> bool:
-        """Whether the server did what was asked."""
+        """Whether the server carried out the request."""
         return self.outcome is Outcome.ACCEPTED
 
     @property
     def is_refused(self) -> bool:
-        """Whether the server said that it did nothing."""
+        """Whether the server refused the request."""
         return self.outcome is Outcome.REFUSED
 
     @property
@@ -139,16 +150,19 @@ class Call:
 
     @property
     def found_no_server(self) -> bool:
-        """Whether its connection was refused."""
+        """Whether the call's connection was refused."""
         return bool(self.exchanges) and self.last.is_connection_refused
 
     def was_cancelled(self, point: Point, at_s: float = inf) -> bool:
-        """Whether the cancellation of one of its points was acknowledged by then."""
+        """Whether the booking's cancellation at ``point`` was acknowledged by ``at_s``."""
         cancellation = self.cancellations.get(point)
         return cancellation is not None and cancellation.is_accepted and cancellation.done_s <= at_s
 
     def shown(self, point: Point) -> range | None:
-        """For a call of ``taken``: how many of a point's places may be taken. None: it isn't listed, or no list came."""
+        """Return the possible numbers of a point's taken places, according to this call of ``taken``.
+
+        Return None if the point isn't listed, or no list came.
+        """
         value = self.result.get(point.id) if self.is_accepted else None
         if value is None:
             return None
@@ -161,7 +175,7 @@ class Call:
 
 @dataclass(frozen=True, slots=True)
 class Reading:
-    """The taken places of a point, as a list or a recount has shown them, and their bounds at the time.
+    """A point's taken places as shown by a list or a recount, with the record's bounds at the time.
 
     All counts are without ``taken_before``.
     """
@@ -174,7 +188,7 @@ class Reading:
 
     @classmethod
     def of(cls, call: Call, point: Point) -> "Reading":
-        """Compare a list that has just come with the record."""
+        """Compare a list that has just arrived with the record."""
         shown = call.shown(point)
         if shown is not None:
             shown = range(shown.start - point.taken_before, shown.stop - point.taken_before)
@@ -183,7 +197,7 @@ class Reading:
 
     @property
     def shows_too_few(self) -> bool:
-        """Whether it lacks a place that somebody certainly holds."""
+        """Whether the reading lacks a place that somebody certainly holds."""
         if self.shown is None or not self.holders:
             return False
         certainly_taken = min(len(self.holders), self.point.room)
@@ -191,17 +205,17 @@ class Reading:
 
     @property
     def shows_too_many(self) -> bool:
-        """Whether it has a place as taken that nobody can hold."""
+        """Whether the reading shows more taken places than can be held."""
         return self.shown is not None and self.most < self.point.room and self.shown[0] > self.most
 
     @property
     def is_right(self) -> bool:
-        """Whether it lists the point, within the bounds."""
+        """Whether the reading shows the point, with a count within the bounds."""
         return self.shown is not None and not self.shows_too_few and not self.shows_too_many
 
     @property
     def is_taken(self) -> bool | None:
-        """Whether this run has a place, as far as the list tells."""
+        """Whether this run holds a place according to the reading; None if the reading doesn't tell."""
         if self.shown is None or self.shown[0] <= 0 < self.shown[-1]:
             return None
         return self.shown[0] > 0
@@ -211,42 +225,42 @@ class Kind(StrEnum):
     """The kinds of race."""
 
     PROBE = auto()
-    """One request at a time."""
+    """Requests are sent one at a time."""
     CROWD = auto()
     HANDOVER = auto()
-    """A driver gets a point while its cancellation is under way, and a third driver then asks for that point."""
+    """A driver gets a point while a cancellation is under way, and a third driver then asks for the same point."""
     CHURN = auto()
     CRASH = auto()
     ALONE = auto()
-    """One booking, after the server was left alone."""
+    """A single booking, after the server was left alone."""
 
 
 @dataclass(slots=True, eq=False)
 class Race:
-    """The plan of some bookings, and their record, which is filled while they are played."""
+    """The plan of some bookings, and the record that is filled while the bookings are played."""
 
     kind: Kind
     owner: str
     through: list[str] = field(default_factory=list)
     """The server that each driver of a crowd asks."""
     points: list[Point] = field(default_factory=list)
-    """The points, with the contested one first."""
+    """The race's points, with the contested point first."""
     attempts: list[Call] = field(default_factory=list)
     was_free: bool = False
     """Whether the contested point certainly had a place that could be booked."""
     at_once: list[Reading] = field(default_factory=list)
-    """The lists of the owner and of the winner's server, right after the race."""
+    """Readings from the lists of the owner and of the winner's server, right after the race."""
     in_the_end: list[Reading] = field(default_factory=list)
-    """Each list when it showed what it should, or else after ``sync_s``."""
+    """The last reading of each list: the first correct reading, or else the reading after ``sync_s``."""
     recounts: list[Reading] = field(default_factory=list)
     """Counts of the stops of trips that were not granted. Without lists, a stop is counted by booking its places."""
     after_cancelling: list[Reading] = field(default_factory=list)
     rebookings: list[Call] = field(default_factory=list)
-    """For each point that was certainly free after a cancellation, the last try to book it within ``sync_s``."""
+    """The last attempt to book, within ``sync_s``, each point that was certainly free after a cancellation."""
     killed_s: float | None = None
-    """When the owner was killed."""
+    """The time at which the owner was killed."""
     restart_error: str = ""
-    """Why the owner didn't start again."""
+    """The reason why the owner didn't start again; empty if the restart worked."""
     is_finished: bool = False
 
     @property
@@ -260,13 +274,13 @@ class Race:
         return any(call.function == "trip" for call in self.attempts)
 
     def overbookings(self) -> list[list[Call]]:
-        """Return the holders after each of its grants that exceeded a point's places."""
+        """Return the holders after each of the race's grants that exceeded a point's places."""
         winners = set(self.winners)
         points = dict.fromkeys(point for call in self.winners for point in call.points)
         return [holders for point in points for holders in point.overbookings() if holders[-1] in winners]
 
     def overlapping(self) -> set[Call]:
-        """Return the attempts that were under way together with another for the same point."""
+        """Return the attempts that overlapped in time with another attempt for the same point."""
         by_point: dict[Point, list[Call]] = {}
         for call in self.attempts:
             if not call.exchanges:
@@ -288,5 +302,5 @@ class Race:
 
 
 def letter(number: int) -> str:
-    """Return what a driver is called in reports: A to Z, then A1 and so on."""
+    """Return a driver's name in reports: A to Z, then A1 and so on."""
     return chr(ord("A") + number % 26) + str(number // 26 or "")

@@ -1,4 +1,4 @@
-"""Counts the taken places of a point by booking the free ones. That replaces a list, where the adapter has none."""
+"""Counts the taken places of a point by booking the free places. A recount replaces a list if the adapter has none."""
 
 import asyncio
 import time
@@ -18,9 +18,9 @@ async def recount_stops(trips: Iterable[Call], bench: Bench, within_s: float = 0
 
 
 async def _recount(point: Point, bench: Bench, within_s: float) -> Reading:
-    """Book a point's places one after the other, and cancel them again.
+    """Count a point's free places by booking them one after the other, then cancel the bookings.
 
-    A place that should be free is tried again for ``within_s``, because a server may undo a trip after its response.
+    A place that should be free is tried again for ``within_s``, because a server may undo a trip after the response.
     """
     servers = bench.servers
     holders = point.holders()

@@ -39,7 +39,7 @@ _NOT_FROM_OUTSIDE = (
 
 @dataclass(frozen=True, slots=True)
 class CheckResult:
-    """How one promise fared."""
+    """The result of checking one promise."""
 
     promise: str
     verdict: str
@@ -47,7 +47,7 @@ class CheckResult:
     tested: int
     broken: int
     unit: str
-    """What these count: ``race``, ``probe`` or ``kill``."""
+    """The unit of ``tested`` and ``broken``: ``race``, ``probe`` or ``kill``."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -76,17 +76,17 @@ class RaceReport:
     bookings: int
     """The number of bookings in crowds and churn."""
     overlapping: int
-    """The number of those bookings that were under way together with another for the same point."""
+    """The number of these bookings that overlapped in time with another booking for the same point."""
     checks: list[CheckResult]
     violations: list[Example]
     """An example for each broken promise."""
     listed_within_s: dict[str, float]
-    """By server: the longest time until its list was seen to show what another server had granted."""
+    """For each server, the longest time until the server's list showed a grant of another server."""
     warnings: list[str]
     untested: list[str]
-    """What these servers or this adapter don't allow to test."""
+    """Tests that these servers or this adapter don't allow."""
     gaps: Sequence[str] = ()
-    """Tests that the scenario or the adapter asks for, but that the run has not decided, each with advice."""
+    """Tests that the scenario or the adapter asks for, but the run has not decided, each with advice."""
     not_from_outside: Sequence[str] = _NOT_FROM_OUTSIDE
     left_behind: str
     command: str
@@ -154,7 +154,7 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
 
 
 def _advice(bench: Bench, decided: list[Race]) -> str:
-    """Return how to get more races, if that is possible."""
+    """Return advice on getting more races; empty if no more are possible."""
     planned = bench.servers.settings.points
     if sum(not race.has_trips for race in decided) >= planned:
         return f" A rare violation may need more races: --set race.points={RACES_MAX}." if planned < RACES_MAX else ""
@@ -170,7 +170,10 @@ def _warnings(bench: Bench, crowds: Sequence[Race]) -> Iterator[str]:
 
 
 def _refused_cancellations(bench: Bench) -> Iterator[str]:
-    """Yield a warning if cancellations were refused. After a violation they say nothing, because a booking may be lost."""
+    """Yield a warning if cancellations were refused.
+
+    After a violation, refusals mean nothing: a booking may be lost.
+    """
     reservations = [call for call in bench.servers.history if call.function == "reserve"]
     cancellations = [cancellation for call in reservations for cancellation in call.cancellations.values()]
     refused = [cancellation for cancellation in cancellations if cancellation.is_refused]
@@ -179,7 +182,7 @@ def _refused_cancellations(bench: Bench) -> Iterator[str]:
 
 
 def _shortened(notes: list[str]) -> Iterator[str]:
-    """Yield the first two of the notes that begin alike, and the number of the others: eight servers have 56 pairs."""
+    """Yield the first two of each group of similar notes, and the number of the others: eight servers have 56 pairs."""
     by_beginning: dict[str, list[str]] = {}
     for note in notes:
         by_beginning.setdefault(note.partition(" http")[0], []).append(note)
@@ -202,7 +205,7 @@ def _untested(bench: Bench) -> Iterator[str]:
 
 
 def left_behind(bench: Bench) -> str:
-    """Return what stays on the servers."""
+    """Return a sentence about the points and reservations that stay on the servers."""
     reserved = sum(len(call.points) for call in bench.servers.held())
     created = bench.supply.created
     points = f"{count(created, 'point')} named {bench.servers.prefix}-…, and " if created else ""
@@ -223,7 +226,10 @@ def _listed_within_s(races: Sequence[Race]) -> dict[str, float]:
 
 
 def write_history(servers: Servers, races: Sequence[Race], path: Path) -> None:
-    """Write a line for each request and kill. Secrets are hidden again, also in ``races``: more are known by now."""
+    """Write a line for each request and kill.
+
+    Secrets are hidden again, also in ``races``: more secrets are known by now.
+    """
     began_s = min((call.sent_s for call in servers.history), default=0)
     lines: list[dict[str, Any]] = []
     for call in servers.history:
@@ -253,7 +259,7 @@ def write_history(servers: Servers, races: Sequence[Race], path: Path) -> None:
 
 
 def write_report(report: RaceReport, path: Path) -> None:
-    """Write both files into a folder. Raises ``ReportError``."""
+    """Write ``report.json`` and ``report.html`` into a folder. Raises ``ReportError``."""
     environment = page_environment()
     folder = RunFolder(path)
     assert environment.loader is not None

@@ -12,7 +12,7 @@ from sim.outside.record import Point
 
 
 class Route(NamedTuple):
-    """The stops of a trip, in their order."""
+    """The two stops of a trip, in order."""
 
     first: Point
     second: Point
@@ -24,7 +24,7 @@ class Route(NamedTuple):
 
     @property
     def is_possible(self) -> bool:
-        """Whether the stops are two points on one day."""
+        """Whether the stops are two different points on the same day."""
         return self.first is not self.second and self.first.day == self.second.day
 
     @property
@@ -45,8 +45,8 @@ def _parts_of(point_id: Any) -> tuple[Any, ...]:
 class Routes:
     """Knows which routes the servers take: from the adapter's ``is_route``, or else from trips over free points.
 
-    A trip that is refused for its route would look like one that is refused for a full stop, and would test nothing. So all
-    trips but the first tries have a route that is known to be valid.
+    A trip refused for an invalid route would look like a trip refused for a full stop, and would test nothing. So all
+    trips but the first tries use a route that is known to be valid.
     """
 
     def __init__(self, adapter: Adapter) -> None:
@@ -57,14 +57,14 @@ class Routes:
         self._takes_joined_ids = False
 
     def learn(self, granted: Route, refused: Sequence[Route]) -> None:
-        """Note a route that a server has granted, and the routes that this server has refused before."""
+        """Record a route that a server has granted, and the routes that the server refused before."""
         self._granted.add(granted.key)
         self._refused.update(route.key for route in refused)
         self._takes_any_pair &= not refused
         self._takes_joined_ids |= granted.looks_joined
 
     def is_valid(self, route: Route) -> bool:
-        """Whether a server should grant a route if its stops are free."""
+        """Whether a server should grant a route whose stops are free."""
         if not route.is_possible:
             return False
         if self._adapter.is_route is not None:
@@ -77,19 +77,19 @@ class Routes:
         return self._takes_joined_ids and route.looks_joined and route.key not in self._refused
 
     def choose(self, firsts: Sequence[Point], seconds: Sequence[Point]) -> Route | None:
-        """Return a valid route among these stops. One that was granted before is preferred."""
+        """Return a valid route among these stops, preferably a route that was granted before."""
         routes = _possible_routes(firsts, seconds)
         proven = [route for route in routes if route.key in self._granted]
         return next(filter(self.is_valid, [*proven, *routes]), None)
 
     def likely(self, firsts: Sequence[Point], seconds: Sequence[Point]) -> Iterator[Route]:
-        """Yield the routes that the adapter names, or else those whose ids look joined."""
+        """Yield the routes that the adapter's ``is_route`` accepts, or else the routes whose ids look joined."""
         for route in _possible_routes(firsts, seconds):
             if route.looks_joined if self._adapter.is_route is None else self.is_valid(route):
                 yield route
 
     def guesses(self, firsts: Sequence[Point], seconds: Sequence[Point]) -> list[Route]:
-        """Return routes to try until one is granted, the most likely first."""
+        """Return routes to try until the first grant, the most likely route first."""
         if self._adapter.is_route is not None:
             return list(self.likely(firsts, seconds))
         routes = _possible_routes(firsts, seconds)

@@ -1,4 +1,4 @@
-"""Plays a scenario's probes, handovers, crowds, churn and trips within about a minute, and then its crashes."""
+"""Plays a scenario's probes, handovers, crowds, churn and trips within about a minute, and then the crashes."""
 
 import asyncio
 import time
@@ -22,20 +22,23 @@ from sim.outside.trips import POINTS_PER_RACE, TripRacer
 from sim.scenario.schema import Scenario
 
 _RACES_UNTIL_S = 40.0
-"""No crowd begins later, counted from the trial's start. That leaves the rest of a minute for the last one and the report."""
+"""Latest start of a crowd, counted from the trial's start.
+
+The rest of a minute is left for the last crowd and the report.
+"""
 _TRIPS_SHARE = 0.4
-"""The share of the races' time that trips get, if the adapter has them."""
+"""The share of the races' time that trips get, if the adapter has trips."""
 _SHRINK_S = 6.0
 _RELEASE_S = 4.0
 _SHRINK_TRIES = 8
 _SIDE_BY_SIDE = 8
-"""Races under way at once. Each reads lists while it waits, which must not become a load test."""
+"""Maximum number of races under way at once. Each waiting race reads lists, which must not become a load test."""
 
 Step = Callable[[], Awaitable[Race | None]]
 
 
 async def run_races(scenario: Scenario, targets: Sequence[str], command: str, folder: Path) -> RaceReport:
-    """Play a scenario that has ``race``, and write its history. Raises ``TargetError`` for a wrong target or adapter."""
+    """Play a scenario with ``race``, and write the history. Raises ``TargetError`` for a wrong target or adapter."""
     assert scenario.race is not None
     async with tried_servers(targets, scenario.race, folder) as bench:
         servers = bench.servers
@@ -52,7 +55,10 @@ async def run_races(scenario: Scenario, targets: Sequence[str], command: str, fo
 
 
 class _Run:
-    """The phases of a run. A double booking or a stall ends them, because later verdicts would only show its effects."""
+    """The phases of a run.
+
+    A double booking or a stall ends the run, because later verdicts would only show the effects.
+    """
 
     def __init__(self, bench: Bench, duration_s: float) -> None:
         self.racer = Racer(bench)
@@ -69,7 +75,7 @@ class _Run:
         self._phases = [phase for phase in Phase if self._lack_for(phase) is None]
 
     def gaps(self) -> list[str]:
-        """Return what the run was asked to test but has not decided, with what would help."""
+        """Return the tests that the run was asked for but has not decided, each with advice."""
         if self._bench.failure:
             return [f"The run ended early: {self._bench.failure}."]
         has_asked_for_kills = "kills" in self._settings.model_fields_set and self._settings.kills
@@ -115,7 +121,7 @@ class _Run:
         self._bench.supply.set_aside(len(later_phases) / (len(later_phases) + 1))
 
     def _lack_for(self, phase: Phase) -> str | None:
-        """Return why a phase can't be played, if so."""
+        """Return the reason why a phase can't be played, or None."""
         lacks = "the three routes have none" if self._settings.adapter is None else "the adapter has none"
         if phase is Phase.CHURN and self._adapter.cancel is None:
             return f"cancellations: {lacks}"
@@ -130,7 +136,7 @@ class _Run:
         return None
 
     async def _play(self, steps: Iterable[Step], within_s: float, at_once: int = 1) -> None:
-        """Play steps until the run is over. None begins after that time."""
+        """Play steps until the run is over. No step begins after ``within_s``."""
         waiting = iter(steps)
         until_s = time.perf_counter() + within_s
 
@@ -152,7 +158,7 @@ class _Run:
 
     @property
     def _at_once(self) -> int:
-        """How many races may be under way. They must share neither points nor drivers."""
+        """How many races may be under way at once. Concurrent races must share neither points nor drivers."""
         are_apart = self._adapter.create is not None and self._adapter.login is None
         return _SIDE_BY_SIDE if are_apart and not self._servers.chooses_points else 1
 
@@ -167,12 +173,12 @@ class _Run:
             await self._play(steps, _RACES_UNTIL_S, self._at_once)
 
     def _servers_for(self, owner: str) -> list[str]:
-        """Return the owner, and the servers that can reserve its points."""
+        """Return the owner, and the other servers that can reserve the owner's points."""
         others = [target for target in self._servers.targets if target != owner]
         return [owner, *(target for target in others if (owner, target) in self._bench.reserves)]
 
     async def _crowds(self) -> None:
-        """Play races through each owner alone, and through all that can reserve its points, in turn."""
+        """Play crowds in turn through each owner alone, and through all servers that can reserve the owner's points."""
         if self._is_over:
             return
         ways = []
@@ -194,7 +200,9 @@ class _Run:
             self._bench.untested.append("cancellations that meet reservations: no free point was left")
 
     async def _trips(self) -> None:
-        """Try trips for each pair of owners, those across servers first, and let trips race where they work."""
+        """Try trips for each pair of owners, pairs of different servers first, and let trips race for the pairs
+        that work.
+        """
         within_s = self._races_s * _TRIPS_SHARE
         await self._play(self._first_trips(within_s), within_s)
         if self._trip_racer.pairs and not self._is_over:
@@ -223,7 +231,10 @@ class _Run:
         return all(self._bench.supply.has_spare(owner, POINTS_PER_RACE) for owner in owners)
 
     async def _crashes(self) -> None:
-        """Kill the servers in turn, until a kill breaks a promise. A race after each shows whether it still books."""
+        """Kill the servers in turn, until a kill breaks a promise.
+
+        A race after each kill shows whether the server still books.
+        """
         if any(violation.check in (Check.LISTED, Check.WHOLE_TRIPS) for violation in violations_of(self.racer.races)):
             self._bench.untested.append("crashes: the lists are wrong even without one")
             return
@@ -239,7 +250,7 @@ class _Run:
                 return
 
     async def _shrink(self) -> None:
-        """Try to break the gravest promise that a crowd has broken with only two drivers."""
+        """Try to reproduce a crowd's gravest violation with only two drivers."""
         violations = violations_of(self.racer.races)
         if not violations:
             return

@@ -1,6 +1,7 @@
 """The built-in adapter, for the seed API: ``POST /``, ``GET /`` and ``POST /reservar``.
 
-Its description leaves open where parameters go and what ``server_id`` is. The trial tries the guesses that are made here.
+The API's description leaves open the place of the parameters and the value of ``server_id``. This module makes guesses,
+which the trial tries.
 """
 
 import re
@@ -26,7 +27,7 @@ _REFUSAL = re.compile(
 )
 _SUCCESS = re.compile(r"com sucesso|successfully", re.IGNORECASE)
 _NUMBERS_MAX = 5
-"""Servers are guessed to have numbers up to this, unless their place among the targets is higher."""
+"""Highest server number that is guessed, besides a server's position among the targets."""
 
 
 class Seed:
@@ -36,18 +37,18 @@ class Seed:
         self.adapter = Adapter("the seed API", self.reserve, create=self.create, taken=self.taken)
         self._targets = targets
         self._paths: dict[str, str] = {}
-        """By target: the path of its points, once they were listed there."""
+        """The path of each target's points, once a list was found there."""
         self._create_place: dict[str, str] = {}
         self._owners: dict[str, str] = {}
         self._stated_ids: dict[str, list[Any]] = {}
-        """What each target's last created point says about the id of its server."""
+        """Candidate server ids from the response to each target's last created point."""
         self.reserve_forms: dict[tuple[str, str], tuple[str, Any]] = {}
-        """By owner and asked server: where the parameters go, and the ``server_id``."""
+        """The place of the parameters and the ``server_id``, by (owner, asked server)."""
         self._grants: dict[str, bool] = {}
-        """By the wording of a 2xx response, whether the trial saw that it grants a point."""
+        """Whether a 2xx response grants a point, as seen in the trial, by the response's wording."""
 
     def learn(self, response: Response, *, is_grant: bool) -> None:
-        """Remember what a 2xx response has turned out to mean. The first meaning of a wording counts."""
+        """Remember whether a 2xx response has turned out to be a grant. The first meaning of a wording counts."""
         if response.ok:
             self._grants.setdefault(_wording(response), is_grant)
 
@@ -84,7 +85,10 @@ class Seed:
         return self._grants.get(_wording(response), not _says_error(response))
 
     async def taken(self, http: Http) -> dict[str, bool]:
-        """See ``Adapter.taken``. If ``/`` has no points at first, the server's ``/openapi.json`` may say where they are."""
+        """See ``Adapter.taken``.
+
+        If ``/`` has no points at first, the server's ``/openapi.json`` may name the right path.
+        """
         if http.target not in self._paths:
             with suppress(NoDecision, TargetError):
                 listed = await _list(http, "/")
@@ -125,12 +129,12 @@ def _points_in(body: Any) -> list[Any]:
 
 
 def _wording(response: Response) -> str:
-    """Return a body without the words that have digits: names of points and drivers, ids and times."""
+    """Return a body without words that contain digits: names of points and drivers, ids and times."""
     return " ".join(word for word in re.findall(r"[\w-]+", response.text[:KEPT_CHARS]) if not re.search(r"\d", word))
 
 
 def _says_error(response: Response) -> bool:
-    """Whether the body is that of a refusal, as some servers send with status 200."""
+    """Whether the body describes a refusal, as some servers send with status 200."""
     try:
         body = response.json()
     except ValueError:
@@ -146,7 +150,7 @@ def _says_error(response: Response) -> bool:
 
 
 async def is_seed_server(target: str) -> bool:
-    """Whether a target lists points as the seed API does, and is no node of Recarga. It only reads."""
+    """Whether a target lists points as the seed API does, and is no node of Recarga. Sends only reads."""
     async with open_session() as session:
         http = Http(session, target.rstrip("/"), 2)
         with suppress(NoDecision, TargetError):

@@ -1,4 +1,4 @@
-"""The servers under test: calls the adapter's functions, and records what came of each call."""
+"""The servers under test: calls the adapter's functions, and records the outcome of each call."""
 
 import asyncio
 import secrets
@@ -24,18 +24,24 @@ from sim.scenario.race import RaceSettings
 
 T = TypeVar("T")
 _REQUESTS_PER_CALL = 3
-"""A call may take as long as so many timeouts: an adapter may wait for something other than a response."""
+"""Time limit of a call, in timeouts: an adapter may wait for something other than a response."""
 _READER = "reader"
-"""The name of the user who signs in to create and list points."""
+"""The name of the user that signs in to create and list points."""
 _FIRST_EXTRA_DRIVER = 260
-"""Number of the first driver whom ``new_driver`` returns. The largest crowd at the largest point has fewer drivers."""
+"""Number of the first driver from ``new_driver``. The largest crowd at the largest point has fewer drivers."""
 _NUMBERS_PER_RUN = 1_000_000
 _NUMBER_RANGES = 2_000
-"""Each run numbers its drivers in a random one of these ranges. All fit a signed integer of 32 bits."""
+"""Number of ranges of driver numbers, of which each run picks one at random.
+
+All numbers fit a signed 32-bit integer.
+"""
 
 
 async def together(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
-    """Run coroutines concurrently. The first exception cancels the others, and is raised as it is."""
+    """Run coroutines concurrently.
+
+    The first exception cancels the others, and is raised without an ``ExceptionGroup``.
+    """
     try:
         async with asyncio.TaskGroup() as group:
             tasks = [group.create_task(coroutine) for coroutine in coroutines]
@@ -45,7 +51,10 @@ async def together(coroutines: Iterable[Coroutine[Any, Any, T]]) -> list[T]:
 
 
 def _spoils_session(call: Call) -> bool:
-    """Whether its session has expired, or may still hold its result, which the next page would show as a later call's."""
+    """Whether the driver must sign in again after a call.
+
+    The session has expired, or may still hold the call's result, which the next page would show as a later call's.
+    """
     if not call.exchanges:
         return False
     has_unread_page = call.outcome is Outcome.UNKNOWN and call.write is not call.last
@@ -81,7 +90,7 @@ class Servers:
         self.chooses_points = False
         """Whether a server has granted other points than were asked for."""
         self.hides_full_points = False
-        """Whether a point was missing in its owner's list while it may have been full."""
+        """Whether a possibly full point was missing in the owner's list."""
         self._has_restarted = False
         self._session = session
         self._broker = broker
@@ -90,20 +99,20 @@ class Servers:
         self._first_driver_number = _NUMBERS_PER_RUN * (1 + secrets.randbelow(_NUMBER_RANGES))
         self._drivers: dict[str, Driver] = {}
         self.speaks_http = True
-        """False once the adapter has made a reservation without ``http``."""
+        """Whether the adapter uses ``http``: False once a reservation was made without."""
         self._clients: dict[tuple[str, str], Http] = {}
         """The clients that are kept, by target and driver's name."""
         self._signing_in = asyncio.Lock()
         """Allows one sign-in at a time: many servers lose a user when two register at once."""
         self._held: dict[str, list[Call]] = {}
-        """By driver's name, the bookings that were won."""
+        """The granted bookings, by driver's name."""
 
     def new_name(self) -> str:
         """Return a name that no point or driver has."""
         return f"{self.prefix}-{next(self._numbers):05d}"
 
     def new_driver(self) -> str:
-        """Return the letter of a driver who holds nothing."""
+        """Return the letter of a new driver without bookings."""
         return letter(next(self._extra_drivers))
 
     def _driver(self, name: str) -> Driver:
@@ -114,22 +123,29 @@ class Servers:
         return self._drivers[name]
 
     async def sign_in(self, drivers: int) -> None:
-        """Sign that many drivers in at each server, if the adapter can. Others sign in before their first call."""
+        """Sign in ``drivers`` drivers at each server, if the adapter has ``login``.
+
+        Other drivers sign in at their first call.
+        """
         for number in range(drivers if self.adapter.login else 0):
             for target in self.targets:
                 await self._client(target, f"{self.prefix}-{letter(number)}")
 
     def on_restart(self, target: str) -> None:
-        """Have all drivers sign in again at a server. From now on, a point that is missing may be lost."""
+        """Have all drivers sign in again at a restarted server. From now on, a point missing in a list may be lost."""
         self._has_restarted = True
         self._clients = {key: http for key, http in self._clients.items() if key[0] != target}
 
     async def ask(self, function: str, target: str, *arguments: Any) -> Call:
-        """Call a function that is no driver's."""
+        """Call an adapter's function as the reader, not as a driver."""
         return await self._call(Call(function, target, name=f"{self.prefix}-{_READER}"), *arguments)
 
     async def book(self, call: Call, timeout_s: float | None = None) -> Call:
-        """Send a reservation or a trip. Unless drivers sign in, its name is new: a server may limit what one driver holds."""
+        """Send a reservation or a trip.
+
+        Unless drivers sign in, each booking uses a new driver's name, because a server may limit the bookings per
+        driver.
+        """
         first = call.points[0]
         if self.adapter.login is not None:
             call.name = f"{self.prefix}-{call.driver}"
@@ -162,7 +178,10 @@ class Servers:
             point.bookings.append(call)
 
     def _point_like(self, asked: list[Point], point_id: Any) -> Point:
-        """Return the point with that id that was asked for, or else the nearest. An unknown one gets the most places."""
+        """Return the known point with ``point_id``, preferring requested points, then points of the same owner.
+
+        An unknown id becomes a new point with the highest known number of places.
+        """
         first = asked[0]
         nearest = sorted(self.points, key=lambda point: point.owner != first.owner)
         for point in (*asked, *nearest):
@@ -173,7 +192,7 @@ class Servers:
         return self.points[-1]
 
     async def cancel(self, won: Call) -> list[Call]:
-        """Cancel a reservation where it was made, or each stop of a trip at its owner."""
+        """Cancel a reservation at the server that granted it, or each stop of a trip at the stop's owner."""
         for booking in self._held[won.name]:
             booking.given_up_s = min(booking.given_up_s, time.perf_counter())
         for point in won.points:
@@ -183,12 +202,12 @@ class Servers:
         return list(won.cancellations.values())
 
     def can_cancel(self, won: Call) -> bool:
-        """Whether a booking is still to be cancelled. Trips stay, unless their points are needed again."""
+        """Whether a booking is still to be cancelled. Trips stay, unless the points are needed again."""
         is_needed = won.function == "reserve" or self.adapter.create is None
         return self.adapter.cancel is not None and won.is_accepted and is_needed and not won.cancellations
 
     def held(self) -> list[Call]:
-        """Return the bookings that were won, and of which a point wasn't cancelled."""
+        """Return the granted bookings that still have an uncancelled point."""
         won = (call for calls in self._held.values() for call in calls)
         return [call for call in won if not all(map(call.was_cancelled, call.points))]
 
@@ -201,7 +220,7 @@ class Servers:
                         return
 
     async def read_list(self, target: str, points: Iterable[Point]) -> Call:
-        """Read a server's list, and keep what it says of these points."""
+        """Read a server's list, and keep the entries of these points."""
         call = await self.ask("taken", target)
         if call.is_accepted:
             if not isinstance(call.result, dict):
@@ -210,7 +229,7 @@ class Servers:
         return call
 
     def _listed(self, call: Call, point: Point) -> Any:
-        """Return what a list says of a point. Many lists have only the points that are free, so a full one may be missing."""
+        """Return a point's entry in a list. Many lists have only free points, so a missing point may count as full."""
         value = call.result.get(point.id)
         may_be_lost = self._has_restarted and not self.hides_full_points
         if value is not None or not point.bookings or may_be_lost:
@@ -221,7 +240,7 @@ class Servers:
         return point.places
 
     async def watch(self, target: str, point: Point, within_s: float | None = None) -> Reading:
-        """Read a list until it shows the point as it should, or was asked for after ``sync_s``. Returns the last reading."""
+        """Read a list until the point is shown correctly, or ``sync_s`` have passed. Returns the last reading."""
         limit_s = self.settings.sync_s if within_s is None else within_s
         began_s = time.perf_counter()
         while True:
@@ -232,13 +251,16 @@ class Servers:
             await asyncio.sleep(min(0.05 + waited_s / 3, limit_s - waited_s))
 
     async def warm(self, target: str) -> None:
-        """Open a connection with a request that changes nothing, so that the next one leaves at once."""
+        """Open a connection with a harmless request, so that the next request leaves at once."""
         if self.speaks_http:
             with suppress(NoDecision):
                 await Http(self._session, target, self.timeout_s).request("OPTIONS", "/")
 
     async def _client(self, target: str, name: str) -> Http:
-        """Return a driver's client, signed in. Raises ``TargetError`` if the server refuses that, or else ``NoDecision``."""
+        """Return a driver's signed-in client.
+
+        Raises ``TargetError`` for a refused sign-in, ``NoDecision`` for an undecided one.
+        """
         if (target, name) in self._clients:
             return self._clients[target, name]
         http = Http(self._session, target, self.timeout_s, self._broker, self.adapter.refusals)
@@ -280,7 +302,10 @@ class Servers:
         return call
 
     async def _run(self, call: Call, http: Http, *arguments: Any) -> None:
-        """Call the adapter. Raises ``TargetError`` for its exceptions, unless they follow a refusal."""
+        """Call the adapter, and record the outcome.
+
+        Raises ``TargetError`` for the adapter's exceptions, except after a refusal.
+        """
         self.history.append(call)
         call.sent_s = time.perf_counter()
         failure: Exception | None = None

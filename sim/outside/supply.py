@@ -1,4 +1,6 @@
-"""Finds points with a free place: new ones if the adapter can create them, and else the servers' own."""
+"""Finds points with a free place: new points if the adapter can create points, and else the servers' existing
+points.
+"""
 
 from collections import defaultdict
 from collections.abc import Collection
@@ -12,31 +14,37 @@ from sim.outside.record import Call, Point, Reading
 from sim.outside.servers import Servers
 
 PLACES_MAX = 100
-"""A larger point isn't used: each race has to fill it."""
+"""Maximum number of places of a usable point: each race has to fill the point."""
 EXISTING_MAX = 500
-"""So many of a server's existing points are used."""
+"""Maximum number of a server's existing points that are used."""
 # Windows are on the weekdays between these two days, counted from today.
 _FIRST_DAY = 2
 _LAST_DAY = 90
 _SATURDAY = 5
 _OFFERED_MAX = 100
-"""Most points of an owner among which the stops of trips are chosen. The number of pairs grows with its square."""
+"""Maximum number of an owner's points among which the stops of trips are chosen.
+
+The number of pairs grows quadratically.
+"""
 
 
 class Supply:
-    """Hands out existing points in turn. A race must be over before the next one takes any."""
+    """Hands out new points, or existing points in turn.
+
+    A race must be over before the next race takes existing points.
+    """
 
     def __init__(self, servers: Servers) -> None:
         self.created = 0
-        """Points that were created, or may have been."""
+        """Number of points that were created, or may have been."""
         self.existing: dict[str, list[Point]] = {}
-        """By owner: the existing points that are still of use, the next one first."""
+        """Each owner's existing points that are still of use, in the order of use."""
         self._servers = servers
         self._adapter = servers.adapter
         self._created_ids: dict[str, set[Any]] = defaultdict(set)
         self._has_pairs_as_ids: bool | None = None
         self._days: dict[str, date] = {}
-        """By owner: the last day of which its points were added."""
+        """The last day for which each owner's points were added."""
         self._first_day = _weekday_after(datetime.now().astimezone().date() + timedelta(_FIRST_DAY - 1))
         self._offered: dict[str, list[Point]] = {}
         self._set_aside: dict[str, int] = {}
@@ -48,7 +56,7 @@ class Supply:
         return self._adapter.create is None and self._adapter.cancel is None and not self._adapter.has_windows
 
     def free_count(self, owner: str) -> float:
-        """Return how many more points an owner can hand out. That is infinite if points can be created or cancelled."""
+        """Return how many more points an owner can hand out: infinite if points can be created or cancelled."""
         if self._adapter.create is not None or self._adapter.cancel is not None:
             return inf
         return len(self._free(owner)) + len(self._days_left(owner)) * len(self._offered[owner])
@@ -59,16 +67,16 @@ class Supply:
         self._set_aside = {owner: int(share * free) for owner, free in counts.items() if free < inf}
 
     def has_spare(self, owner: str, count: int = 1) -> bool:
-        """Whether an owner has that many free points besides those that are set aside."""
+        """Whether an owner has ``count`` free points besides the points set aside."""
         return self.free_count(owner) - count >= self._set_aside.get(owner, 0)
 
     def use_last(self, point: Point) -> None:
-        """Hand out an existing point only after all others of its owner."""
+        """Hand out an existing point only after all other points of the same owner."""
         self.existing[point.owner].remove(point)
         self.existing[point.owner].append(point)
 
     async def create(self, target: str) -> Point:
-        """Ask for a point with a new name. Its ``creation`` says whether it exists."""
+        """Ask a server to create a point with a new name. The result's ``creation`` says whether the point exists."""
         name = self._servers.new_name()
         call = await self._servers.ask("create", target, name)
         self.created += not call.is_refused
@@ -86,7 +94,7 @@ class Supply:
         return point
 
     async def _has_places(self, creation: Call) -> bool:
-        """Whether ``create`` has returned an id and its places. A pair that the list has as a key is an id."""
+        """Whether ``create`` has returned an id and a number of places. A pair that is a key of the list is an id."""
         pair = creation.result
         if not (isinstance(pair, tuple) and len(pair) == 2 and type(pair[1]) is int):
             return False
@@ -136,7 +144,7 @@ class Supply:
         return [day for day in days if self._adapter.has_windows and day.weekday() < _SATURDAY and day > last_used]
 
     def add_day(self, owners: Collection[str]) -> bool:
-        """Offer the existing points of some owners on a further day, the same for all. False: there is no such day."""
+        """Offer the existing points of some owners on a further, common day. Return False if no such day is left."""
         days = min(map(self._days_left, owners), key=len)
         if not days or self._adapter.create is not None:
             return False
@@ -146,7 +154,7 @@ class Supply:
         return True
 
     async def take(self, owner: str, count: int = 1) -> list[Point]:
-        """Return that many points, or as many as there are."""
+        """Return ``count`` free points, or as many as there are."""
         if self._adapter.create is not None:
             return await self._create_some(owner, count)
         chosen = (await self._find_free(owner, count))[:count]
@@ -154,7 +162,7 @@ class Supply:
         return chosen
 
     async def offer(self, owner: str, count: int) -> list[Point]:
-        """Return points to choose ``count`` from. The record tells exactly how many of their places are taken."""
+        """Return points to choose ``count`` from. The record tells exactly how many places of each point are taken."""
         if self._adapter.create is not None:
             return await self._create_some(owner, count)
         if not await self._find_free(owner, count):
@@ -165,7 +173,7 @@ class Supply:
         return points
 
     def certainly_free(self, owner: str) -> list[Point]:
-        """Return existing points of an owner that have a free place by the record, and no booking without a decision."""
+        """Return an owner's existing points that have a free place by the record, and no undecided booking."""
         return [point for point in self._free(owner) if point.is_certain][-_OFFERED_MAX:]
 
     def full_points(self, owner: str) -> list[Point]:
@@ -176,14 +184,15 @@ class Supply:
     def was_free(self, point: Point) -> bool:
         """Whether nobody held a place of a point before the run, as far as bookings tell.
 
-        An existing point counts as free if the run has filled that point, or every point that has refused a driver.
+        An existing point counts as free if the run has filled this point, or every point that has refused a driver.
         """
         return point.creation is not None or point.was_filled or not self.held_by_others()
 
     def held_by_others(self) -> list[Point]:
-        """Return the existing points that have refused a driver although the run has never filled them.
+        """Return the existing points that have refused a driver without ever being filled by the run.
 
-        Places of these points were taken before the run, and no list has said so. A trip's refusal may have other causes.
+        Places of these points were taken before the run, and no list has said so. A trip's refusal may have other
+        causes.
         """
         existing = (point for point in self._servers.points if point.creation is None and not self._adapter.has_lists)
         without_trips = (point for point in existing if all(call.function != "trip" for call in point.bookings))
@@ -220,24 +229,32 @@ class Supply:
             self.existing[point.owner] = [other for other in self.existing[point.owner] if other is not point]
 
     def share(self, owner: str, other: str) -> None:
-        """Note that the same id means the same point at two servers, so that it is used only as the first one's."""
+        """Record that the same id means the same point at two servers.
+
+        Shared points are then used only as ``owner``'s.
+        """
         ids = {point.id for point in self._offered.get(owner, ())}
         if other in self.existing:
             self._offered[other] = [point for point in self._offered[other] if point.id not in ids]
             self.existing[other] = [point for point in self.existing[other] if point.id not in ids]
 
     def doubt_twin(self, point: Point, other: str) -> None:
-        """Note that a booking of a point may have taken another server's point with the same id."""
+        """Mark another server's point with the same id as doubtful: a booking may have taken this twin instead."""
         for twin in self._servers.points:
             twin.is_doubtful |= twin.owner == other and twin.id == point.id
 
     def on_restart(self, target: str) -> None:
-        """A server may have lost its points, and give their ids again."""
+        """Forget the ids that a restarted server has issued: the server may have lost points, and issue the ids
+        again.
+        """
         self._created_ids[target].clear()
 
 
 def _is_listed_free(listed: Call, point: Point) -> bool:
-    """Whether a list shows a free place, and fits the record. Before a point's first use, it tells what is taken."""
+    """Whether a list shows a free place and fits the record.
+
+    Before a point's first use, the list sets ``taken_before``.
+    """
     shown = listed.shown(point)
     if shown is None or shown[0] >= point.places:
         return False

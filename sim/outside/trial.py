@@ -24,7 +24,10 @@ from sim.scenario.race import RaceSettings
 _TRIAL_S = 30.0
 _SPARE_POINTS = 4
 _EXISTING_TRIES = 100
-"""How many existing points, or days of them, the trial tries. Each may be taken, or another server's."""
+"""How many existing points, or days of points, the trial tries.
+
+Each point may be taken, or belong to another server.
+"""
 _SHOWN_S = 1.0
 """How long an owner may take to show a booking that another server has passed on."""
 _OPEN_FILES = 10_000
@@ -32,7 +35,10 @@ _OPEN_FILES = 10_000
 
 @dataclass(slots=True)
 class Bench:
-    """The servers, and what the trial has found of them. Pairs are an owner and the server that is asked."""
+    """The servers, and the trial's findings about them.
+
+    ``lists`` and ``reserves`` hold pairs of (owner, asked server).
+    """
 
     servers: Servers
     supply: Supply
@@ -40,20 +46,20 @@ class Bench:
     lists: set[tuple[str, str]] = field(default_factory=set)
     reserves: set[tuple[str, str]] = field(default_factory=set)
     tried: dict[str, Point] = field(default_factory=dict)
-    """By owner: the point that the trial has reserved there."""
+    """The point that the trial has reserved at each owner."""
     untested: list[str] = field(default_factory=list)
     warnings: list[str] = field(default_factory=list)
     failure: str | None = None
-    """Why the trial got no decision; then no load is sent."""
+    """The reason why the trial got no decision, or None. After a failure no load is sent."""
 
     @property
     def owners(self) -> list[str]:
-        """The servers whose points are used. One that only offers another's is none."""
+        """The servers whose points are used. A server that only offers another server's points is no owner."""
         is_creating = self.servers.adapter.create is not None
         return [owner for owner in self.tried if is_creating or self.supply.existing[owner] or self.supply.is_scarce]
 
     def can_spare(self, owner: str) -> bool:
-        """Whether an owner has a point for something else than a race."""
+        """Whether an owner has a point to spare for something other than a race."""
         return not self.supply.is_scarce or len(self.supply.existing[owner]) > _SPARE_POINTS
 
     async def is_held_at_owner(self, point: Point) -> bool:
@@ -70,7 +76,10 @@ class Bench:
         return calls[-1].is_refused or calls[-1].is_crashed
 
     async def overfill(self, point: Point, target: str, window: Window = Window.EQUAL) -> list[Call]:
-        """Reserve a point's free places one after the other, and then one more. Ends at the first that isn't granted."""
+        """Reserve a point's free places one after the other, and then an extra place.
+
+        Stops at the first failed booking.
+        """
         calls: list[Call] = []
         holders = {call.driver for call in point.holders()}
         drivers = [driver for driver in map(letter, range(point.room + 1)) if driver not in holders]
@@ -133,7 +142,7 @@ class _Trial:
         await self._each(self._try_pair(*pair) for pair in pairs)
 
     async def _each(self, steps: Iterable[Coroutine[Any, Any, None]]) -> None:
-        """Play steps side by side if each has points and drivers of its own."""
+        """Play steps side by side if each step has separate points and drivers, else one after the other."""
         if self._adapter.create is not None and self._adapter.login is None:
             await together(steps)
             return
@@ -151,7 +160,7 @@ class _Trial:
                 raise self._error(call, "the list of points")
 
     async def _try_owner(self, target: str) -> None:
-        """Reserve a point and cancel that; then try a trip."""
+        """Reserve a point and cancel the reservation; then try a trip."""
         servers = self._servers
         bench = self._bench
         call = await (self._reserve_new(target) if self._adapter.create else self._reserve_existing(target))
@@ -177,7 +186,7 @@ class _Trial:
         bench.reserves.add((target, target))
 
     async def _reserve_new(self, target: str) -> Call:
-        """Create a point, find it in the list, and reserve it."""
+        """Create a point, wait for the point to be listed, and reserve it."""
         expected: dict[Call, str] = {}
         for _ in self._seed.create_guesses(target) if self._seed else [None]:
             point = await self._supply.create(target)
@@ -208,7 +217,7 @@ class _Trial:
         return refused[0] if refused and not self._bench.tried else None
 
     async def _try_pair(self, owner: str, asked: str) -> None:
-        """Find out whether ``asked`` can reserve the points of ``owner``, and whether it lists them."""
+        """Find out whether ``asked`` can reserve and lists the points of ``owner``."""
         servers = self._servers
         bench = self._bench
         if owner not in bench.owners:
@@ -240,7 +249,10 @@ class _Trial:
             bench.untested.append(f"the list of {asked} for points of {owner}: none appeared within race.sync_s")
 
     async def _reserve(self, point: Point, asked: str) -> Call:
-        """Reserve a point; with the seed API, in one form after the other. Returns the call that tells most."""
+        """Reserve a point; with the seed API, try each guessed form of the request.
+
+        Returns the most informative call.
+        """
         servers = self._servers
         seed = self._seed
         pair = (point.owner, asked)
@@ -272,7 +284,7 @@ class _Trial:
         return call
 
     async def _server_error(self, call: Call) -> TargetError:
-        """Return the error for a reservation that got status 500. A list may show that the server has stored it."""
+        """Return the error for a reservation that got status 500. A list may show that the reservation was stored."""
         point = call.points[0]
         # A server may close the connection after its failure. ``watch`` then reads the list again.
         if self._adapter.has_lists and (await self._servers.watch(point.owner, point, _SHOWN_S)).is_taken:
@@ -302,7 +314,7 @@ class _Trial:
 
 
 def _telling(calls: Iterable[Call]) -> Call:
-    """Return the first call that was accepted, or else the first whose form the server understood, or else the first."""
+    """Return the most informative call: the first accepted, else the first without status 422, else the first."""
 
     def rank(call: Call) -> tuple[bool, bool]:
         has_wrong_form = call.last.status == 422
@@ -317,7 +329,7 @@ def _is_answered(call: Call) -> bool:
 
 
 def _decided(call: Call) -> Call:
-    """Return the call, or raise ``NoDecision`` if the server was too slow or too busy for it."""
+    """Return the call, or raise ``NoDecision`` if the server was too slow or too busy to decide."""
     if not _is_answered(call):
         raise NoDecision(call.last)
     return call

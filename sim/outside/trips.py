@@ -11,14 +11,20 @@ from sim.outside.trial import Bench
 
 _TRIP_CROWD = 4
 POINTS_PER_RACE = _TRIP_CROWD + 1
-"""Most points of one owner that a race of trips uses."""
+"""Maximum number of an owner's points that a race of trips uses."""
 _GUESSES_MAX = 200
 _PROBE_TRIES = 5
-"""A probe has no result if one of its stops was taken before the run. Other stops are then tried."""
+"""Maximum number of tries of a probe.
+
+A probe has no result if a stop was taken before the run; other stops are then tried.
+"""
 
 
 class TripRacer:
-    """Plays the races that have trips. ``asked`` is the server that gets a trip, and ``other`` owns its other stop."""
+    """Plays the races with trips.
+
+    ``asked`` is the server that gets a trip, and ``other`` owns the trip's other stop.
+    """
 
     def __init__(self, racer: Racer, bench: Bench) -> None:
         self.pairs: list[tuple[str, str]] = []
@@ -30,7 +36,10 @@ class TripRacer:
         self._supply = bench.supply
 
     def keep_routes(self) -> None:
-        """Have the crowds use the stops of likely routes last. Otherwise no two of the points that are left may join."""
+        """Have the crowds use the stops of likely routes last.
+
+        Otherwise the remaining points may form no valid route.
+        """
         kept: set[Point] = set()
         for asked, other in product(self._bench.owners, repeat=2):
             firsts = self._supply.certainly_free(asked)
@@ -42,7 +51,7 @@ class TripRacer:
                     self._supply.use_last(route.second)
 
     async def try_pair(self, asked: str, other: str, within_s: float) -> None:
-        """Find out whether a server takes trips with a stop of its own and one of ``other``. If so, probe these trips."""
+        """Find out whether ``asked`` takes trips with an own stop and a stop of ``other``. If so, probe these trips."""
         what = f"trips through {asked} with a stop of {other}"
         tries = await self._try_routes(asked, other, within_s)
         if not tries:
@@ -67,7 +76,7 @@ class TripRacer:
         await self._probe(asked, other, is_first_full=True)
 
     async def _try_routes(self, asked: str, other: str, within_s: float) -> list[Call]:
-        """Ask for trips over free points until one is granted. Returns all tries."""
+        """Ask for trips over free points until the first grant. Returns all tries."""
         until_s = time.perf_counter() + within_s
         tries: list[Call] = []
         refused: list[Route] = []
@@ -110,7 +119,7 @@ class TripRacer:
         return race
 
     async def crowd(self, asked: str, other: str, *, shares_stops: bool) -> Race | None:
-        """Let trips race for one stop, in both orders. Each has a further stop of its own, or all have the same."""
+        """Let trips race for one stop, in both orders. The second stop differs per trip, unless ``shares_stops``."""
         wanted = 1 if shares_stops else _TRIP_CROWD
         async with self._racer.turn:
             firsts, seconds = await self._stops(asked, other, wanted)
