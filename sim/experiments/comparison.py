@@ -1,10 +1,10 @@
 """Compares two runs, or two sweeps, and finds regressions.
 
-A regression is a run that fails (a broken promise, or a strict limit that doesn't hold) and did not fail before, or a
-figure that is worse by more than the tolerance. Where there are replications, its whole confidence interval must be.
+A regression is a newly failing run (a broken promise, or a strict limit that doesn't hold), or a figure that is worse
+by more than the tolerance. Where there are replications, the whole confidence interval must be worse.
 
-Replications are compared with those of the same seed, which have the same vehicles. Those that only one side has are
-left out: other vehicles alone change every figure.
+Replications with the same seed have the same vehicles, and are compared in pairs. Seeds present on only one side are
+left out: different vehicles alone change every figure.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -32,8 +32,10 @@ from sim.wording import share
 _FAILED = ("FAIL", "MISTAKE")
 _INVALID = "INVALID"
 _NEGLIGIBLE = 0.001
-"""Share of the value before up to which a difference counts as none. Requests take milliseconds of virtual time, and no
-time without nodes, so that all waiting times of such runs differ a little.
+"""Relative difference up to which two values count as the same.
+
+Requests take milliseconds of virtual time, and no time without nodes, so all waiting times of such runs differ a
+little.
 """
 _IGNORED_KEYS = ("seed", "sweep", "slo")
 """Keys of a scenario that don't change the load on the nodes, or differ between replications."""
@@ -46,16 +48,18 @@ class Side:
     label: str
     runs: list[RunRow]
     pooled: dict[str, float] = field(default_factory=dict)
-    """Of a sweep: its figures over all replications, by name."""
+    """A sweep's figures over all replications, by name; empty for a single run."""
     scenario: dict[str, str] = field(default_factory=dict)
-    """Of a single run: values of the scenario, by path."""
+    """A single run's scenario values, by path; empty for a sweep."""
     folder: Path | None = None
-    """Of a sweep: its folder."""
+    """The sweep's folder; None for a single run."""
     has_nodes: bool = True
 
     def percentile(self, what: Measure, seeds: Sequence[int]) -> float | None:
-        """Return a percentile over the values of these replications together; None if their distributions are not known
-        (files of an older version, or removed ones).
+        """Return a percentile over the pooled values of the replications with these seeds.
+
+        Return None if the distributions are not known, because the result files are of an older version, or were
+        removed.
         """
         assert what.percentile is not None
         if seeds == list(_values(self.runs, what.name)) and what.name in self.pooled:
@@ -67,13 +71,13 @@ class Side:
         return pooled_percentile(what.percentile, results) if len(results) == len(found) else None
 
     def of_seeds(self, seeds: Collection[int] | None) -> "Side":
-        """Return the side with these replications only; None: all."""
+        """Return the side with only the replications of these seeds; with all replications if ``seeds`` is None."""
         runs = [run for run in self.runs if seeds is None or run.seed in seeds]
         return self if len(runs) == len(self.runs) else replace(self, runs=runs, pooled={})
 
     @property
     def currency(self) -> str | None:
-        """Currency of the runs' revenue; None if none has that figure, or if they differ."""
+        """Currency of the runs' revenue; None if no run has a revenue, or if the currencies differ."""
         found = {run.currency for run in self.runs} - {None}
         return found.pop() if len(found) == 1 else None
 
@@ -88,9 +92,7 @@ class Side:
         return sum(run.verdict == _INVALID for run in self.runs)
 
     def newly_failed(self, before: "Side") -> RunRow | None:
-        """Return the first run that fails here, and passed before under the same seed; if none failed before, any that
-        fails.
-        """
+        """Return the first failing run whose seed passed before. If no run failed before, any failing run counts."""
         passed = {run.seed for run in before.runs} - set(before.failed)
         new = (run for seed, run in sorted(self.failed.items()) if seed in passed or not before.failed)
         return next(new, None)
@@ -102,7 +104,7 @@ def is_sweep(folder: Path) -> bool:
 
 
 def sides(folder: Path) -> dict[str, Side]:
-    """Return the settings in a folder by name; a run has a single one. Raises ``ExperimentError``."""
+    """Return the settings in a folder by name; a run has a single setting. Raises ``ExperimentError``."""
     if is_sweep(folder):
         report = read_sweep(folder)
         return {_key(cell): _cell_side(cell, folder, has_nodes=report.has_nodes) for cell in report.cells}
@@ -166,7 +168,7 @@ _FLATTERED = {
     "reserve_p50_ms": {"after": (BETTER,)},
     "reserve_p99_ms": {"after": (BETTER,)},
 }
-"""By measure, and by the side with more undecided requests: the verdicts that these requests alone can cause."""
+"""The verdicts that undecided requests alone can cause, by measure and by the side with more undecided requests."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -193,28 +195,31 @@ class Comparison:
 
     changes: list[Change]
     newly_broken: dict[str, str]
-    """Settings with a run that fails and did not fail before, with the reason."""
+    """Settings with a newly failing run, with the reason."""
     proves_nothing: list[str]
     """Settings with an invalid run on either side."""
     unlike: list[str]
-    """Of two single runs: paths at which their scenarios differ, which may be the cause of a difference."""
+    """Paths at which the scenarios of two single runs differ, which may explain a difference."""
     only_before: list[str]
     only_after: list[str]
     """Settings that only one side has; they are not compared."""
     confidence: float
     """Confidence level of each interval, so that all together hold with 95 % (Bonferroni correction)."""
     left_out: int = 0
-    """Replications without one of the same seed on the other side, if there were others with one."""
+    """Number of replications left out because the other side lacks the seed, while other seeds are shared."""
     left_out_failed: int = 0
-    """How many of them failed."""
+    """Number of failed replications among ``left_out``."""
     without_nodes: list[str] = field(default_factory=list)
     """Which sides ran without nodes: ``before``, ``after``."""
     settings: dict[str, tuple[str | None, str | None]] = field(default_factory=dict)
-    """Of two single runs: both values at the paths at which their scenarios differ; None: it has none."""
+    """Both values at each path at which the scenarios of two single runs differ.
+
+    None means that a scenario lacks the path.
+    """
     notes: list[str] = field(default_factory=list)
     """Figures that were not compared, with the reason."""
     warnings: list[str] = field(default_factory=list)
-    """Limits that changed the figures of a side, one for each side and key."""
+    """Warnings about limits that changed the figures of a side, per side and key."""
 
     @property
     def regressions(self) -> list[Change]:
@@ -230,7 +235,7 @@ class Comparison:
 def compare(before: Path, after: Path, tolerance: float) -> Comparison:
     """Compare two run folders, or the folders of two sweeps. ``tolerance`` is relative to the value before.
 
-    Raises ``ExperimentError`` if a folder holds neither, if they differ in kind, or if they have no setting in common.
+    Raises ``ExperimentError`` if a folder holds neither, if the folders differ in kind, or have no setting in common.
     """
     one = sides(before)
     other = sides(after)
@@ -296,7 +301,7 @@ def _comparable(before: Side, after: Side) -> list[Measure]:
 
 
 def _revenue_note(before: Side, after: Side) -> str:
-    """Return why revenue is not compared; empty if it is, or if neither side has that figure."""
+    """Return the reason why revenue is not compared; empty if revenue is compared, or if neither side has any."""
     has_revenue = any(run.figures.get(REVENUE) is not None for side in (before, after) for run in side.runs)
     if before.currency == after.currency:
         return ""
@@ -326,7 +331,7 @@ def _more_undecided(before: Side, after: Side) -> str:
 
 
 def _undecided_note(before: Side, after: Side) -> str:
-    """Return why refusals and latencies can't be compared; empty if they can."""
+    """Return the reason why refusals and latencies can't be compared; empty if there is none."""
     if not (side := _more_undecided(before, after)):
         return ""
     return (
@@ -336,13 +341,15 @@ def _undecided_note(before: Side, after: Side) -> str:
 
 
 def _shared(one: Collection[int], other: Collection[int]) -> set[int] | None:
-    """Return the seeds of both sides; None if there are too few, so that all replications have to be compared."""
+    """Return the seeds common to both sides; None if there are too few, so that all replications have to be
+    compared.
+    """
     seeds = {seed for seed in one if seed in other}
     return seeds if len(seeds) >= min(2, len(one), len(other)) else None
 
 
 def _matched(before: Side, after: Side) -> tuple[Side, Side]:
-    """Return both sides without the replications of seeds that only one of them has."""
+    """Return both sides with only the replications of common seeds."""
     seeds = _shared([run.seed for run in before.runs], [run.seed for run in after.runs])
     return before.of_seeds(seeds), after.of_seeds(seeds)
 

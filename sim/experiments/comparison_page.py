@@ -21,15 +21,15 @@ from sim.wording import percent
 
 _ORDER = (WORSE, BETTER, UNCLEAR, SAME)
 _HEADLINES = ("served_share", "satisfied_share", "energy_share", "waiting_mean_s", "waiting_p90_s", "reserve_p99_ms")
-"""The figures that are shown large, if there is one setting."""
+"""The headline figures, shown large if there is a single setting."""
 _OF_SITES = ("satisfied_share", "energy_share", "peak_15min_w", "energy_cost_minor")
-"""Those that come first in runs with sites."""
+"""The headline figures that come first in runs with sites."""
 _HEADLINES_MAX = 5
 _BY_SETTING_MAX = 4
-"""The same with several settings: columns of a table."""
+"""Maximum number of headline figures with several settings, where the figures are columns of a table."""
 _NAMED_MAX = 4
 _SHOWN = 12
-"""Differences that are visible without a click, unless more are worse."""
+"""Number of differences visible without a click. More are shown if more figures are worse."""
 _WIDTH = 200
 _HEIGHT = 18
 _MARGIN = 6.0
@@ -37,7 +37,7 @@ _MARGIN = 6.0
 
 @dataclass(frozen=True, slots=True)
 class Side:
-    """One of the two folders: its name, and the way from the page to its report, if it has one."""
+    """One of the two compared folders: the name, and the relative link to the folder's report, if any."""
 
     name: str
     link: str | None
@@ -62,7 +62,7 @@ def write_comparison(found: Comparison, before: Path, after: Path, tolerance: fl
 
 
 def render(found: Comparison, sides: Sequence[Side], tolerance: float) -> str:
-    """Return the page. ``sides`` are the folder before and the one after."""
+    """Return the page's HTML. ``sides`` are the folders before and after."""
     return visible(page_environment().get_template("comparison.html").render(_context(found, sides, tolerance)))
 
 
@@ -105,7 +105,10 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
 
 
 def _main_figures(found: Comparison, most: int) -> list[str]:
-    """Return the names of the figures at the top. Revenue is one if it differs: a new price changes no other."""
+    """Return the names of the headline figures.
+
+    Revenue is included if it differs: a new price changes no other figure.
+    """
     names = [name for name in _HEADLINES if any(change.measure.name == name for change in found.changes)]
     measured = {change.measure.name for change in found.changes}
     if "peak_w" in measured:
@@ -126,7 +129,7 @@ def _by_setting(found: Comparison, settings: Sequence[str]) -> list[tuple[str, l
 
 
 def difference_words(change: Change) -> str:
-    """Return the difference with half the width of its interval: ``+12.3 points ± 0.4``, ``+2.1 ± 0.3 min``."""
+    """Return the difference with the interval's half width: ``+12.3 points ± 0.4``, ``+2.1 ± 0.3 min``."""
     found = change.difference
     measure = change.measure
     if measure.unit == SHARE:
@@ -175,7 +178,7 @@ def result_words(change: Change) -> str:
 
 
 def _relative(change: Change) -> float | None:
-    """Return the difference as a share of the value before; None if that is 0."""
+    """Return the difference as a share of the value before; None if the value before is 0."""
     return change.difference.value / abs(change.before) if change.before else None
 
 

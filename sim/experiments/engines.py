@@ -1,4 +1,4 @@
-"""Where replications run: processes on this machine, or a Dask cluster."""
+"""Engines that run replications: processes on this machine, or a Dask cluster."""
 
 import gc
 import signal
@@ -18,9 +18,12 @@ from sim.processes.child import Child, exit_with_parent, last_output, serve
 from sim.processes.dask import LOCAL, ClusterError, connect, engine_problem
 
 _TASKS_PER_WORKER = 100
-"""After these a worker process is replaced, to free memory that a library leaks."""
+"""Number of tasks after which a worker process is replaced, to free memory that a library leaks."""
 _WEIGHT_WITHOUT_NODES = 0.05
-"""What a task without nodes counts of those. A hundred of them may take less time than starting a process."""
+"""Weight of a task without nodes towards ``_TASKS_PER_WORKER``.
+
+A hundred such tasks may take less time than starting a process.
+"""
 _BROKEN = "a worker process died, or the engine was closed"
 
 
@@ -41,7 +44,7 @@ class Engine(Protocol):
 
 
 class _Worker(Child):
-    """A process that runs one task at a time. It finds modules where its parent does: a notebook may extend the path."""
+    """A worker process, which runs one task at a time. The parent's ``sys.path`` is used: a notebook may extend it."""
 
     def __init__(self) -> None:
         super().__init__(__name__, path=sys.path)
@@ -62,9 +65,10 @@ def run_worker() -> NoReturn:
 
 
 class _Pool:
-    """Up to ``size`` workers, started when needed. When one dies in a task, all tasks fail with ``BrokenExecutor``.
+    """A pool of up to ``size`` workers, started when needed. When a busy worker dies, all tasks fail with
+    ``BrokenExecutor``.
 
-    Its threads are daemons that nobody joins: Ctrl-C can leave a future's lock held, and its thread blocked.
+    The pool's threads are daemons and are never joined: Ctrl-C can leave a future's lock held, and a thread blocked.
     """
 
     def __init__(self, size: int) -> None:
@@ -165,7 +169,7 @@ class LocalEngine:
 
 
 class ExecutorEngine:
-    """A ``concurrent.futures`` executor. Its workers may have threads, so each task runs in a subprocess of its worker."""
+    """An engine on a ``concurrent.futures`` executor. Workers may have threads, so each task runs in a subprocess."""
 
     def __init__(self, executor: Executor, slots: int, close: Callable[[], None]) -> None:
         self.slots = slots
@@ -191,7 +195,7 @@ class ExecutorEngine:
 
 
 def play_in_subprocess(task: Task) -> Result:
-    """Run a task in a new process and wait for it. Raises ``ExperimentError`` if it ends without a result.
+    """Run a task in a new process and wait for the result. Raises ``ExperimentError`` if the process ends without one.
 
     Engines whose workers have threads and sockets need this, because virtual time forbids both in the whole process.
     """

@@ -53,7 +53,7 @@ def marker(at: int, x: float, y: float) -> Markup:
 
 
 def key(at: int) -> Markup:
-    """Return the legend symbol of a curve: a piece of its line with a marker."""
+    """Return the legend symbol of a curve: a piece of the line with a marker."""
     middle = _KEY_HEIGHT / 2
     curve = element("path", d=f"M0 {number(middle)}H{_KEY_WIDTH}", class_=f"curve series-{at}")
     size = {"viewBox": f"0 0 {_KEY_WIDTH} {_KEY_HEIGHT}", "class_": "key", "aria_hidden": "true"}
@@ -72,11 +72,13 @@ _OUTLINES = (
     _polygon((-7, -5), (7, -5), (0, 7.6)),
     _polygon((-7.4, -3), (7.4, -3), (7.4, 3), (-7.4, 3)),
 )
-"""Corners around the centre, in pixels: a dot (None), a square, a triangle, a diamond, an inverted triangle, a bar."""
+"""The markers' corners around the centre, in pixels: a dot (None), a square, a triangle, a diamond, an inverted
+triangle, a bar.
+"""
 
 
 PANEL = Size("panel", 380, wide=False)
-"""The width of a phone's screen, so that the text stays readable there."""
+"""Size of a chart: the width of a phone's screen, so that the text stays readable there."""
 _HEIGHT = 236.0
 _TOP = 26.0
 _LEFT = 52.0
@@ -91,7 +93,7 @@ class Series:
     """The cells of one curve, in the order of the axis."""
 
     name: str
-    """Empty if there is only one curve."""
+    """The curve's name in the legend; empty if there is only one curve."""
     cells: list[CellRow]
 
 
@@ -132,7 +134,7 @@ _RATES = {PER_HOUR: "per h", KWH_PER_HOUR: "kWh/h"}
 
 
 def _tenths(value: float) -> str:
-    """Return ``12.3``; a value that would be 0.0 with one more digit, ``0.02``, so that it doesn't look like none."""
+    """Format a value with one decimal: ``12.3``. A value that would show as 0.0 gets a significant digit: ``0.02``."""
     return f"{value:,.1f}" if value == 0 or abs(value) >= 0.05 else numeral(value, 1)
 
 
@@ -183,7 +185,7 @@ def _time_unit(seconds: float) -> tuple[float, str]:
 
 
 def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: str, title: str = "") -> Markup:
-    """Draw one chart. ``axis`` is the path of the first setting that varies, ``title`` its readable name."""
+    """Draw one chart. ``axis`` is the path of the first varying setting, and ``title`` the setting's readable name."""
     places = _axis_places(axis, series)
     intervals = [cell.estimates[measure.name] for one in series for cell in one.cells if measure.name in cell.estimates]
     y_top = max(0, *map(_top, intervals))
@@ -247,7 +249,7 @@ def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
 
 
 def _top(interval: Interval) -> float:
-    """Return the upper end that the axis must include. An interval wider than its value may leave the chart."""
+    """Return the upper end that the axis must include. An interval wider than the value may leave the chart."""
     high = interval.value if interval.high is None else interval.high
     return max(min(high, 2 * interval.value), interval.value)
 

@@ -1,4 +1,4 @@
-"""The grid of a sweep: settings that vary, and one cell for each combination of their values."""
+"""The grid of a sweep: the varying settings, and a cell for each combination of values."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -15,12 +15,12 @@ from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.sweep import spread
 
 CELLS_MAX = 10_000
-"""Most cells of a sweep. It catches typing errors: a grid grows with the product of its axes."""
+"""Maximum number of cells of a sweep. The limit catches typing errors: a grid grows with the product of the axes."""
 
 
 @dataclass(frozen=True, slots=True)
 class Axis:
-    """A setting that varies, and its values."""
+    """A varying setting and its values."""
 
     path: str
     values: list[Plain]
@@ -33,7 +33,7 @@ class Cell:
     number: int
     """Position in the grid, from 0."""
     settings: dict[str, Plain]
-    """Values by path, only of settings that vary."""
+    """The values of the varying settings, by path."""
     changes: list[str]
     """All settings, as arguments of ``recarga run --set``."""
     loaded: LoadedScenario
@@ -61,10 +61,9 @@ def read_axis(text: str) -> Axis:
 
 
 def axes_of(section: Mapping[str, Any], options: Sequence[str]) -> list[Axis]:
-    """Return the settings of a scenario's ``sweep.set``, replaced and extended by those of ``--set``. Raises ``BadSweep``.
+    """Return the settings of a scenario's ``sweep.set``, replaced and extended by ``--set``. Raises ``BadSweep``.
 
-    An option also replaces settings that are a part of its own, or that it is a part of: ``chargers`` replaces
-    ``chargers.count``.
+    An option also replaces settings above or below its path: ``chargers`` replaces ``chargers.count``.
     """
     given = {axis.path: axis for axis in map(read_axis, options)}
     for path in given:
@@ -84,7 +83,9 @@ def _is_within(path: str, other: str) -> bool:
 
 
 def repeated(options: Sequence[str]) -> Iterator[str]:
-    """Yield a warning for each setting that several ``--set`` name: the last one counts, and probably all were meant."""
+    """Yield a warning for each setting named by several ``--set``: the last option counts, but probably all were
+    meant.
+    """
     given: dict[str, list[Plain]] = {}
     for axis in map(read_axis, options):
         if axis.path in given:
@@ -116,6 +117,6 @@ def yaml_text(value: Plain) -> str:
 
 
 def _without_sweep(loaded: LoadedScenario) -> LoadedScenario:
-    """Remove the ``sweep`` section, so that it doesn't change the scenario's hash."""
+    """Remove the ``sweep`` section, which must not change the scenario's hash."""
     data = {key: value for key, value in loaded.resolved.items() if key != "sweep"}
     return replace(loaded, scenario=loaded.scenario.model_copy(update={"sweep": None}), resolved=data)

@@ -1,4 +1,4 @@
-"""Answers from which value of the setting on the scenario's limits hold, and which scheduler does best."""
+"""Words a sweep's answer: the values of the setting at which the scenario's limits hold, and the best scheduler."""
 
 import re
 from collections.abc import Iterator, Mapping, Sequence
@@ -13,9 +13,9 @@ from sim.scenario.schema import Scenario
 from sim.wording import flow_text, numeral, power, share
 
 _COUNTED = ("chargers", "nodes", "points", "vehicles", "own vehicles")
-"""First words of settings that are numbers of things: ``7 chargers``, but ``rate per h 7``."""
+"""First words of settings that count things: ``7 chargers``, but ``rate per h 7``."""
 _RANKINGS_MAX = 3
-"""Values of a second setting for each of which the schedulers are ranked."""
+"""Maximum number of values of a second setting for which the schedulers are ranked separately."""
 _DELAYS_MAX = 5
 _SHARE = re.compile(r"(\w+) *>= *([\d.]+) *%")
 _SHARE_WORDS = {
@@ -24,14 +24,14 @@ _SHARE_WORDS = {
     "energy_share": "of the wanted energy is delivered",
 }
 IMPLIED = {"missed_duties <= 0": "every duty is driven", "overload_w <= 0": "the connection is not overloaded"}
-"""Limits that a run has only where they can fail (``sim.measure.power.limits_of_run``), with their words."""
+"""The wording of the implied limits, which a run has only if they can fail (``sim.measure.power.limits_of_run``)."""
 _SIGNIFICANCE = 0.05
-"""Of the bound on the share of failing runs, if none of those tried has failed."""
+"""Significance level of the upper bound on the share of failing runs, given when no tried run has failed."""
 _SATISFIED = f" {_SHARE_WORDS['satisfied_share']} on average"
 
 
 def setting_name(path: str) -> str:
-    """Return the last key of a setting's path; for a ``count``, what is counted."""
+    """Return the last key of a setting's path; for a ``count``, the name of the counted things."""
     keys = [key for key in path.split(".") if not key.isdigit()] or [path]
     return keys[-2] if keys[-1] == "count" and len(keys) > 1 else keys[-1]
 
@@ -55,17 +55,19 @@ def titled(axes: Sequence[AxisRow], settings: Mapping[str, Any]) -> str:
 
 
 def have_one_name(paths: Sequence[str]) -> bool:
-    """Whether some settings can be told apart only by their titles, such as the counts of two kinds of chargers."""
+    """Whether two of the settings have the same short name, such as the counts of two kinds of chargers."""
     return len(set(map(setting_name, paths))) < len(paths)
 
 
 def needs_titles(paths: Sequence[str]) -> bool:
-    """Whether keys and plain numbers would not say what some settings are."""
+    """Whether some settings need titles and units, because keys and plain numbers would be unclear."""
     return have_one_name(paths) or any(has_unit(path) or ".own_vehicles." in path for path in paths)
 
 
 def _kind_of(path: str, scenario: Scenario) -> str:
-    """Return `` of 11 kW`` if the setting counts one of several kinds of chargers at a site: it is not their total."""
+    """Return a suffix such as `` of 11 kW`` if the setting counts one of several kinds of chargers at a site; else
+    empty.
+    """
     found = re.fullmatch(r"network\.sites\.(\d+)\.chargers\.(\d+)\.count", path)
     if found is None or len(kinds := scenario.network.sites[int(found[1])].charger_kinds) < 2:
         return ""
@@ -75,10 +77,10 @@ def _kind_of(path: str, scenario: Scenario) -> str:
 
 
 def limits_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow], scenario: Scenario | None = None) -> str:
-    """Return the answer in a few sentences; empty if there is none.
+    """Return the sweep's answer about limits in a few sentences; empty if there is none.
 
-    A sweep has one if one numeric setting varies and there are limits, or if a connection or the scheduler does,
-    with one other setting at most.
+    A sweep has an answer if a single numeric setting varies and there are limits, or if a connection or the scheduler
+    varies, with at most one other setting.
     """
     limits = list(dict.fromkeys(limit for cell in cells for limit in cell.margins))
     if any(not cell.runs for cell in cells):
@@ -122,7 +124,7 @@ def _ranking(path: str, cells: Sequence[CellRow], words: str) -> str:
 
 
 def _costs(path: str, cells: Sequence[CellRow]) -> str:
-    """Return a sentence, after a space, on what a run costs with each scheduler; empty if the sites pay nothing."""
+    """Return a sentence, with a leading space, on a run's cost with each scheduler; empty if the sites pay nothing."""
     names = [
         name for name in ("energy_cost_minor", "demand_charge_minor") if all(name in cell.estimates for cell in cells)
     ]
@@ -136,7 +138,9 @@ def _costs(path: str, cells: Sequence[CellRow]) -> str:
 
 
 def delay_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
-    """Return what the smallest and the largest connection cost drivers in time; empty if nobody stands waiting for that."""
+    """Return a sentence on the time that drivers lose with each tested connection; empty if no driver waits for the
+    charge.
+    """
     if len(axes) != 1 or not is_connection(path := axes[0].path):
         return ""
     measured = [
@@ -171,7 +175,7 @@ def _setting(axis: AxisRow, value: object) -> str:
 
 
 def _of_schedulers(path: str, cells: Sequence[CellRow], limits: Sequence[str]) -> str:
-    """Return the ranking of the schedulers, and those with which the limits hold."""
+    """Return the ranking of the schedulers, and the schedulers with which the limits hold."""
     first = _ranking(path, cells, _SATISFIED)
     if not first or not limits:
         return first

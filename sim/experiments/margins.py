@@ -1,6 +1,6 @@
-"""The margins of a replication's limits, over the same vehicles and the same time as its figures.
+"""The margins of a replication's limits, over the same vehicles and the same time as the replication's figures.
 
-A sweep's answer is made of them, so it agrees with the sweep's table.
+A sweep's answer is based on these margins, and so agrees with the sweep's table.
 """
 
 from collections.abc import Iterable, Sequence
@@ -20,9 +20,9 @@ from sim.scenario.limits import OF_STATIONS, Limit
 from sim.scenario.site_limits import OF_POWER
 
 _WITHOUT_WARM_UP = ("staleness_ms", *OF_STATIONS)
-"""Figures that are of the whole run."""
+"""Figures that are always taken over the whole run, including the warm-up."""
 _OF_POINTS = ("gini", "utilisation", "charging_share", "idle_share")
-"""Figures that need those of each point."""
+"""Figures that are computed from the figures of each point."""
 
 
 def margins_of(
@@ -48,7 +48,10 @@ def margins_of(
 
 
 def _margin(limit: Limit, measured: Measured) -> float | None:
-    """Return the distance to the bound. For a payback, which has no mean, it is the yearly margin above the one needed."""
+    """Return a figure's distance to the limit's bound.
+
+    A payback time has no mean, so its margin is the yearly profit above the profit needed to meet the limit.
+    """
     if (payback := limit.comparison.payback) is None:
         return judge_limit(limit, measured).margin
     figure, years = payback
@@ -59,7 +62,7 @@ def _margin(limit: Limit, measured: Measured) -> float | None:
 
 
 def limits_of(files: RunFiles) -> list[LimitVerdict]:
-    """Return the results of the limits over a whole run without nodes, as its report has them."""
+    """Return the results of the limits over a whole run without nodes, as in the run's report."""
     if not (limits := limits_of_run(files.scenario, files.power)):
         return []
     recording = files.recording

@@ -1,4 +1,4 @@
-"""Measures of one replication: their definitions, and their values after the warm-up."""
+"""The measures of one replication: definitions, and values after the warm-up."""
 
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
@@ -37,7 +37,7 @@ WATTS = "w"
 _NUMBER = "number"
 _MINOR = "minor"
 ESTIMATED_MINOR = "estimated_minor"
-"""Money that is shown in whole units."""
+"""Unit for estimated amounts of money, which are shown in whole major units."""
 YEARLY_REVENUE, MARGIN, INVESTMENT, INTEREST = OF_A_YEAR = (
     "revenue_per_year_minor",
     "margin_per_year_minor",
@@ -57,17 +57,20 @@ class Measure:
     """1: higher is better; -1: lower is better; 0: neither."""
     meaning: str
     percentile: tuple[str, float] | None = None
-    """Name of a histogram, and the quantile to take. Over several replications it is taken from all values pooled."""
+    """Name of a histogram, and the quantile to take.
+
+    Over several replications the quantile is taken from the pooled values.
+    """
     currency: str | None = None
-    """Of a measure of money: the currency of the values at hand, see ``in_currency``."""
+    """The currency of the values at hand, for a measure of money. See ``in_currency``."""
 
     def in_currency(self, currency: str | None) -> "Measure":
-        """Return the measure for values of runs with this currency: itself, unless it is one of money."""
+        """Return the measure for values in this currency. Measures other than money are returned unchanged."""
         return replace(self, currency=currency) if self.is_money else self
 
     @property
     def is_money(self) -> bool:
-        """Whether its values can be combined only within one currency."""
+        """Whether the values are money, and so can be combined only within a currency."""
         return self.unit in (MINOR_PER_HOUR, _MINOR, ESTIMATED_MINOR)
 
 
@@ -76,7 +79,10 @@ LATENCY = "reserve_ms"
 """Names of a replication's histograms."""
 
 TOO_DEAR = "too_expensive_share"
-"""Only of scenarios in which drivers have a highest price."""
+"""Name of the measure of drivers deterred by the price.
+
+Only scenarios in which drivers have a highest price have this measure.
+"""
 _ALL = (
     Measure("offered_per_h", "vehicles that came", PER_HOUR, 0, "Vehicles that decided to charge, per hour."),
     Measure("served_per_h", "vehicles that charged", PER_HOUR, 1, "Vehicles that charged, per hour."),
@@ -178,24 +184,24 @@ _ALL = (
 MEASURES = {measure.name: measure for measure in _ALL}
 
 OF_BOOKINGS = ("granted_per_h", "refused_share", "unanswered_share", "reserve_p99_ms")
-"""Measures that are shown together: a node that decides nothing refuses little, and is quick."""
+"""Measures that are shown together, because a node that decides nothing refuses little, and is quick."""
 UNDECIDED = "unanswered_share"
 UNDECIDED_MAX = 0.01
-"""The measure of undecided requests, and the share up to which they decide no p99."""
+"""Share of undecided requests (the measure ``UNDECIDED``) up to which these requests don't determine the p99."""
 OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", "reserve_p99_ms"})
-"""Measures that have no data in a run without nodes."""
+"""Measures without data in a run without nodes."""
 DEFAULT_MEASURES = ("served_share", "waiting_mean_s")
 """Measures that the stopping rule uses by default."""
 
 
 @statically_frozen
 class VehicleRecord:
-    """When one vehicle came and left, in seconds of civil time since the scenario's start."""
+    """The times at which a vehicle came and left, in seconds of civil time since the scenario's start."""
 
     decided_s: float
     ended_s: float
     waited_s: float | None
-    """From the wished start to plugging in; None: it did not charge."""
+    """Time from the wished start to plugging in; None if the vehicle did not charge."""
     wanted_wh: int = 0
     energy_wh: int = 0
     is_too_expensive: bool = False
@@ -203,7 +209,7 @@ class VehicleRecord:
 
 @dataclass(frozen=True, slots=True)
 class Records:
-    """A run's files, as far as measures need them."""
+    """The contents of a run's files that measures need."""
 
     scenario: Scenario
     recording: Recording
@@ -251,9 +257,9 @@ def _vehicles_of(outcomes: Iterable[Json], recording: Recording) -> list[Vehicle
 
 
 WarmUp = float | str
-"""Seconds, ``mser5`` or ``none``."""
+"""A warm-up rule: a number of seconds, ``mser5`` or ``none``."""
 SLICES = 500
-"""Slices of the time in which vehicles arrive: 100 batches of five for MSER-5."""
+"""Number of slices of the time in which vehicles arrive: 100 batches of five for MSER-5."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -261,7 +267,7 @@ class Measured:
     """The measures of one replication."""
 
     from_s: float
-    """End of the warm-up; what was before is not counted."""
+    """End of the warm-up. Earlier events are not counted."""
     settled: bool
     """False if MSER-5 found no steady state."""
     figures: dict[str, float | None]
@@ -270,7 +276,7 @@ class Measured:
     currency: str | None = None
     """Currency of the revenue; None: the run has several, or no prices."""
     later_energy_share: float = 0.0
-    """Share of the run's energy that was delivered after the end of arrivals, and so is in no figure."""
+    """Share of the run's energy that was delivered after the end of arrivals, and so is missing in all figures."""
 
 
 def usual_warm_up(scenario: Scenario) -> WarmUp:
@@ -286,9 +292,9 @@ _STEADY_MIN_STAYS = 40
 
 
 def is_terminating(scenario: Scenario) -> bool:
-    """Whether a run is too short to be about a steady state: less than a day, or than 40 of its longest stays.
+    """Whether a run is too short for a steady state: shorter than a day, or than 40 of the longest stays.
 
-    Its empty chargers at the start are part of the question, as on a single evening.
+    In such a run the empty chargers at the start are part of the question, as on a single evening.
     """
     stay_s = max(kind.stay_s.parameter_range()[1] for kind in scenario.fleet.classes)
     return scenario.time.duration_s < max(_STEADY_MIN_S, _STEADY_MIN_STAYS * stay_s)
@@ -302,9 +308,7 @@ def measured_span(records: Records, from_s: float) -> Interval:
 
 
 def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
-    """Measure a run: vehicles that decided to charge, and requests that were due, between the end of the warm-up and
-    the end of arrivals.
-    """
+    """Measure the vehicles' decisions and the requests due between the end of the warm-up and the end of arrivals."""
     until_s = arrivals_end_s(records.scenario, records.recording)
     cut_s = _warm_up_s(records.vehicles, until_s, warm_up)
     from_s = 0.0 if cut_s is None else min(cut_s, until_s)
@@ -379,8 +383,9 @@ def _warm_up_s(vehicles: Sequence[VehicleRecord], until_s: float, warm_up: WarmU
 
 
 def _requests(records: Records, from_s: float, until_s: float) -> tuple[list[int], Histogram]:
-    """Return the number of reservation requests by outcome, and the latencies of ``reserve`` in ms, of requests due in
-    that time.
+    """Return the number of reservation requests by outcome, and the latencies of ``reserve`` in ms.
+
+    Only requests due between ``from_s`` and ``until_s`` count.
     """
     operations = records.recording.operations
     scale = records.recording.begin.scale
@@ -399,7 +404,7 @@ def _requests(records: Records, from_s: float, until_s: float) -> tuple[list[int
 
 
 def _point_use(records: Records, span: Interval) -> Sequence[float | None]:
-    """Return the shares of the points' time in which they were busy, charging and idle."""
+    """Return the busy, charging and idle shares of the points' time."""
     use = use_by_point(records.databases, span, records.recording.vehicle_outcomes.full_ms)
     whole_ms = len(use) * (span[1] - span[0])
     if whole_ms <= 0:
@@ -426,7 +431,7 @@ def _delivered_wh(records: Records, span: Interval) -> float:
 
 
 def _later_energy_share(records: Records, until_ms: int) -> float:
-    """Return the share of all energy that was delivered after that time."""
+    """Return the share of all energy that was delivered after ``until_ms``."""
     whole_wh = sum(session.energy_wh for database in records.databases for session in database.sessions)
     earlier_wh = _delivered_wh(records, (records.start_ms, until_ms))
     return max(0.0, 1 - earlier_wh / whole_wh) if whole_wh else 0.0
@@ -440,9 +445,9 @@ def _only_currency(databases: Sequence[NodeDatabase]) -> str | None:
 
 
 def power_figures(sites: Sequence[SitePower], currency: str | None) -> tuple[dict[str, float | None], str | None]:
-    """Return the measures that the sites have, and the replication's currency. ``currency`` is that of its revenue.
+    """Return the sites' measures, and the replication's currency. ``currency`` is the currency of the revenue.
 
-    A replication has one currency, so costs in another one than the revenue are left out.
+    A replication has a single currency, so costs in another currency than the revenue's are left out.
     """
     figures = {name: value for name in OF_POWER if (value := over_sites(name, sites)) is not None}
     if all(site.limit_w is None for site in sites):  # then it only repeats the share that charged

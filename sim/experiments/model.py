@@ -1,4 +1,4 @@
-"""The report of a sweep, as ``sweep.json`` holds it (``docs/guides/sweep_and_compare.md``)."""
+"""The report of a sweep, as stored in ``sweep.json`` (``docs/guides/sweep_and_compare.md``)."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -8,12 +8,12 @@ from sim.experiments.measuring import MEASURES, Measure
 from sim.measure.run_metadata import FAIL, MODEL, VIRTUAL
 
 SCHEMA_VERSION = 2
-"""Raised when a member is removed or changes its meaning."""
+"""Version of the file's schema, raised when a member is removed or changes its meaning."""
 
 
 @dataclass(frozen=True, slots=True)
 class Interval:
-    """An estimate with its confidence interval; None: there are too few replications."""
+    """An estimate with a confidence interval. The interval's members are None if there are too few replications."""
 
     value: float
     low: float | None
@@ -25,13 +25,13 @@ class Interval:
 
 @dataclass(frozen=True, slots=True)
 class Payback:
-    """Years to pay back, at the mean margin and at the ends of its interval. None: never."""
+    """Years to pay back, at the mean margin and at the ends of the margin's interval. None means never."""
 
     years: float | None
     low: float | None
     high: float | None
     has_interval: bool
-    """False: there are too few replications, and ``low`` and ``high`` mean nothing."""
+    """Whether there are enough replications for an interval. If False, ``low`` and ``high`` mean nothing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,16 +47,16 @@ class RunRow:
     settled: bool
     """False if no steady state was found."""
     report: str | None
-    """Its HTML report, relative to the sweep's folder; None: not kept."""
+    """Path of the replication's HTML report, relative to the sweep's folder; None if the report was not kept."""
     command: str
-    """Command that repeats it, with a folder and a report."""
+    """Command that repeats the replication, with a folder and a report."""
     figures: dict[str, float | None]
     key: str = ""
-    """Name of its file in ``results``, which has the distributions; empty in files of older versions."""
+    """Name of the replication's file in ``results``, which has the distributions; empty in files of older versions."""
     currency: str | None = None
-    """Currency of its revenue; None: it has no such figure."""
+    """Currency of the replication's revenue; None if there is no revenue."""
     warnings: dict[str, str] = field(default_factory=dict)
-    """Limits that changed its figures: what happened, by the scenario's key."""
+    """Warnings about limits that changed the replication's figures, by the scenario's key."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -70,29 +70,32 @@ class CellRow:
     verdicts: dict[str, int]
     """Number of replications by verdict."""
     settled: int
-    """Number of replications with a steady state; all, if none was looked for."""
+    """Number of replications with a steady state; all replications if no steady state was looked for."""
     precise: bool | None
     """Whether the intervals are as narrow as requested; None: no precision was requested."""
     lost: list[str]
-    """Reasons of replications that could not be run."""
+    """The reason for each replication that could not be run."""
     estimates: dict[str, Interval]
     against: int | None
     """Number of the cell that ``differences`` refer to: the previous value of the first axis. None: there is none."""
     differences: dict[str, Interval]
-    """This cell minus that one, with replications of the same seed paired."""
+    """This cell's estimates minus the estimates of the cell ``against``, with replications of the same seed paired."""
     runs: list[RunRow]
     margins: dict[str, Interval | None] = field(default_factory=dict)
-    """By limit of the scenario, the distance of its figure to its bound; negative: it doesn't hold. None: no data. Limits
-    that aren't strict are left out if there are others."""
+    """The distance of each limit's figure to the bound, by limit of the scenario: negative if the limit doesn't hold,
+    None without data.
+
+    If there are strict limits, other limits are left out.
+    """
     currency: str | None = None
-    """Currency of its revenue; None: it has no such figure."""
+    """Currency of the cell's revenue; None if there is no revenue."""
     payback: Payback | None = None
-    """Of the sites with ``economics`` together; None: no investment is given."""
+    """Payback time of all sites with ``economics`` together; None if no investment is given."""
 
 
 @dataclass(frozen=True, slots=True)
 class AxisRow:
-    """A setting that varies, and its values."""
+    """A varying setting and its values."""
 
     path: str
     values: list[Any]
@@ -112,7 +115,7 @@ class SweepReport:
     """Hash of the first cell's scenario."""
     command: str
     started: str
-    """RFC 3339."""
+    """Start time of the sweep, in RFC 3339."""
     versions: dict[str, str]
     engine: str
     confidence: float
@@ -126,19 +129,22 @@ class SweepReport:
     """``PASS``, ``FAIL``, ``INVALID``, or ``ERROR``: some replications could not be run."""
     explanation: str
     cpu_s: float
-    """CPU time of all replications, including reused ones."""
+    """CPU time of all replications, including reused replications."""
     cells: list[CellRow]
     mode: str = VIRTUAL
     """``virtual``, ``local``, or ``model``: without nodes."""
     answer: str = ""
-    """Which setting pays back first; from which value on the limits hold, where one numeric setting varies. May be empty."""
+    """The sweep's answer in words, such as the setting that pays back first, or the value from which the limits hold.
+
+    May be empty.
+    """
     warnings: list[str] = field(default_factory=list)
-    """What to know before reading the figures, such as that a setting has no effect."""
+    """Warnings to read before the figures, for example about a setting without effect."""
     assumptions: list[str] = field(default_factory=list)
     """Defaults and terms that shaped the figures."""
 
     def measured(self, names: Iterable[str]) -> list[Measure]:
-        """Return the measures that some cell has. Accepted requests are among them only if drivers asked to reserve."""
+        """Return the measures present in some cell. Accepted requests are included only if drivers asked to reserve."""
         known = {name for cell in self.cells for name in cell.estimates}
         known -= set() if "refused_share" in known else {"granted_per_h"}
         return [MEASURES[name] for name in names if name in known]
@@ -150,7 +156,9 @@ class SweepReport:
 
     @property
     def scope(self) -> str:
-        """What to show instead of a verdict that is ``FAIL`` only because settings that aren't enough were tried, too; else empty."""
+        """A sentence to show instead of a ``FAIL`` that is only due to insufficient settings being tried too; else
+        empty.
+        """
         is_enough = any(all(margin and margin.value >= 0 for margin in cell.margins.values()) for cell in self.cells)
         if not self.answer or not is_enough or self.has_nodes or self.verdict != FAIL:
             return ""

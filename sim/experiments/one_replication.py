@@ -1,4 +1,4 @@
-"""Runs one replication, audits and measures it. One without nodes and without a report is a quick run, if it can be."""
+"""Runs, audits and measures one replication. A replication without nodes and report is a quick run if possible."""
 
 import gc
 import time
@@ -48,7 +48,9 @@ def play(task: Task) -> Result:
 
 
 def _played_quickly(task: Task, loaded: LoadedScenario, started_s: float) -> Result | None:
-    """Return the result of a quick run, with the verdict and notes that its report would have. None: it can't be quick."""
+    """Return the result of a quick run, with the verdict and notes of a full report; None if a quick run is
+    impossible.
+    """
     if (run := play_quickly(loaded, task.command)) is None:
         return None
     files = run.files

@@ -55,9 +55,9 @@ from sim.scenario.site_limits import OF_POWER
 from sim.wording import flow_text, percent
 
 SERIES_MAX = 6
-"""Curves in a chart. More can't be told apart; the table has them."""
+"""Maximum number of curves in a chart. More curves can't be told apart; the table has the rest."""
 _FIRST_MAX = 4
-"""Charts that are visible without a click."""
+"""Number of charts visible without a click."""
 _OF_DRIVERS = ("served_share", "waiting_mean_s", "waiting_p90_s", "busy_share", "satisfied_share", "energy_share")
 _OF_SERVERS = ("reserve_p99_ms", "granted_per_h", "unanswered_share", "refused_share")
 _OF_POINTS = ("charging_share", "idle_share", "served_per_h", "energy_kwh_per_h", REVENUE, TOO_DEAR)
@@ -69,9 +69,9 @@ _OF_SHARING = (
     "vehicles_without_energy",
     "peak_15min_w",
 )
-"""What comes first if a setting of a site's power varies."""
+"""The measures shown first if a setting of a site's power varies."""
 _SERVER_SETTINGS = ("virtual.", "client.", "faults", "random_faults.", "network.strategy")
-"""Beginnings of the settings that are varied to learn about the servers."""
+"""Path prefixes of the settings that are varied to learn about the servers."""
 _TABLE = (
     "offered_per_h",
     "served_share",
@@ -110,7 +110,7 @@ def page_environment() -> Environment:
 
 
 def style_of_pages() -> Markup:
-    """Return the style sheet: that of a run's report, with additions."""
+    """Return the style sheet of a run's report, with the additions for sweeps."""
     return Markup(_text(_STYLE_OF_RUNS / "report.css") + _text(_OURS / "sweep.css"))  # noqa: S704 - files of ours
 
 
@@ -166,7 +166,9 @@ def _context(report: SweepReport) -> Mapping[str, object]:
 
 
 def _by_interest(report: SweepReport) -> list[str]:
-    """Return the measures that have a chart: first those that limits name, then by what the sweep is about."""
+    """Return the measures with a chart: first the measures named by limits, then by relevance to the sweep's
+    subject.
+    """
     limits = [parse_limit(limit) for limit in dict.fromkeys(limit for cell in report.cells for limit in cell.margins)]
     varies_servers = any(axis.path.startswith(_SERVER_SETTINGS) for axis in report.axes)
     limits_servers = any(limit.needs_nodes for limit in limits)

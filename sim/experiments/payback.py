@@ -1,6 +1,7 @@
-"""Ranks the settings of a sweep by the years in which they pay back.
+"""Ranks the settings of a sweep by payback time.
 
-A run may never pay back, so years have no mean. They come from the mean margin, and their interval from its interval.
+A run may never pay back, so payback times have no mean. The payback time is computed from the mean margin, and its
+interval from the margin's interval.
 """
 
 from collections.abc import Mapping, Sequence
@@ -17,7 +18,7 @@ from sim.statistics.estimate import paired_difference
 
 
 def payback_of(estimates: Mapping[str, Interval]) -> Payback | None:
-    """Return the payback of a cell; None if it has no investment."""
+    """Return the payback of a cell; None if the cell has no investment."""
     if MARGIN not in estimates or INVESTMENT not in estimates:
         return None
     margin = estimates[MARGIN]
@@ -47,7 +48,9 @@ def payback_columns(payback: Payback) -> list[float | None]:
 
 
 def _interval_words(payback: Payback | None) -> str:
-    """``3.9 to 4.6``, ``12.0 to never``; empty if there is no interval, or nothing but never."""
+    """Format a payback's interval: ``3.9 to 4.6``, ``12.0 to never``; empty without an interval, or if both ends
+    are never.
+    """
     if payback is None or not payback.has_interval or payback.low is None:
         return ""
     return " to ".join(years(end).removesuffix(" years") for end in (payback.low, payback.high))
@@ -58,9 +61,10 @@ def _meets_limits(cell: CellRow) -> bool:
 
 
 def _weights(cells: Sequence[CellRow]) -> dict[int, float]:
-    """Return what each cell's margin is multiplied by to rank it, by its number.
+    """Return the factor on each cell's margin for ranking, by cell number.
 
-    Margin per investment has the order of payback, and a mean. If nothing pays back it would reward the larger investment.
+    Margin per investment has the same order as payback, and has a mean. If nothing pays back, this ratio would reward
+    the larger investment, so plain margins are ranked instead.
     """
     invested = {cell.number: cell.estimates[INVESTMENT].value if cell.payback else 0.0 for cell in cells}
     by_payback = all(invested.values()) and any(cell.estimates[MARGIN].value > 0 for cell in cells)
@@ -68,13 +72,13 @@ def _weights(cells: Sequence[CellRow]) -> dict[int, float]:
 
 
 def _comparable(cells: Sequence[CellRow]) -> list[CellRow]:
-    """Return the cells with a margin; none if their currencies differ."""
+    """Return the cells with a margin; no cells if the currencies differ."""
     found = [cell for cell in cells if MARGIN in cell.estimates]
     return found if len({cell.currency for cell in found}) == 1 else []
 
 
 def _ranked(cells: Sequence[CellRow]) -> list[CellRow]:
-    """Return the best first. Those that never pay back follow by their margin."""
+    """Return the cells, the best first. Cells that never pay back follow in the order of their margin."""
     weights = _weights(cells)
 
     def merit(cell: CellRow) -> float:
@@ -85,7 +89,7 @@ def _ranked(cells: Sequence[CellRow]) -> list[CellRow]:
 
 
 def _lead(best: CellRow, other: CellRow, weights: Mapping[int, float]) -> str:
-    """Return whether the lead of one cell is more than chance, by the runs of the same seeds."""
+    """Return a sentence on whether the best cell's lead is more than chance, by the runs of the same seeds."""
     first, second = (
         {
             run.seed: margin * weights[cell.number]
@@ -110,7 +114,7 @@ def _result(cell: CellRow) -> str:
 
 
 def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
-    """Return the best setting among those that keep the limits, and whether the next is as good; empty without economics."""
+    """Return sentences on the best setting that keeps the limits, and on the runner-up; empty without economics."""
     cells = _comparable(cells)
     if not cells:
         return ""
@@ -152,11 +156,11 @@ def payback_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
 
 @dataclass(frozen=True, slots=True)
 class Ranking:
-    """The table of the settings, the best first. A figure has its value, and its interval or nothing."""
+    """The table of the settings, the best first. Each figure is a value and an interval, which may be empty."""
 
     titles: list[str]
     rows: list[tuple[CellRow, list[tuple[str, str]], bool]]
-    """The cell, its figures, and whether it keeps the limits on average."""
+    """For each row, the cell, the figures, and whether the cell keeps the limits on average."""
 
 
 def ranking(cells: Sequence[CellRow]) -> Ranking | None:

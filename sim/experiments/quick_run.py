@@ -1,6 +1,6 @@
-"""A run without nodes that leaves no files: a sweep needs the vehicles' outcomes, not a history of their requests.
+"""A run without nodes that leaves no files: a sweep needs the vehicles' outcomes, not a history of requests.
 
-The vehicles and their behaviour are those of ``ModelRun``, and so are the figures.
+The vehicles, their behaviour and the figures are the same as in ``ModelRun``.
 """
 
 import os
@@ -31,16 +31,19 @@ from sim.worlds.model.quick import NotQuick, QuickClient, QuickVehicle
 
 
 class QuickRun(NamedTuple):
-    """What a quick run leaves."""
+    """The result of a quick run."""
 
     files: RunFiles
-    """Without a folder."""
+    """The contents of the run's files, in memory. There is no folder."""
     outcomes: list[Json]
     """The history's lines about the vehicles' outcomes."""
 
 
 def play_quickly(loaded: LoadedScenario, command: str) -> QuickRun | None:
-    """Return what the run's files would hold; None if it takes a ``ModelRun``. Raises ``DocumentError`` as that does."""
+    """Play a quick run.
+
+    Return None if the scenario needs a ``ModelRun``. Raises ``DocumentError`` like ``ModelRun``.
+    """
     if not _may_be_quick(loaded.scenario):
         return None
     try:

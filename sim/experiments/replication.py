@@ -1,4 +1,4 @@
-"""One replication: its task, its result, and the cache of results in the sweep's folder."""
+"""The task and the result of a replication, and the cache of results in the sweep's folder."""
 
 import re
 from dataclasses import asdict, dataclass, field
@@ -20,7 +20,11 @@ from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
 RESULT_SCHEMA = 7
-"""Part of the cache key. Raise it when a measure changes its meaning or a sweep needs more of a result: old results are then computed again."""
+"""Version of the results, and part of the cache key.
+
+Raise the version when a measure changes its meaning or a sweep needs more of a result: old results are then computed
+again.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,13 +40,13 @@ class Task:
     """The scenario as plain data."""
     warm_up: WarmUp
     command: str
-    """Command that repeats it alone."""
+    """Command that repeats this replication alone."""
     with_report: bool = False
-    """Whether to keep its report in any case. With nodes, that of a failed replication is always kept."""
+    """Whether to keep the report in any case. With nodes, a failed replication's report is always kept."""
     has_nodes: bool = True
-    """False: a run without nodes (``sim.runs.model_run``)."""
+    """Whether the run has nodes. A run without nodes uses ``sim.runs.model_run``."""
     is_local: bool = False
-    """True: a run on node processes of the worker's machine, in wall-clock time."""
+    """Whether the run uses node processes on the worker's machine, in wall-clock time."""
 
     def to_line(self) -> bytes:
         """Return the task as a line of JSON."""
@@ -93,7 +97,9 @@ class Result:
     key: str
     seed: int
     verdict: str
-    """``PASS``, ``FAIL`` or ``INVALID`` as in its report; ``MISTAKE``: an error in the nodes' code ended the run."""
+    """``PASS``, ``FAIL`` or ``INVALID`` as in the run's report; ``MISTAKE`` if an error in the nodes' code ended
+    the run.
+    """
     explanation: str
     trace_hash: str | None
     scenario_hash: str
@@ -106,15 +112,15 @@ class Result:
     cpu_s: float
     has_report: bool = False
     report: bytes = field(default=b"", repr=False, compare=False)
-    """The HTML report on its way from the worker; on disk it is a separate file."""
+    """The HTML report, in transit from the worker. On disk the report is a separate file."""
     margins: dict[str, float | None] = field(default_factory=dict)
-    """Distances of the limits' figures to their bounds; negative: the limit doesn't hold. None: no data."""
+    """Distance of each limit's figure to the bound: negative if the limit doesn't hold, None without data."""
     currency: str | None = None
     """Currency of the revenue; None: there is no such figure."""
     later_energy_share: float | None = None
     """Share of the energy that was delivered after the end of arrivals; None in results of older versions."""
     notes: list[Note] = field(default_factory=list)
-    """Limits and defaults that changed its figures."""
+    """Notes on limits and defaults that changed the figures."""
 
     @property
     def failed(self) -> bool:
@@ -123,7 +129,7 @@ class Result:
 
     @property
     def predates_revenue(self) -> bool:
-        """Whether it was measured by a version without that figure."""
+        """Whether the result is from a version that didn't measure revenue."""
         return bool(self.figures) and REVENUE not in self.figures
 
     def to_json(self) -> dict[str, Any]:
@@ -175,9 +181,9 @@ class Results:
     """Cache of results in a sweep's folder, one file per replication."""
 
     def __init__(self, folder: Path, sweep: str | None = None) -> None:
-        """Create the folders. Raises ``ExperimentError`` if that fails, or if the folder holds anything but a sweep.
+        """Create the folders. Raises ``ExperimentError`` on failure, or if the folder holds anything but a sweep.
 
-        ``sweep`` identifies the sweep; its folder then belongs to it, and another one is refused.
+        ``sweep`` identifies the sweep that owns the folder. A folder of another sweep is refused.
         """
         self._folder = folder
         owner = folder / _RESULTS / _OWNER
@@ -204,22 +210,22 @@ class Results:
         return any(_RESULT_NAME.fullmatch(file.name) for file in results.iterdir()) or names <= _SWEEP_NAMES
 
     def find(self, key: str, *, with_report: bool) -> Result | None:
-        """Return the cached result; None if there is none, it is damaged, or a required report is missing."""
+        """Return the cached result; None if the result is missing or damaged, or a required report is missing."""
         return None if with_report and not self.report_path(key).exists() else read_result(self._folder, key)
 
     def keep(self, result: Result) -> None:
-        """Save a result, after its report: a result that exists is complete. Raises ``ExperimentError``."""
+        """Save a result after its report, so that a saved result is always complete. Raises ``ExperimentError``."""
         if result.report:
             replace_file(self.report_path(result.key), result.report, ExperimentError)
         replace_file(_result_path(self._folder, result.key), orjson.dumps(result.to_json()), ExperimentError)
 
     def report_path(self, key: str) -> Path:
-        """Return the path of a replication's HTML report, which exists if it was kept."""
+        """Return the path of a replication's HTML report. The file exists only if the report was kept."""
         return self._folder / _REPORTS / f"{key}.html"
 
 
 def read_result(folder: Path, key: str) -> Result | None:
-    """Return a result from a sweep's folder; None if it is missing, truncated or of another version."""
+    """Return a result from a sweep's folder; None if the file is missing, truncated or of another version."""
     try:
         result = Result.from_json(orjson.loads(_result_path(folder, key).read_bytes()))
     except (OSError, ValueError, KeyError, TypeError, AttributeError):

@@ -11,22 +11,26 @@ from sim.experiments.schedule import Schedule
 from sim.wording import count
 
 LOST_MAX = 20
-"""Replications that may fail to run. If there are more, something is wrong with the sweep or the machine: the sweep
-ends, and can be resumed."""
+"""Maximum number of replications that may fail to run.
+
+Beyond this, something is wrong with the sweep or the machine: the sweep ends, and can be resumed.
+"""
 _PROGRESS_S = 1.0
 """Interval of progress reports while nothing ends."""
 _BREAKING_S = 30.0
-"""Time limit for a broken pool to fail all its futures, which it does one after the other."""
+"""Time limit for a broken pool to fail all futures, which happens one after the other."""
 
 OnProgress = Callable[[Task | None, Result | None], None]
-"""Called with each task and its result (None: it could not be run), and with two None when time has passed."""
+"""Progress callback, called with each task and its result (None if the task could not be run), and with two None
+when only time has passed.
+"""
 
 
 class SweepRunner:
     """Runs a schedule on an engine.
 
-    When a worker dies, the executor fails all tasks in flight, and does not say which one was the cause. They become
-    suspects, and run again one at a time: the one whose worker dies then is recorded as lost.
+    When a worker dies, the executor fails all tasks in flight without naming the cause. These tasks become suspects,
+    and run again one at a time: a task whose worker dies then is recorded as lost.
     """
 
     def __init__(self, schedule: Schedule, engine: Engine, results: Results, on_progress: OnProgress) -> None:
@@ -39,7 +43,7 @@ class SweepRunner:
         """Tasks that were in flight when a worker died. While there are any, only one task runs at a time."""
 
     def run(self) -> None:
-        """Run all tasks. Raises ``ExperimentError``. Results are saved as they arrive, however it ends."""
+        """Run all tasks. Raises ``ExperimentError``. Results are saved on arrival, however the sweep ends."""
         try:
             while True:
                 self._begin_tasks()
@@ -87,7 +91,7 @@ class SweepRunner:
         self._on_progress(task, result)
 
     def _recover_pool(self, broken: "Future[Result]") -> None:
-        """Sort the tasks in flight after a worker died: those that ended before, and suspects."""
+        """Sort the tasks in flight after a worker died into finished tasks and suspects."""
         wait(self._playing, _BREAKING_S)
         if len(self._playing) == 1:
             # it ran alone, so it is the cause

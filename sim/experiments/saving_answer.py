@@ -10,16 +10,22 @@ from sim.report.economics import amount
 from sim.report.wording import share
 
 _BILL = "bill_per_year_minor"
-"""A run's own bill would weigh a whole month's demand charge against the energy of fewer days."""
+"""The measure by which bills are compared.
+
+A run's own bill would weigh a whole month's demand charge against the energy of fewer days.
+"""
 _SAVING = "saving_per_year_minor"
 _DELIVERED = "energy_share"
 _OWNERS_CHOICE = re.compile(r"\.power\.(limit_[wa]|scheduler|knows_departures|battery|solar|schedule|min_power_w)\b")
-"""Settings that leave demand and prices as they are, so that bills can be compared."""
+"""Pattern of the settings that change neither demand nor prices, so that bills can be compared."""
 _SAME_ENERGY_SHARE = 0.005
 
 
 def saving_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
-    """Return the cheapest setting among those that keep the limits; empty if bills can't be compared, or margins are."""
+    """Return sentences on the cheapest setting that keeps the limits.
+
+    The result is empty if bills can't be compared, or if the sweep compares margins instead.
+    """
     is_comparable = all(_BILL in cell.estimates and MARGIN not in cell.estimates for cell in cells)
     if not axes or not is_comparable or not all(_OWNERS_CHOICE.search(axis.path) for axis in axes):
         return ""

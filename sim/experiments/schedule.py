@@ -1,7 +1,7 @@
 """The schedule of a sweep: which replication is next, and the sequential stopping rule.
 
-A cell is judged only when all its replications have ended. So their number depends on the results alone, not on the
-order in which they end.
+A cell is judged only when all its replications have ended. So the number of replications depends on the results alone,
+not on the order in which replications end.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -17,7 +17,7 @@ from sim.statistics.samples import Histogram
 
 
 def estimates_of(results: Sequence[Result]) -> dict[str, Estimate]:
-    """Estimate every measure from the replications that have a value for it."""
+    """Estimate every measure from the replications that have a value for the measure."""
     found = {name: _estimate(measure, results) for name, measure in measures_of(results).items()}
     return {name: estimated for name, estimated in found.items() if estimated is not None}
 
@@ -29,7 +29,7 @@ def measures_of(results: Sequence[Result]) -> dict[str, Measure]:
 
 
 def currency_of(results: Sequence[Result]) -> str | None:
-    """Return the currency of all results that have a revenue; None if none has one, or if they differ."""
+    """Return the common currency of the results with a revenue; None if there are none, or if the currencies differ."""
     found = {result.currency for result in results} - {None}
     return found.pop() if len(found) == 1 else None
 
@@ -50,10 +50,10 @@ def pooled_percentile(percentile: tuple[str, float], results: Sequence[Result]) 
 
 
 REPLICATIONS_MIN = 5
-"""Before the stopping rule may stop: two or three replications often agree by chance.
+"""Minimum number of replications before the stopping rule may stop: two or three replications often agree by chance.
 
-In simulations with normal values that vary by 5 to 40 %, the intervals of a rule that stops at ±5 % contained the
-mean in 87 to 93 % of cases when it could stop from two replications on, and in 93 to 96 % from five on.
+In simulations with normal values that vary by 5 to 40 %, the intervals of a rule that stops at ±5 % contained the mean
+in 87 to 93 % of cases with a minimum of two replications, and in 93 to 96 % with a minimum of five.
 """
 
 
@@ -77,12 +77,12 @@ def replications_needed(count: int, half_width: float, target: float, most: int)
 MakeTask = Callable[[Cell, int], Task]
 """Makes the task of a cell's replication, numbered from 0."""
 Find = Callable[[Task], Result | None]
-"""Returns the cached result of a task, if there is one."""
+"""Returns the cached result of a task, or None."""
 
 
 @dataclass(frozen=True, slots=True)
 class StoppingRule:
-    """When a cell has enough replications: a fixed number, or confidence intervals of a given width."""
+    """The rule for when a cell has enough replications: a fixed number, or confidence intervals of a given width."""
 
     replications: int
     until_half_width: float | None = None
@@ -101,7 +101,7 @@ class CellState:
     results: dict[int, Result] = field(default_factory=dict)
     """Results by number of the replication."""
     lost: dict[int, str] = field(default_factory=dict)
-    """Replications that could not be run, and why."""
+    """The reason for each replication that could not be run, by number."""
     playing: int = 0
     """Number of replications in flight."""
     begun: int = 0
@@ -122,7 +122,7 @@ class Schedule:
     """Decides which replication runs next, and collects the results."""
 
     def __init__(self, cells: Sequence[Cell], stopping_rule: StoppingRule, make_task: MakeTask, find: Find) -> None:
-        """``find`` looks up each task in the cache before it is handed out; ``reused`` counts the hits."""
+        """``find`` looks up each task in the cache before the task is handed out; ``reused`` counts the hits."""
         self.cells = [CellState(cell, stopping_rule.replications) for cell in cells]
         self.reused = 0
         self._stopping_rule = stopping_rule
@@ -132,7 +132,9 @@ class Schedule:
         self._played_cpu_s = 0.0
 
     def next(self) -> Task | None:
-        """Return the next task, from the cell with the fewest started ones; None if there is none at present."""
+        """Return the next task, from the cell with the fewest started replications; None if there is no task at
+        present.
+        """
         while True:
             for state in self.cells:
                 self._extend_if_imprecise(state)
@@ -191,9 +193,9 @@ class Schedule:
         return sum(state.wanted for state in self.cells)
 
     def left_s(self, elapsed_s: float, slots: int) -> float | None:
-        """Estimate the remaining time; None: nothing has ended yet.
+        """Estimate the remaining time; None if nothing has ended yet.
 
-        The remaining work is counted in CPU seconds, from the mean cost of a cell's replications. The speed is that
+        The remaining work is counted in CPU seconds, from the mean cost of a cell's replications. The speed is the mean
         since the start: fewer CPU seconds per second than there are slots, if the machine is busy with other work.
         Tasks in flight count as half done.
         """
@@ -208,7 +210,7 @@ class Schedule:
         return max(0.0, left_cpu_s - begun) * pace / slots
 
     def _extend_if_imprecise(self, state: CellState) -> None:
-        """Want more replications of a cell if all have ended and its intervals are too wide."""
+        """Raise a cell's wanted number of replications if all have ended and the intervals are too wide."""
         stopping_rule = self._stopping_rule
         if stopping_rule.until_half_width is None or state.playing or state.begun < state.wanted:
             return

@@ -1,4 +1,4 @@
-"""Names and values of settings, as people read them: ``connection``, ``80 kW``."""
+"""Readable names and values of settings: ``connection``, ``80 kW``."""
 
 import re
 from collections.abc import Callable
@@ -16,7 +16,7 @@ _UNITS: dict[str, Callable[[float], str]] = {
     "interest_rate": percent,
     "efficiency": percent,
 }
-"""Words for a value, by the end of its key."""
+"""Functions that format a value with a unit, by the suffix of the setting's key."""
 
 
 def is_connection(path: str) -> bool:
@@ -36,7 +36,7 @@ def has_unit(path: str) -> bool:
 
 
 def without_unit(key: str) -> str:
-    """Return a key without the unit that its values get: ``capacity`` for ``capacity_wh``."""
+    """Return a key without the suffix for the unit: ``capacity`` for ``capacity_wh``."""
     return re.sub(r"_(wh?|years)$", "", re.sub(r"^(daily|wanted)_wh$", r"\1_energy", key))
 
 

@@ -45,14 +45,14 @@ from sim.wording import flow_text, listed, share
 _LATER_ENERGY_MAX = 1 / 3
 """Share of the energy that may be delivered after the measured time without a warning."""
 _LATER_ENERGY_MIN = 0.02
-"""The same without a word."""
+"""Share of the energy that may be delivered after the measured time without even a note."""
 ReportOf = Callable[[Result], str | None]
 """Returns the path of a replication's HTML report, relative to the sweep's folder; None if it was not kept."""
 
 
 @dataclass(frozen=True, slots=True)
 class SweepOptions:
-    """The options of a sweep that its report shows."""
+    """The options of a sweep that are shown in the report."""
 
     scenario: str
     command: str
@@ -62,7 +62,7 @@ class SweepOptions:
     stopping_rule: StoppingRule
     started: datetime
     command_of: Callable[[CellState, int], str]
-    """Returns the command that repeats a cell's replication with that seed alone."""
+    """Returns the command that repeats a cell's replication with the given seed."""
     has_nodes: bool = True
     is_local: bool = False
 
@@ -121,7 +121,7 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
 
 
 def _notes(schedule: Schedule, *, is_warning: bool) -> list[str]:
-    """Return the notes of the replications, one for each key: in which runs, and the text of the one most affected."""
+    """Return a note for each key of the replications' notes: the number of runs, and the most affected run's text."""
     by_key: dict[str, list[tuple[Note, Result, str]]] = {}
     for state in schedule.cells:
         for result in state.in_order:
@@ -139,7 +139,7 @@ def _notes(schedule: Schedule, *, is_warning: bool) -> list[str]:
 
 
 def _by_name(notes: Sequence[Note], *, is_warning: bool) -> dict[str, Note]:
-    """Return a run's notes by their keys. Further notes with the same key get a number."""
+    """Return a run's notes by key. Further notes with the same key get a number."""
     seen: Counter[str] = Counter()
     found = {}
     for note in (note for note in notes if note.is_warning == is_warning):
@@ -153,14 +153,16 @@ def _run_label(cell_label: str, result: Result) -> str:
 
 
 def _warm_up(results: Sequence[Result]) -> list[str]:
-    """Return how much the warm-up has left out, if anything."""
+    """Return a note on how much time the warm-up has left out, if any."""
     mean_s = fmean(result.from_s for result in results) if results else 0.0
     text = f"The first {duration(mean_s)} of a run, on average, are left out as warm-up; --warm-up none counts all vehicles"
     return [text] if mean_s else []
 
 
 def _drawn_fleet(scenario: Scenario) -> list[str]:
-    """Return a note if vehicles that look like a depot's own come in a random number: its busiest days decide the answer."""
+    """Return a note if vehicles that look like a depot's fleet come in a random number: the busiest days then
+    decide.
+    """
     has_mean = any(site.vehicles_per_day is not None for site in scenario.visited_sites)
     is_fleet = any(
         kind.ready_by is not None and not any(site.owns(kind.name) for site in scenario.network.sites)
@@ -173,7 +175,7 @@ def _drawn_fleet(scenario: Scenario) -> list[str]:
 
 
 def _undecided(rows: Sequence[CellRow]) -> list[str]:
-    """Return a warning if so many requests got no decision that refusals and latencies look better than they are."""
+    """Return a warning if so many requests got no decision that refusals and latencies look too good."""
     shares = {row.label: row.estimates[UNDECIDED].value for row in rows if UNDECIDED in row.estimates}
     worst = max(shares, key=shares.__getitem__, default=None)
     if worst is None or shares[worst] <= UNDECIDED_MAX:
@@ -207,7 +209,9 @@ def _without_revenue(results: Sequence[Result]) -> list[str]:
 
 
 def _later_energy(results: Sequence[Result], above: float, up_to: float) -> list[str]:
-    """Return which share of the energy was delivered after the time of arrivals, if it is within these bounds."""
+    """Return a note on the share of energy delivered after the time of arrivals, if the share is within these
+    bounds.
+    """
     shares = [result.later_energy_share for result in results if result.later_energy_share is not None]
     later = fmean(shares) if shares else 0.0
     message = (
@@ -244,9 +248,9 @@ def _row(
 
 
 def _margins(results: Sequence[Result], of_sweep: Sequence[Result]) -> dict[str, Interval | None]:
-    """Return the mean margin of each limit; None if a replication has no data for it.
+    """Return the mean margin of each limit; None if a replication has no data for the limit.
 
-    An implied limit that some runs of the sweep have has held in the others.
+    If only some runs of the sweep have an implied limit, the limit has held in the other runs.
     """
     found: dict[str, Interval | None] = {}
     implied = [limit for limit in IMPLIED if results and any(limit in result.margins for result in of_sweep)]
@@ -329,7 +333,7 @@ def _previous_cell(schedule: Schedule, state: CellState, varied: Sequence[Axis])
 
 
 def _judge(schedule: Schedule, *, has_nodes: bool) -> tuple[str, str]:
-    """Return the verdict and a sentence that explains it."""
+    """Return the sweep's verdict and an explaining sentence."""
     results = [result for state in schedule.cells for result in state.in_order]
     lost = len(schedule.lost)
     verdicts = Counter(result.verdict for result in results)

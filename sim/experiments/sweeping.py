@@ -1,4 +1,4 @@
-"""A sweep from its settings to its report, for the command line and for programs: plays the missing replications."""
+"""A sweep from settings to report, for the command line and for programs: plays the missing replications."""
 
 import shlex
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -39,7 +39,9 @@ from sim.wording import numeral
 
 Warn = Callable[[Iterable[str]], None]
 Display = Callable[[Schedule, int], AbstractContextManager[OnProgress]]
-"""Returns a context manager for a schedule and the number of parallel tasks; it gives what is called with the progress."""
+"""Takes a schedule and the number of parallel tasks, and returns a context manager that yields the progress
+callback.
+"""
 
 
 class SweepInterrupted(KeyboardInterrupt):
@@ -53,12 +55,12 @@ class PlayedSweep:
     report: SweepReport
     folder: Path
     reused: int
-    """Replications whose results earlier sweeps have left."""
+    """Number of replications whose results were left by earlier sweeps."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SweepPlan:
-    """Everything that decides about a sweep."""
+    """All inputs of a sweep."""
 
     scenario: Path
     changes: Sequence[str]
@@ -71,13 +73,14 @@ class SweepPlan:
     command: str
     has_nodes: bool = True
     scenario_name: str = ""
-    """The scenario in the commands that repeat a run; default: its path."""
+    """The scenario's name in the commands that repeat a run. The default is the scenario's path."""
     is_local: bool = False
     """Whether replications run on node processes, in wall-clock time."""
 
     def play(self, warn: Warn, display: Display) -> PlayedSweep:
-        """Play the missing replications and write the report. Raises ``BadSweep`` and ``DocumentError`` before the
-        first one.
+        """Play the missing replications and write the report.
+
+        Raises ``BadSweep`` and ``DocumentError`` before the first replication.
         """
         axes = axes_of(self.settings.set, self.changes)
         varied = [axis.path for axis in axes if len(axis.values) > 1]
@@ -117,7 +120,7 @@ class SweepPlan:
 
     @property
     def _other_mode(self) -> list[str]:
-        """The mode, unless it is the default."""
+        """The name of the mode in a list; an empty list for the default mode."""
         return ["local"] if self.is_local else [] if self.has_nodes else ["model"]
 
     def _check_local(self, cells: Sequence[Cell]) -> list[str]:
@@ -129,13 +132,13 @@ class SweepPlan:
         return [*warnings_in_mode(cells[0].loaded.scenario, "local"), *([shared] if is_shared else [])]
 
     def _warnings_without_nodes(self, scenario: Scenario) -> list[str]:
-        """Return warnings about what the scenario and the options ask for, and only nodes can give."""
+        """Return warnings about requested features and measures that only a run with nodes has."""
         lacking = ", ".join(name for name in self.settings.measures if name in OF_NODES)
         message = f"without nodes (--mode model) these measures have no data: {lacking}"
         return [*warnings_without_nodes(scenario), *([message] if lacking else [])]
 
     def _check_effect_in_mode(self, varied: Sequence[str]) -> Iterator[str]:
-        """Raise ``BadSweep`` if a setting that varies has no effect without nodes; in virtual time, yield a warning."""
+        """Raise ``BadSweep`` if a varying setting has no effect in this mode; in virtual time, only yield a warning."""
         for path in without_effect(varied, has_nodes=self.has_nodes, is_local=self.is_local):
             where = "in virtual time" if self.has_nodes else "without nodes (--mode model)"
             where = "in local runs" if self.is_local else where
@@ -145,8 +148,9 @@ class SweepPlan:
             yield message
 
     def _check_effect_in_scenario(self, varied: Sequence[str], cells: Sequence[Cell]) -> Iterator[str]:
-        """Raise ``BadSweep`` if other parts of the scenario override a setting that varies, in all cells. Yield a warning
-        instead if the sweep is one that has to keep working.
+        """Raise ``BadSweep`` if other parts of the scenario override a varying setting in all cells.
+
+        For a sweep that must keep working for compatibility, yield a warning instead.
         """
         scenarios = [cell.loaded.scenario for cell in cells]
         for path in varied:
@@ -159,7 +163,10 @@ class SweepPlan:
             yield message
 
     def _folder_name(self, cell: Cell, axes: Sequence[Axis], warm_up: WarmUp) -> str:
-        """Return the default folder. It is the same for the same sweep with more replications, so that it is resumed."""
+        """Return the default folder's name.
+
+        The number of replications doesn't affect the name, so that a sweep is resumed.
+        """
         what = [
             cell.loaded.hash,
             [[axis.path, axis.values] for axis in axes],
@@ -169,8 +176,10 @@ class SweepPlan:
         return f"{cell.loaded.scenario.name}-sweep-{sha256(orjson.dumps(what)).hexdigest()[:8]}"
 
     def _identity(self, cell: Cell, axes: Sequence[Axis]) -> str:
-        """Return what identifies the sweep in its folder: mode and scenario, without the values of settings that vary. The
-        same sweep may go on with more of them.
+        """Return the hash that identifies the sweep in its folder.
+
+        The hash covers mode and scenario, without the values of varying settings, so that a sweep may go on with more
+        values.
         """
         scenario: Plain = dict(cell.loaded.resolved)
         for axis in axes:
@@ -242,15 +251,16 @@ def cores() -> int:
 
 
 def _is_released(scenario: Scenario) -> bool:
-    """Whether the release (``docs/reference/compatibility.md``) may have swept the scenario: it had no sites, and replayed ACN-Data
-    only.
+    """Whether the released version (``docs/reference/compatibility.md``) may have swept the scenario.
+
+    The released version had no sites, and replayed ACN-Data only.
     """
     replay = scenario.fleet.replay
     return not scenario.network.sites and (replay is None or replay.format == "acn")
 
 
 def _usual_warm_up(cells: Sequence[Cell]) -> WarmUp:
-    """Return the warm-up rule for all cells, so that they are comparable: MSER-5, if all can have a steady state."""
+    """Return a common warm-up rule, so that cells are comparable: MSER-5, if all cells can have a steady state."""
     scenarios = [cell.loaded.scenario for cell in cells]
     found = {"none" if is_terminating(scenario) else usual_warm_up(scenario) for scenario in scenarios}
     return found.pop() if len(found) == 1 else "none"
