@@ -1,4 +1,4 @@
-"""Explores on a Dask cluster: each task runs in a new process on one of its workers."""
+"""Explores on a Dask cluster: each task runs in a new process on a Dask worker."""
 
 import sys
 from collections.abc import Generator, Iterable, Iterator
@@ -16,13 +16,14 @@ from sim.explore.workers import Interpreter, NewWorkers, Workers
 from sim.processes.dask import LOCAL, connect
 
 _CHECK_S = 1.0
-"""Between two checks of the connection while no task ends."""
+"""Interval between two checks of the connection while no task ends."""
 
 
 @contextmanager
 def cluster_workers(engine: str, count: int | None) -> Iterator[tuple[NewWorkers, int] | None]:
-    """Yield what makes pools on the cluster of ``--engine``, and their size: ``count``, or else the cluster's threads. None
-    for this machine. Raises ``ClusterError``.
+    """Yield a factory of pools on the cluster of ``--engine``, and the pool size; None for the local engine.
+
+    The size is ``count``, or else the number of the cluster's threads. Raises ``ClusterError``.
     """
     if engine == LOCAL:
         yield None
@@ -33,16 +34,19 @@ def cluster_workers(engine: str, count: int | None) -> Iterator[tuple[NewWorkers
 
 
 class _ClusterWorkers(Workers):
-    """Has up to ``count`` tasks on the cluster. They must not name a folder, which would be on another machine."""
+    """A pool with up to ``count`` tasks on the cluster.
+
+    Tasks must not name a folder, which would be on another machine.
+    """
 
     def __init__(self, client: Any, count: int, interpreter: Interpreter) -> None:
         super().__init__(count, interpreter)
         self._client = client
         self._ended: SimpleQueue[Any] = SimpleQueue()
-        """Dask's futures as they end; None after ``kill``."""
+        """Queue of Dask's finished futures; gets None after ``kill``."""
 
     def play(self, tasks: Iterable[Task]) -> Generator[tuple[Task, SeedOutcome], None, None]:
-        """See ``Workers.play``. Dask repeats the task of a worker that it has lost on another one."""
+        """See ``Workers.play``. Dask repeats the task of a lost worker on another worker."""
         waiting = iter(tasks)
         playing: dict[Any, Task] = {}
         try:
@@ -65,11 +69,14 @@ class _ClusterWorkers(Workers):
                 future.release()
 
     def kill(self) -> None:
-        """See ``Workers.kill``. Tasks that have begun on the cluster run to their end."""
+        """See ``Workers.kill``. Tasks that have begun on the cluster run to the end."""
         self._ended.put(None)
 
     def _next_ended(self) -> Any:
-        """Wait for a future to end. Those of a client that has lost its scheduler may never do."""
+        """Wait for a future to end.
+
+        Checks the connection meanwhile: after the loss of the scheduler, futures may never end.
+        """
         while True:
             with suppress(Empty):
                 return self._ended.get(timeout=_CHECK_S)
@@ -91,7 +98,7 @@ def _outcome(task: Task, future: Any) -> SeedOutcome:
 
 
 def _play_in_subprocess(line: bytes, interpreter: Interpreter, version: str) -> SeedOutcome | str:
-    """Run a task on one of Dask's workers, which have threads; return its outcome or an error's message."""
+    """Run a task in a subprocess of a Dask worker, which has threads. Return the outcome or an error's message."""
     if version != VERSION:
         return f"a worker of the cluster has Recarga {VERSION}, this machine {version}: install the same everywhere"
     try:

@@ -1,4 +1,4 @@
-"""Explores a range of seeds: in order up to the first that fails, or all of them twice to find nondeterminism."""
+"""Explores a range of seeds: in order up to the first failure, or every seed twice to find nondeterminism."""
 
 import sys
 from collections import Counter
@@ -25,7 +25,7 @@ class Tally:
     audit_cpu_s: float = 0.0
     figures: Counter[str] = field(default_factory=Counter)
     agreed_ms: Counter[int] = field(default_factory=Counter)
-    """Number of views by the time they took to converge, in ms, after all faults and requests had ended."""
+    """Number of views by convergence time in ms, counted from the end of all faults and requests."""
     unchecked: Counter[str] = field(default_factory=Counter)
     """Number of seeds in which each promise had ``NO DATA``."""
 
@@ -54,7 +54,9 @@ class Tally:
 
     @property
     def convergence_ms(self) -> dict[str, int]:
-        """Convergence times of views: their number, median, 99th percentile and maximum; empty without any."""
+        """Number of views, and the median, 99th percentile and maximum of the convergence times; empty without
+        views.
+        """
         ordered = sorted(self.agreed_ms.elements())
         if not ordered:
             return {}
@@ -78,13 +80,13 @@ class Tally:
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """A scenario, and the seeds to explore it with."""
+    """The plan of an exploration: a scenario and the seeds."""
 
     data: Json
-    """The scenario as plain data. Every seed draws its own faults and settings in addition."""
+    """The scenario as plain data. Every seed draws additional faults and settings."""
     seeds: range
     keep_going: bool = False
-    """Explore all seeds, even after one has failed."""
+    """Whether to explore all seeds, even after a failure."""
     through_api_share: float | None = None
     """Share of seeds whose requests go through the HTTP API; None: drawn with the other settings."""
 
@@ -94,10 +96,11 @@ class Plan:
 
 
 def explore_seeds(plan: Plan, workers: Workers) -> Iterator[SeedOutcome]:
-    """Run all seeds, and yield each outcome as it ends. Raises ``WorkerDied``.
+    """Run the seeds, and yield each outcome on arrival. Raises ``WorkerDied``.
 
-    Seeds start in order. After a failure no more are started, unless ``plan.keep_going``. Outcomes of higher seeds than
-    the failing one are then dropped, so that the lowest failing seed is always yielded, however many workers there are.
+    Seeds start in order. After a failure no more seeds are started, unless ``plan.keep_going``. Outcomes of seeds above
+    the failing seed are then dropped, so that the lowest failing seed is always yielded, however many workers there
+    are.
     """
     lowest_failed: list[int] = []
 
@@ -127,14 +130,15 @@ class RepeatedSeed:
     """0 for the first run, 1 for the second."""
     outcome: SeedOutcome
     same: bool
-    """Whether the outcome equals that of the first run; always true for the first."""
+    """Whether the outcome equals the first run's outcome; always true for the first run."""
 
 
 def explore_twice(
     plan: Plan, workers: int, python: str | None, planted: str | None, new_workers: NewWorkers = Workers
 ) -> Generator[RepeatedSeed, None, None]:
-    """Run all seeds, then all again with another hash seed, optionally with another interpreter (``python``). Yield
-    every run as it ends.
+    """Run all seeds, then all again with another hash seed and optionally another interpreter (``python``).
+
+    Yield the result of every run on arrival.
     """
     first: dict[int, SeedOutcome] = {}
     everything = replace(plan, keep_going=True)

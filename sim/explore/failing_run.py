@@ -1,4 +1,4 @@
-"""The run folders of a failing seed: the original run, and the smallest one that fails in the same way."""
+"""The run folders of a failing seed: the original run, and the smallest run with the same failure."""
 
 import time
 from collections.abc import Sequence
@@ -21,8 +21,9 @@ from sim.runs.run_folder import RunFolder
 
 
 class WorkersOracle:
-    """Test function of the shrinker: runs candidates on all workers. The result does not depend on their number or
-    speed.
+    """Test function of the shrinker: runs candidates on all workers.
+
+    The result depends neither on the number of workers nor on their speed.
     """
 
     def __init__(self, workers: Workers, failed: SeedOutcome, signature: Signature, until_s: float) -> None:
@@ -33,7 +34,7 @@ class WorkersOracle:
         self._until_s = until_s
 
     def suspects(self) -> list[list[int]]:
-        """Return groups of vehicles that may suffice to reproduce the last failure, likely ones first."""
+        """Return groups of vehicles that may suffice to reproduce the last failure, the likeliest first."""
         return self._last.suspects(self._signature)
 
     def __call__(self, candidates: Sequence[Json]) -> int | None:
@@ -73,7 +74,7 @@ class KeptRun:
     outcome: SeedOutcome
 
     def sizes(self) -> dict[str, float]:
-        """Return its size: vehicles, faults, settings, seconds, requests."""
+        """Return the run's size: vehicles, faults, settings, seconds, requests."""
         return size_of(self.data) | {"requests": self.outcome.figures.get("requests", 0)}
 
 
@@ -83,13 +84,13 @@ class Shrunk:
 
     run: KeptRun
     tries: int
-    """Number of scenarios that were run to find it."""
+    """Number of scenarios that were run during shrinking."""
     story: list[str]
     """Timeline of the failure, in lines."""
 
 
 def keep_run(workers: Workers, seed: int, data: Json, folder: Path, command: str) -> KeptRun:
-    """Run a scenario once more and save the run in ``folder``, with its outcome and a report."""
+    """Run a scenario once more and save the run in ``folder``, with the outcome and a report."""
     task = Task(seed, data, swarm=False, folder=str(folder), command=command)
     ((_, outcome),) = workers.play([task])
     (folder / OUTCOME_FILE).write_bytes(outcome.to_line())
@@ -101,7 +102,7 @@ def keep_run(workers: Workers, seed: int, data: Json, folder: Path, command: str
 def shrink(
     workers: Workers, run: KeptRun, signature: Signature, command: str, for_s: float, tries_max: int = TRIES_MAX
 ) -> Shrunk:
-    """Shrink a failing run. Save the smallest one in ``shrunk/``, with its timeline in ``story.txt``.
+    """Shrink a failing run. Save the smallest run in ``shrunk/``, with a timeline in ``story.txt``.
 
     ``signature``: the failure to preserve; ``for_s``: wall-clock time limit. Raises ``WorkerDied``.
     """

@@ -24,8 +24,9 @@ from sim.scenario.load import scenario_from_data
 
 
 def play(task: Task, planted: str | None = None) -> SeedOutcome:
-    """Run and audit a task. ``planted`` is the bug that this process already has. Raises ``DocumentError`` for an
-    invalid scenario.
+    """Run and audit a task. Raises ``DocumentError`` for an invalid scenario.
+
+    ``planted`` names the bug already planted in this process.
     """
     started_s = time.process_time()
     with _folder_for(task) as folder:
@@ -65,7 +66,7 @@ def play(task: Task, planted: str | None = None) -> SeedOutcome:
 
 
 def scenario_data(task: Task) -> Json:
-    """Return the scenario that the task runs, as plain data, with everything that the seed draws written out."""
+    """Return the task's scenario as plain data, with all faults and settings drawn by the seed written out."""
     if not task.swarm:
         return task.data
     data = task.data
@@ -84,7 +85,7 @@ def mistake_of(error: BaseException) -> Mistake:
 
 
 def write_mistake(error: BaseException, seed: int, folder: RunFolder) -> None:
-    """Save the exception that ended a run in its folder. ``replay`` needs it to compare a run without an end."""
+    """Save the exception that ended a run in the run's folder, so that ``replay`` can compare an unfinished run."""
     mistake = mistake_with_suspects(mistake_of(error), folder.history)
     (folder.path / OUTCOME_FILE).write_bytes(SeedOutcome(seed, "MISTAKE", mistake=mistake).to_line())
 
@@ -111,7 +112,7 @@ def _folder_for(task: Task) -> Iterator[RunFolder]:
 
 
 def _history_hash(path: Path) -> str:
-    """Hash a history without its first line, which has time and machine."""
+    """Hash a history without the first line, which has time and machine."""
     try:
         with path.open("rb") as file:
             file.readline()
@@ -135,14 +136,14 @@ def violations_in(found: AuditResult) -> Iterator[ReportedViolation]:
 
 
 _LAST_LINES = 60
-"""Lines of the history before an exception that are searched for vehicles."""
+"""Number of history lines before an exception that are searched for vehicles."""
 
 
 def with_suspects(violations: list[ReportedViolation], history: Path) -> list[ReportedViolation]:
-    """Add groups of vehicles that may suffice for each violation, the smallest first: those in its evidence, those that
-    used its point, those that used its node.
+    """Add groups of vehicles that may suffice to reproduce each violation, the smallest group first.
 
-    They spare the shrinker most of its tries.
+    The groups are the vehicles in the evidence, the users of the violation's point, and the users of the point's node.
+    These groups spare the shrinker most tries.
     """
     lines = readable_lines(history) if violations else []
     return [replace(violation, suspects=_groups(violation, lines)) for violation in violations]

@@ -6,17 +6,22 @@ from typing import Any
 import orjson
 
 VIOLATIONS_MAX = 20
-"""Violations reported per seed, including the first of every check. ``violation_count`` has all."""
+"""Maximum number of violations reported per seed, including the first of every check.
+
+``violation_count`` counts all.
+"""
 
 OUTCOME_FILE = "outcome.json"
-"""File in the run folder of a failing seed that holds its ``SeedOutcome``."""
+"""Name of the file with the ``SeedOutcome``, in the run folder of a failing seed."""
 
 _SUSPECTED_MAX = 3
 """Number of violations with the same signature whose suspects are tried."""
 
 Signature = tuple[str, str]
-"""Identifies a failure: promise and check of a violation, or type and place of an exception. Shrinking preserves it,
-so that it doesn't slip to another bug."""
+"""Identifies a failure: promise and check of a violation, or type and place of an exception.
+
+Shrinking preserves the signature, so as not to slip to another bug.
+"""
 
 
 @dataclass(frozen=True, slots=True)
@@ -28,11 +33,11 @@ class ReportedViolation:
     point: str | None
     message: str
     history: list[int]
-    """Line numbers in the history that show it, from 0."""
+    """Numbers of the history lines that show the violation, from 0."""
     story: list[str]
     """The audit's explanation, in lines."""
     suspects: list[list[int]] = field(default_factory=list)
-    """Groups of vehicles that may suffice to reproduce it, likely ones first."""
+    """Groups of vehicles that may suffice to reproduce the violation, the likeliest first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -47,7 +52,7 @@ class Mistake:
     """Innermost function of the nodes' code, ``module:function``; empty if there is none."""
     text: str
     suspects: list[list[int]] = field(default_factory=list)
-    """Groups of vehicles that may suffice to reproduce it, likely ones first."""
+    """Groups of vehicles that may suffice to reproduce the error, the likeliest first."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,10 +65,10 @@ class SeedOutcome:
     trace_hash: str | None = None
     """Hash of all callbacks of the run; None after a ``MISTAKE``."""
     history_hash: str = ""
-    """Hash of the history without its first line, which has time and machine."""
+    """Hash of the history without the first line, which has time and machine."""
     violations: list[ReportedViolation] = field(default_factory=list)
     violation_count: int = 0
-    """Number of all violations; ``violations`` has the first ones."""
+    """Number of all violations; ``violations`` has only the first few."""
     mistake: Mistake | None = None
     figures: dict[str, int] = field(default_factory=dict)
     agreed_ms: list[int] = field(default_factory=list)
@@ -83,7 +88,7 @@ class SeedOutcome:
 
     @property
     def signatures(self) -> list[Signature]:
-        """Signatures of all failures: that of an exception first, then by promise."""
+        """Signatures of all failures: an exception's first, then the violations' by promise."""
         found = [] if self.mistake is None else [(self.mistake.kind, self.mistake.place)]
         return list(dict.fromkeys([*found, *((violation.promise, violation.check) for violation in self.violations)]))
 
@@ -98,7 +103,7 @@ class SeedOutcome:
         return f"{first.promise} {first.check}: {first.message}"
 
     def suspects(self, signature: Signature) -> list[list[int]]:
-        """Return groups of vehicles that may suffice to reproduce the failure with this signature, likely ones
+        """Return groups of vehicles that may suffice to reproduce the failure with this signature, the likeliest
         first.
         """
         found = [

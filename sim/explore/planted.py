@@ -1,4 +1,4 @@
-"""Tests the exploration itself: it must find each planted bug within the bug's budget of seeds."""
+"""Tests the exploration itself: each planted bug must be found within the bug's budget of seeds."""
 
 from collections.abc import Generator, Sequence
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -24,23 +24,25 @@ class BugResult:
     """The promise that the bug breaks, according to the catalogue."""
     budget_seeds: int
     found: bool
-    """Whether a violation of that promise was found within the budget."""
+    """Whether a violation of the bug's promise was found within the budget."""
     seeds: int
-    """Number of seeds until it was found, or of all."""
+    """Number of seeds run until the bug was found, or the search ended."""
     cpu_s: float
     broke: list[str]
-    """Promise and check of each violation in the seed that found it, that of the catalogue first. Violations of
-    other promises and exceptions in earlier seeds don't count."""
+    """Promise and check of each violation in the seed that found the bug, the catalogue's promise first.
+
+    Violations of other promises and exceptions in earlier seeds don't count.
+    """
     error: str | None = None
-    """Why the search ended early."""
+    """The reason why the search ended early, or None."""
 
     def to_json(self) -> dict[str, Any]:
-        """Return it as JSON data."""
+        """Return the result as JSON data."""
         return asdict(self)
 
 
 class BugSearch:
-    """Searches for several planted bugs at once. Each has one worker process, which runs its seeds in order."""
+    """Searches for several planted bugs at once. Each bug has a worker process, which runs the seeds in order."""
 
     def __init__(
         self,
@@ -50,9 +52,7 @@ class BugSearch:
         workers: int,
         new_workers: NewWorkers = Workers,
     ) -> None:
-        """``seeds`` replaces the budgets of all bugs; None: each has its own. ``workers``: number of parallel
-        searches.
-        """
+        """``seeds``, if given, replaces the budgets of all bugs. ``workers`` is the number of parallel searches."""
         self._data = data
         self._seeds = seeds
         self._through_api_share = through_api_share
@@ -63,7 +63,7 @@ class BugSearch:
         self._stopped = False
 
     def run(self, bugs: Sequence[PlantedBug]) -> Generator[BugResult, None, None]:
-        """Yield each bug's result when its search ends. Closing the generator ends all searches."""
+        """Yield each bug's result when the search ends. Closing the generator ends all searches."""
         executor = ThreadPoolExecutor(self._count)
         # Not ``concurrent.futures.wait``: Ctrl-C within it can leave a future locked, and its thread would never end.
         ended: SimpleQueue[Future[BugResult]] = SimpleQueue()

@@ -19,12 +19,15 @@ from sim.runs.run_folder import RunFolder
 from sim.scenario.load import LoadedScenario, load_scenario
 
 _MAY_DIFFER = ("command", "started_ms", "versions", "scenario_hash")
-"""Members of the history's first record that depend on when, where and how it was run. ``read_recorded`` checks the hash."""
+"""Members of the history's first record that depend on when, where and how the run was made.
+
+``read_recorded`` checks the hash.
+"""
 
 
 @dataclass(frozen=True, slots=True)
 class RecordedRun:
-    """A run as its folder describes it."""
+    """A run as recorded in its folder."""
 
     folder: RunFolder
     loaded: LoadedScenario
@@ -32,12 +35,12 @@ class RecordedRun:
     planted: str | None
     """Name of the planted bug, if any."""
     trace_hash: str | None
-    """Hash of all callbacks of the run; None if an error ended it."""
+    """Hash of all callbacks of the run; None if an error ended the run."""
     mistake: Mistake | None
     version: str | None = None
-    """The version of Recarga that ran it."""
+    """The version of Recarga that made the run."""
     python: str | None = None
-    """The version of Python that ran it."""
+    """The version of Python that made the run."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,7 +60,7 @@ class ReplayResult:
     recorded: RecordedRun
     outcome: SeedOutcome
     difference: Difference | None
-    """Where the histories differ; None: nowhere."""
+    """The first difference between the histories, or None."""
 
     @property
     def same(self) -> bool:
@@ -126,7 +129,7 @@ def replay(recorded: RecordedRun) -> ReplayResult:
 
 
 def first_difference(recorded: Path, replayed: Path) -> Difference | None:
-    """Return the first difference between two histories, ignoring when, where and how they were run."""
+    """Return the first difference between two histories, ignoring when, where and how the runs were made."""
     with recorded.open("rb") as one, replayed.open("rb") as other:
         for number, (left, right) in enumerate(zip_longest(one, other), 1):
             # only the first record has members that may differ
@@ -143,7 +146,7 @@ def _scenario(folder: RunFolder) -> LoadedScenario:
 
 
 def _check_databases(folder: RunFolder, loaded: LoadedScenario) -> None:
-    """Check that the nodes' databases are complete. The replay doesn't need them, but whoever debugs the run does."""
+    """Check that the nodes' databases are complete. The replay doesn't need the databases, but debugging does."""
     try:
         read_databases(folder.nodes, loaded.scenario.network.node_ids)
     except MeasureError as error:

@@ -13,7 +13,7 @@ from sim.history import Json
 T = TypeVar("T")
 
 FirstThatFails = Callable[[Sequence[list[T]]], int | None]
-"""Test function: given lists, returns the index of the first that still fails; None if none does."""
+"""Test function: given lists, returns the index of the first list that still fails, or None."""
 
 
 def ddmin(items: Sequence[T], first_that_fails: FirstThatFails[T]) -> list[T]:
@@ -49,23 +49,22 @@ def _chunks(items: list[T], parts: int) -> list[list[T]]:
 
 
 TRIES_MAX = 300
-"""Number of scenarios that one shrinking runs. Each takes from a fraction of a second to a few seconds."""
+"""Maximum number of scenarios run per shrinking. Each takes from a fraction of a second to a few seconds."""
 _SHARES = (0.125, 0.25, 0.5, 0.75, 0.9)
-"""Fractions of a duration that are tried instead of it."""
+"""Fractions of a duration that are tried as shorter durations."""
 _SHORTEST_S = 1.0
-"""No duration is made shorter."""
+"""Shortest duration that is tried."""
 
 Oracle = Callable[[Sequence[Json]], int | None]
-"""Test function: given scenarios, returns the index of the first that still fails in the same way; None if none
-does."""
+"""Test function: given scenarios, returns the index of the first scenario that still fails in the same way, or None."""
 
 
 class OutOfTries(Exception):
-    """The limit of tries or of time is reached. An ``Oracle`` may raise it."""
+    """The limit of tries or of time is reached. An ``Oracle`` may raise this exception too."""
 
 
 class Shrinker:
-    """Simplifies a scenario as long as the oracle says that it still fails. Deterministic if the oracle is."""
+    """Simplifies a scenario as long as the oracle still reports the failure. Deterministic if the oracle is."""
 
     def __init__(self, data: Json, oracle: Oracle, tries_max: int = TRIES_MAX) -> None:
         self.smallest = data
@@ -77,8 +76,8 @@ class Shrinker:
     def shrink(self, suspects: Callable[[], Sequence[Sequence[int]]] = tuple) -> Json:
         """Return the smallest scenario found.
 
-        ``suspects`` returns groups of vehicles that may suffice to reproduce the last failure; it is called again after
-        progress.
+        ``suspects`` returns groups of vehicles that may suffice to reproduce the last failure, and is called again
+        after progress.
         """
         try:
             # 1. Large steps first, which often save most of the tries: no faults, the simplest world, few vehicles.
@@ -97,7 +96,7 @@ class Shrinker:
         return self.smallest
 
     def _until_nothing_changes(self) -> Iterator[Json]:
-        """Yield the smallest scenario until a whole round has not changed it."""
+        """Yield the smallest scenario before each round, until a whole round brings no change."""
         before: Json | None = None
         while before is not self.smallest:
             before = self.smallest
@@ -113,19 +112,19 @@ class Shrinker:
             )
 
     def _minimise(self, items: list[T], with_items: Callable[[Json, list[T]], Json]) -> None:
-        """Reduce ``items`` with ddmin. ``with_items`` returns the scenario with a part of them."""
+        """Reduce ``items`` with ddmin. ``with_items`` returns the scenario with a subset of the items."""
         start = self.smallest
         ddmin(items, lambda lists: self._first_that_fails([with_items(start, kept) for kept in lists]))
 
     def _end_earlier(self) -> None:
-        """Let vehicles stop arriving earlier, then give them less time to finish."""
+        """Let vehicles stop arriving earlier, then shorten the time to finish."""
         if simplify.can_end_earlier(self.smallest):
             self._shorten(lambda data: float(data["time"]["duration_s"]), simplify.with_end)
         self._first_that_fails([simplify.with_drain(self.smallest, 0)])
         self._shorten(lambda data: float(data["time"].get("drain_s", 3_600)), simplify.with_drain)
 
     def _shorten(self, time_of: Callable[[Json], float], with_time: Callable[[Json, float], Json]) -> None:
-        """Try shorter durations, as long as one still fails."""
+        """Try shorter durations, as long as a shorter scenario still fails."""
         while (now_s := time_of(self.smallest)) > _SHORTEST_S:
             times_s = [float(round(now_s * share)) for share in _SHARES]
             shorter = [
@@ -135,7 +134,7 @@ class Shrinker:
                 return
 
     def _first_that_fails(self, candidates: Sequence[Json]) -> int | None:
-        """Test the candidates that are new; the first that fails becomes the smallest scenario. Return its index."""
+        """Test the untried candidates. The first failing candidate becomes the smallest scenario; return its index."""
         # The lists above repeat themselves between rounds: a scenario that was tested is not run again.
         fresh = [
             (place, candidate)

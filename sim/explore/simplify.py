@@ -44,9 +44,9 @@ _STATION_FAULTS = (
 _PROVOKING = ("crash_at_commit_share", "repeat_share", "crowds_per_hour", "nuisance_per_hour", "point_reads_per_hour")
 """Settings that provoke rare events: a share of commits or requests, or a rate."""
 _RAISED_RATES = (0.1, 0.4)
-"""Values to which they are raised for a few vehicles."""
+"""Values to which the provoking settings are raised for a run with few vehicles."""
 _RUSH_S = 1.0
-"""Length of the new end, in seconds: vehicles that would have come later arrive in it."""
+"""Length of the rush at the new end, in seconds, during which all later vehicles arrive."""
 
 
 def faults_of(data: Json) -> list[Json]:
@@ -55,7 +55,7 @@ def faults_of(data: Json) -> list[Json]:
 
 
 def with_faults(data: Json, faults: Sequence[Json]) -> Json:
-    """Return the scenario with these faults, and no random ones."""
+    """Return the scenario with these faults, and no random faults."""
     return {name: value for name, value in data.items() if name != "random_faults"} | {"faults": list(faults)}
 
 
@@ -75,20 +75,21 @@ def _has_sites(data: Json) -> bool:
 
 
 def can_end_earlier(data: Json) -> bool:
-    """Whether ``with_end`` keeps the arrivals before the new end: those of sites and recordings have times of their own."""
+    """Whether ``with_end`` keeps the arrivals before the new end.
+
+    Arrivals of sites and recordings have their own times.
+    """
     fleet = data.get("fleet") or {}
     return fleet.get("replay") is None and not isinstance(fleet.get("arrivals"), dict) and not _has_sites(data)
 
 
 def with_vehicles(data: Json, vehicles: Sequence[int]) -> Json:
-    """Return the scenario with these vehicles only. Their plans don't change."""
+    """Return the scenario with these vehicles only. The vehicles' plans don't change."""
     return data | {"fleet": {**(data.get("fleet") or {}), "only": list(vehicles)}}
 
 
 def settings_of(data: Json) -> list[str]:
-    """Return the settings of the virtual world that differ from the simplest one: ``shuffle``,
-    ``limits.keys_known``, …
-    """
+    """Return the settings that differ from the simplest virtual world: ``shuffle``, ``limits.keys_known``, …"""
     virtual = data.get("virtual") or {}
     plain = [name for name, value in _BASELINE.items() if virtual.get(name) != value]
     members = [f"{listed}.{member}" for listed in _COLLECTIONS for member in virtual.get(listed) or ()]
@@ -139,7 +140,7 @@ def provoked_more(data: Json) -> list[Json]:
 
 
 def coarse_candidates(data: Json) -> list[Json]:
-    """Return scenarios in which much is left out at once, the smallest first. Often one of them still fails."""
+    """Return scenarios in which much is left out at once, the smallest first. Often such a scenario still fails."""
     provoking = [name for name in (*_PROVOKING, "shuffle") if name in settings_of(data)]
     settings: list[list[str]] = [[], provoking] if provoking else [[]]
     found: list[Json] = []
@@ -153,8 +154,8 @@ def coarse_candidates(data: Json) -> list[Json]:
 def with_end(data: Json, end_s: float) -> Json:
     """Return the scenario with arrivals and faults up to ``end_s`` only. Earlier arrivals keep their times.
 
-    A vehicle's arrival is drawn as a share of the total weight of all arrivals. To keep that total, a short step at the
-    end has the weight that would have come later.
+    A vehicle's arrival is drawn as a share of the total weight of all arrivals. To keep the total, a short step at the
+    end gets the weight of all later arrivals.
     """
     time = data["time"]
     fleet = data.get("fleet") or {}

@@ -1,6 +1,4 @@
-"""The timeline of a failing run, for people: requests, faults and responses up to the failure, and what the disk
-holds.
-"""
+"""The readable timeline of a failing run: requests, faults and responses up to the failure, and the disk's contents."""
 
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
@@ -13,7 +11,7 @@ from sim.history import Json, read_history
 
 
 def readable_lines(history: Path) -> list[Json]:
-    """Return the records of a history up to the first that cannot be read. An error may have truncated it."""
+    """Return the records of a history up to the first unreadable line. An error may have truncated the file."""
     lines: list[Json] = []
     with suppress(LaboratoryError):
         lines.extend(read_history(history))  # keeps what was read before an error
@@ -21,11 +19,14 @@ def readable_lines(history: Path) -> list[Json]:
 
 
 FAULTS_SHOWN_MAX = 40
-"""Lines about faults in a timeline; earlier ones are left out. A shrunk run has a handful."""
+"""Maximum number of lines about faults in a timeline; earlier lines are left out. A shrunk run has a handful."""
 REQUESTS_SHOWN_MAX = 40
-"""If the point has no more lines about requests than this, all are shown; otherwise only the violation's evidence."""
+"""Maximum number of lines about a point's requests in a timeline.
+
+With more lines, only the violation's evidence is shown.
+"""
 _LAST_LINES = 20
-"""Lines of the history shown before an exception."""
+"""Number of history lines shown before an exception."""
 _FAULT_TEXTS = {
     "crash": "is killed; what was not on its disk is lost, or partly written",
     "pause": "hangs",
@@ -49,11 +50,11 @@ _FAULT_TEXTS = {
     "gossip_repeat": "the broker delivers old gossip again",
     "gossip_forge": "an unauthorized client forges gossip",
 }
-"""What each kind of fault does. The node's name precedes it, if the fault has one."""
+"""Description of each kind of fault. If the fault has a node, the node's name precedes the description."""
 
 
 def failure_story(outcome: SeedOutcome, signature: Signature, history: Path) -> list[str]:
-    """Return the timeline of one failure: what is wrong, what happened in order, what the disk holds."""
+    """Return the timeline of a failure: the violation, the events in order, and the disk's contents."""
     lines = readable_lines(history)
     broken = next(
         (violation for violation in outcome.violations if (violation.promise, violation.check) == signature), None
@@ -70,7 +71,9 @@ def failure_story(outcome: SeedOutcome, signature: Signature, history: Path) -> 
 
 
 def _violation(broken: ReportedViolation, lines: list[Json]) -> Iterator[str]:
-    """Yield the timeline of a violation: its evidence, the requests to its point, and the faults of its nodes."""
+    """Yield the timeline of a violation: the evidence, the requests to the point, and the faults of the involved
+    nodes.
+    """
     shown = {index for index in broken.history if index < len(lines)}
     if broken.check == "superseded-acted":
         shown.update([line["index"] for line in lines if line["f"] == "superseded"][:1])
@@ -97,14 +100,12 @@ def _is_about(line: Json, point: str) -> bool:
 
 
 def _is_process_end(line: Json) -> bool:
-    """Whether a record was written when a node's process ended. Before the end of the run that means that it was
-    killed.
-    """
+    """Whether a record marks the end of a node's process. Before the end of the run, such a process was killed."""
     return bool(line["process"] == "run" and line["f"] == "gauges")
 
 
 def _nodes_in(broken: ReportedViolation, lines: list[Json], shown: Iterable[int]) -> set[str]:
-    """Return the nodes that are involved: the point's owner, and those that received the shown requests."""
+    """Return the involved nodes: the point's owner, and the receivers of the shown requests."""
     nodes = {str(lines[index].get("node")) for index in shown}
     return nodes | ({broken.point.partition(".")[0]} if broken.point else set())
 

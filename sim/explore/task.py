@@ -10,7 +10,7 @@ from sim.errors import BadSeeds
 from sim.history import Json
 
 SEEDS_MAX = 10_000_000
-"""In one exploration. A core needs a year for them; more is a typing error."""
+"""Maximum number of seeds in one exploration. A core needs a year for so many; more is a typing error."""
 _SEED_MAX = 2**63 - 1
 _RANGE = re.compile(r"([0-9]{1,19})(?:\.\.([0-9]{1,19}))?")
 
@@ -33,7 +33,7 @@ def parse_seeds(text: str) -> range:
 
 
 SEED_CPU_S_MAX = 300.0
-"""CPU time for one seed of an exploration. It usually takes a few seconds; more is probably an endless loop."""
+"""CPU time limit for one seed. A seed usually takes a few seconds; far more is probably an endless loop."""
 SEED_WALL_S_MAX = 3_600.0
 """Wall-clock time for one seed, to detect a process that waits forever. Far above the CPU limit: the machine may be
 busy with other work."""
@@ -47,19 +47,19 @@ class Task:
     data: Json
     """The scenario as plain data."""
     swarm: bool = True
-    """Whether the seed draws faults and settings in addition (swarm testing); else the scenario runs as it is."""
+    """Whether the seed draws additional faults and settings (swarm testing); else the scenario runs unchanged."""
     through_api_share: float | None = None
     """Share of seeds whose requests go through the HTTP API; None: drawn with the other settings."""
     folder: str | None = None
-    """Where to save the run; None: it is not saved."""
+    """Folder in which to save the run; None if the run is not saved."""
     command: str = ""
-    """Command that repeats the run; the history records it."""
+    """Command that repeats the run, for the history."""
     number: int = 0
-    """Identifies the task among those that its sender has in flight."""
+    """Identifies the task among the sender's tasks in flight."""
     cpu_limit_s: float | None = SEED_CPU_S_MAX
     """CPU time after which the worker process ends itself; None: no limit."""
     wall_limit_s: float | None = SEED_WALL_S_MAX
-    """The same for wall-clock time."""
+    """Wall-clock time after which the worker process ends itself; None: no limit."""
 
     def to_line(self) -> bytes:
         """Return the task as a line of JSON."""

@@ -1,4 +1,4 @@
-"""A pool of worker processes, and their program. Tasks start in order; outcomes are yielded as they end."""
+"""A pool of worker processes, and the workers' program. Tasks start in order; outcomes are yielded on arrival."""
 
 import faulthandler
 import gc
@@ -41,7 +41,7 @@ class Interpreter:
 
 
 class Worker:
-    """A worker process, which runs one task at a time. Call ``end`` in any case: it removes temporary files."""
+    """A worker process, which runs one task at a time. Always call ``end``, which removes temporary files."""
 
     def __init__(self, interpreter: Interpreter) -> None:
         environment = child_environment(interpreter.python)
@@ -63,7 +63,7 @@ class Worker:
 
     @property
     def pid(self) -> int:
-        """Its process id."""
+        """The worker's process id."""
         return self._child.process.pid
 
     def fileno(self) -> int:
@@ -78,8 +78,9 @@ class Worker:
             self._child.channel.send((task.to_line(), self.interpreter.planted))
 
     def take(self) -> SeedOutcome:
-        """Wait for the outcome of its task. Raises ``WorkerDied``, and ``ExploreError`` if the task could not be
-        run.
+        """Wait for the outcome of the task.
+
+        Raises ``WorkerDied``, and ``ExploreError`` if the task could not be run.
         """
         assert self.task is not None
         task = self.task
@@ -94,7 +95,7 @@ class Worker:
         self._child.process.kill()
 
     def end(self) -> None:
-        """Kill the process, wait until it has ended, and remove its temporary files."""
+        """Kill the process, wait for the exit, and remove the temporary files."""
         self._child.close()
         self._output.close()
         self._folder.cleanup()
@@ -109,7 +110,7 @@ class Worker:
 
 
 class Workers:
-    """A pool of up to ``count`` workers, started when needed. A context manager that ends them."""
+    """A pool of up to ``count`` workers, started when needed. Leaving the context manager ends all workers."""
 
     def __init__(self, count: int, interpreter: Interpreter | None = None) -> None:
         self._count = count
@@ -118,7 +119,7 @@ class Workers:
         self._selector = selectors.DefaultSelector()
         """Waits for busy workers."""
         self._abandoned: list[Worker] = []
-        """Busy with tasks whose result is not needed any more."""
+        """Workers busy with tasks whose results are not needed any more."""
 
     @property
     def count(self) -> int:
@@ -140,8 +141,7 @@ class Workers:
         self._workers.clear()
 
     def play(self, tasks: Iterable[Task]) -> Generator[tuple[Task, SeedOutcome], None, None]:
-        """Run tasks, and yield each with its outcome as it ends. The next task is taken from ``tasks`` when a worker is
-        idle.
+        """Run tasks, and yield each task with its outcome on arrival. The next task is taken when a worker is idle.
 
         Close the generator to abandon the tasks in flight. Raises ``WorkerDied`` and ``ExploreError``.
         """
@@ -167,7 +167,7 @@ class Workers:
             self._abandoned += playing
 
     def kill(self) -> None:
-        """Kill all workers. Thread-safe: the thread that waits for them gets ``WorkerDied``."""
+        """Kill all workers. Thread-safe: the waiting thread gets ``WorkerDied``."""
         for worker in list(self._workers):
             worker.kill()
 
@@ -176,7 +176,7 @@ class Workers:
         return len(self._workers) < self._count or any(worker.task is None for worker in self._workers)
 
     def _give(self, task: Task) -> Worker:
-        """Send a task to an idle worker, or to a new one."""
+        """Send a task to an idle worker, or to a new worker."""
         worker = next((idle for idle in self._workers if idle.task is None), None)
         if worker is None:
             worker = Worker(self._interpreter)
@@ -204,14 +204,14 @@ class Workers:
 
 
 NewWorkers = Callable[[int, Interpreter], Workers]
-"""Makes a pool: ``Workers`` itself, or one on a cluster."""
+"""Factory of pools: ``Workers`` itself, or a factory for a cluster."""
 
 
 # In the worker's process
 
 
 def run_worker() -> NoReturn:
-    """The program of a worker process. Without a parent it finishes its seed, so that it removes the run's files."""
+    """The program of a worker process. An orphaned worker finishes its seed, so that the run's files are removed."""
     for number in (signal.SIGPROF, signal.SIGALRM):  # of the time limits: write the stack to stderr, then end
         faulthandler.register(number, all_threads=False, chain=True)
     gc.set_threshold(*GC_THRESHOLDS)  # also for imports and audits; each seed ends with a collection
@@ -219,7 +219,7 @@ def run_worker() -> NoReturn:
 
 
 def _run(line: bytes, planted: str | None) -> bytes:
-    """Run a task and return its outcome as a line of JSON. Raises ``ExploreError``."""
+    """Run a task and return the outcome as a line of JSON. Raises ``ExploreError``."""
     task = Task.from_line(line)
     try:
         if planted is not None:
@@ -246,7 +246,7 @@ def _plant(name: str) -> None:
 
 @contextmanager
 def _time_limits(task: Task) -> Iterator[None]:
-    """End this process with SIGPROF or SIGALRM when the task exceeds its CPU time or its wall-clock time.
+    """End this process with SIGPROF or SIGALRM when the task exceeds the limit of CPU time or wall-clock time.
 
     The signals' default action ends the process even in C code that never returns to Python.
     """
