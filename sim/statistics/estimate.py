@@ -10,7 +10,10 @@ _TINY = 1e-300
 _TERMS_MAX = 10_000
 _CLOSE = 1e-15
 _HALVINGS = 200
-"""Limit of bisection steps; it ends earlier, when the interval has reached the precision of floats."""
+"""Maximum number of bisection steps.
+
+The bisection ends earlier, when the interval has reached the precision of floats.
+"""
 
 
 def cdf(t: float, df: float) -> float:
@@ -72,7 +75,7 @@ def _fraction(a: float, b: float, x: float) -> float:
 
 
 def _not_zero(value: float) -> float:
-    """Return the value, or a tiny one in place of 0, so that it can be a divisor."""
+    """Return the value, with a tiny number in place of 0, for use as a divisor."""
     return value if abs(value) > _TINY else _TINY
 
 
@@ -91,18 +94,18 @@ class Estimate:
 
     value: float
     half_width: float | None
-    """None for a single replication, which has no variance."""
+    """Half the width of the interval; None for a single replication, which has no variance."""
     count: int
     """Number of replications."""
 
     @property
     def low(self) -> float:
-        """The lower end of the interval; minus infinity without one."""
+        """The lower end of the interval; minus infinity without an interval."""
         return -inf if self.half_width is None else self.value - self.half_width
 
     @property
     def high(self) -> float:
-        """The upper end of the interval; infinity without one."""
+        """The upper end of the interval; infinity without an interval."""
         return inf if self.half_width is None else self.value + self.half_width
 
     @property
@@ -149,7 +152,9 @@ def paired_difference(
 
 
 def difference(before: Sequence[float], after: Sequence[float], confidence: float = CONFIDENCE) -> Estimate | None:
-    """Return the mean of ``after`` minus that of ``before``, independent replications of unequal variance (Welch, 1947)."""
+    """Return the mean of ``after`` minus the mean of ``before``, for independent samples of unequal variance
+    (Welch, 1947).
+    """
     if not before or not after:
         return None
     value = fmean(after) - fmean(before)
@@ -168,8 +173,10 @@ def pooled_difference(
     *,
     paired: bool,
 ) -> Estimate:
-    """Return ``after`` minus ``before``, percentiles of all replications together, with an interval from the sections
-    (each replication's percentile) around them: ``pooled`` for two sides. ``paired``: the n-th sections belong together.
+    """Return the difference of two pooled percentiles, ``after`` minus ``before``, with an interval by sectioning.
+
+    ``early`` and ``late`` are the sections (each replication's percentile), as in ``pooled``. With ``paired``, the n-th
+    sections belong together.
     """
     value = after - before
     if paired:

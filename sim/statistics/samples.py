@@ -7,16 +7,18 @@ from statistics import fmean
 from typing import Self
 
 _STEPS_PER_NINE = 10
-"""Points of a curve: enough for a smooth line."""
+"""Number of points of a percentile curve per factor of ten: enough for a smooth line."""
 _ROUNDING = 1e-9
-"""Products such as 0.07 * 100 are a little above the whole number, and would be rounded up to the next rank."""
+"""Tolerance for rounding errors.
+
+Products such as 0.07 * 100 are a little above the whole number, and would be rounded up to the next rank.
+"""
 
 
 def percentile(ordered: Sequence[float], share: float) -> float:
-    """Return the percentile by nearest rank: the smallest value that is at least as large as a share (0 to 1) of all
-    values. It is always one of the values.
+    """Return the percentile by nearest rank: the smallest value at least as large as a share (0 to 1) of all values.
 
-    ``ordered`` is sorted, and not empty.
+    The result is always one of the values. ``ordered`` is sorted, and not empty.
     """
     return ordered[_rank(len(ordered), share) - 1]
 
@@ -24,7 +26,7 @@ def percentile(ordered: Sequence[float], share: float) -> float:
 def curve(ordered: Sequence[float]) -> list[tuple[float, float]]:
     """Return (share, value) for shares that approach 1 in even steps of log10(1 / (1 - share)).
 
-    The last one is the largest value, with share 1.
+    The last pair has the largest value, with share 1.
     """
     count = len(ordered)
     points: list[tuple[float, float]] = []
@@ -98,13 +100,13 @@ class Histogram:
         raise AssertionError("ranks end with the last value")
 
     def to_json(self) -> dict[str, object]:
-        """Return it as JSON data."""
+        """Return the histogram as JSON data."""
         buckets = [[bucket, self.buckets[bucket]] for bucket in sorted(self.buckets)]
         return {"zeros": self.zeros, "sum": self.sum, "buckets": buckets}
 
     @classmethod
     def from_json(cls, data: "dict[str, object]") -> Self:
-        """Parse it. Raises ``ValueError``, ``TypeError`` or ``KeyError`` for other data."""
+        """Return the histogram of ``to_json``. Raises ``ValueError``, ``TypeError`` or ``KeyError`` for other data."""
         made = cls()
         zeros = data["zeros"]
         total = data["sum"]
@@ -118,7 +120,7 @@ class Histogram:
 
     @classmethod
     def merged(cls, histograms: "Iterable[Histogram]") -> Self:
-        """Return one histogram of all their values."""
+        """Return a histogram of the values of all given histograms."""
         made = cls()
         for histogram in histograms:
             made.buckets.update(histogram.buckets)
