@@ -1,7 +1,7 @@
 """Planted bugs: faults put into the nodes' code on purpose, to test that the exploration and the audit detect them.
 
-``recarga explore SCENARIO --planted NAME`` runs with one of them, ``--planted all`` with each in turn. A bug is a
-function that is called in place of one of ``nodes`` (see ``planting``).
+``recarga explore SCENARIO --planted NAME`` runs with the named bug, ``--planted all`` with each bug in turn. A bug is a
+function that is called in place of a function of ``nodes`` (see ``planting``).
 """
 
 from sim.planted_bugs import (
@@ -47,11 +47,11 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
     for value in vars(module).values()
     if isinstance(value, PlantedBug)
 )
-"""All planted bugs, by module and in the order of their definition."""
+"""All planted bugs, by module and in order of definition."""
 
 
 def find(name: str) -> PlantedBug:
-    """Return the bug of that name. Raises ``UnknownBug``, which lists the existing names."""
+    """Return the bug with the given name. Raises ``UnknownBug``, which lists the existing names."""
     for bug in CATALOGUE:
         if bug.name == name:
             return bug

@@ -26,7 +26,7 @@ _CALCULATOR = "nodes.domain.tariffs.pricing.calculator"
 def fee_twice(
     original: Callable[..., list[Item]], tariff: Tariff, periods: Sequence[Period], zone: str | None
 ) -> list[Item]:
-    """A charge pays its start fee again when a price changes. Reported as ``bill-differs``."""
+    """The start fee is billed again when the energy price changes during a charge. Reported as ``bill-differs``."""
     items = original(tariff, periods, zone)
     has_changed = sum(item.kind == "energy" for item in items) > 1
     return items + [item for item in items if item.kind == "start" and has_changed]
@@ -34,7 +34,10 @@ def fee_twice(
 
 @planted_bug(f"{_CALCULATOR}:_amount", "P9", budget_seeds=5, needs_tariffs=True)
 def rounding_per_period(original: Callable[..., Amount], item: Item) -> Amount:
-    """What each price comes to is rounded to cents before it is added to the total. Reported as ``bill-differs``."""
+    """The amount of each price item is rounded to cents before being added to the total.
+
+    Reported as ``bill-differs``.
+    """
     amount = original(item)
     return type(amount)(*(Fraction(round(value * 100), 100) for value in amount))
 
@@ -66,9 +69,11 @@ def pause_billed_as_parking(original: Callable[..., Usage], session: Session, un
     stations={"quirks": ["clock-set-late"], "quirk_share": 1, "connectors": 1, "offline_per_hour": 0},
 )
 async def clock_step_billed(_original: Any, _clock: Any, session: Session, report: Any) -> Any:
-    """The step of a station's clock that is set during a charge is billed as time. Reported as ``time-untrue``.
+    """When a station's clock is corrected during a charge, the clock's jump is billed as time. Reported as
+    ``time-untrue``.
 
-    That needs stations with the quirk, no fault of the node's own clock, and a car that isn't paused for others.
+    The bug needs stations with the quirk ``clock-set-late``, no fault of the node's own clock, and a car that isn't
+    paused for others.
     """
     del session
     return report
@@ -82,30 +87,36 @@ async def clock_step_billed(_original: Any, _clock: Any, session: Session, repor
     stations={"reserve_share": 1, "offline_per_hour": 6},
 )
 def fee_at_offline_station(_original: Any, point: Point, reservation: Reservation) -> bool:
-    """A driver pays as a no-show while the station is offline or occupied. Reported as ``fee-undue``."""
+    """A driver pays the no-show fee although the station was offline or occupied. Reported as ``fee-undue``."""
     return point.out_of_service is not None or point.restored_ms > reservation.start_ms
 
 
 @planted_bug("nodes.domain.tariffs.rules:offer", "P9", budget_seeds=5, needs_tariffs=True)
 def group_ignored(original: Callable[..., Offer], catalog: Any, spec: Any, _driver_id: str | None, *more: Any) -> Offer:
-    """The drivers of a group pay by everybody's tariff. Reported as ``tariff-differs``."""
+    """The drivers of a group pay by the general tariff instead of the group's tariff.
+
+    Reported as ``tariff-differs``.
+    """
     return original(catalog, spec, None, *more)
 
 
 @planted_bug("nodes.billing.issuer:BillIssuer.__init__", "P9", budget_seeds=10, needs_tariffs=True, scenario=("crash",))
 def gap_after_crash(original: Callable[..., None], issuer: BillIssuer, *args: Any, **kwargs: Any) -> None:
-    """After a restart a number is left out, in case that it was used. Reported as ``bill-gap``."""
+    """After a restart a bill number is skipped, in case the number was already used. Reported as ``bill-gap``."""
     original(issuer, *args, **kwargs)
     issuer._number += issuer._number > 0
 
 
 @planted_bug("nodes.domain.billing.rules:differs", "P9", budget_seeds=20, needs_tariffs=True)
 def late_energy_not_billed(original: Callable[..., bool], draft: Bill, bill: Bill) -> bool:
-    """What a station reports after the wait makes no new bill. Reported as ``bill-energy``."""
+    """Energy that a station reports after the bill was issued causes no new bill. Reported as ``bill-energy``."""
     return draft.corrections != bill.corrections and original(draft, bill)
 
 
 @planted_bug("nodes.billing.lists:bill_json", "P9", budget_seeds=5, needs_tariffs=True)
 def final_bill_changes(original: Callable[..., Any], bill: Bill, replaced_by: str | None = None) -> Any:
-    """A bill that was replaced is shown with totals of 0, although it has a credit. Reported as ``bill-changed``."""
+    """A replaced bill is shown with totals of 0, although a credit already cancels the bill.
+
+    Reported as ``bill-changed``.
+    """
     return original(bill if replaced_by is None else replace(bill, excl_minor=0, incl_minor=0), replaced_by)

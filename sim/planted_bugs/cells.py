@@ -18,7 +18,7 @@ _LARGE: dict[str, Any] = {"limits": {"small_network_nodes": 2}}
 
 @planted_bug("nodes.cells.placement:Placement.area_of", "P7", budget_seeds=10, settings={"virtual": _LARGE})
 def cell_without_holder(_original: Callable[..., Area], placement: Placement, node_id: str) -> Area:
-    """Nobody loads the smallest cell of the placement. Reported as ``area-missing``."""
+    """No node loads the smallest cell of the placement. Reported as ``area-missing``."""
     from nodes.domain.cells import Area
 
     smallest = max(placement.holders)
@@ -33,8 +33,10 @@ def cell_without_holder(_original: Callable[..., Area], placement: Placement, no
     settings={"virtual": _LARGE | {"relocations_per_hour": 120, "view_reads_per_hour": 1_200}},
 )
 def moved_point_twice(_original: Callable[..., object], _results: Results, item: dict[str, Any]) -> object:
-    """A search tells points apart by their place too, so one that has moved to another cell shows at both places until its
-    former holder hears of it. Reported as ``point-twice``.
+    """A search identifies points by id and place.
+
+    A point that has moved to another cell therefore shows at both places until the former holder learns of the move.
+    Reported as ``point-twice``.
     """
     return item["id"], item["location"]["lat"]
 
@@ -43,8 +45,9 @@ def moved_point_twice(_original: Callable[..., object], _results: Results, item:
     "nodes.cells.search:NetworkSearch._is_rival", "P7", budget_seeds=10, needs_companies=True, lies=("searches",)
 )
 def rival_holder_trusted(_original: Callable[..., bool], _search: NetworkSearch, node_id: str) -> bool:
-    """A search relies on a competitor that holds a cell, and doesn't ask the nodes of its own company. Reported as
-    ``point-omitted``.
+    """A search relies on a competitor that holds a cell, and doesn't ask the own company's nodes.
+
+    Reported as ``point-omitted``.
     """
     del node_id
     return False

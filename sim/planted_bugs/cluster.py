@@ -37,12 +37,17 @@ if TYPE_CHECKING:
 
 _LOSSY_GOSSIP: Json = {"gossip_loss": {"per_hour": 30, "for_s": 600, "share": 0.5}}
 _BUSY_MS = 60_000
-"""An owner counts as busy for this long after a change. A simulated owner has few points, and so longer pauses than a real one."""
+"""Time after a change for which an owner counts as busy.
+
+A simulated owner has few points, and so longer pauses than a real owner.
+"""
 _MOVES_DURING_REQUESTS: dict[str, Json] = {
     "virtual": {"boot_s": 0.05, "fsync_ms": {"uniform": [300, 1_500]}, "latency_ms": 2},
     "random_faults": {"move": {"per_hour": 100, "for_s": {"uniform": [0.5, 2]}, "paused_share": 1}},
 }
-"""Slow requests are in flight when their node moves, and the new process is up before they end."""
+"""Settings with which slow requests are in flight when a node moves, and the new process is up before the requests
+end.
+"""
 
 
 @planted_bug("nodes.dispatcher:Dispatcher._forward", "P6", budget_seeds=20, scenario=("crash",))
@@ -53,8 +58,9 @@ async def dead_owner_taken_over(
     owner: str,
     forwarded_by: str | None,
 ) -> Answer:
-    """While a point's owner is believed to be dead, another node serves the point from its view of it. Reported as
-    ``foreign-row`` and ``foreign-event``.
+    """While a point's owner is believed to be dead, another node serves the point from the local view.
+
+    Reported as ``foreign-row`` and ``foreign-event``.
     """
     from nodes.domain.cluster import NodeState
     from nodes.domain.commands import CreatePoint
@@ -83,7 +89,7 @@ async def dead_owner_taken_over(
 
 
 class _NodeActorWithoutBarrier:
-    """A node actor whose state can be read before it is durable."""
+    """A node actor whose state can be read before being durable."""
 
     def __init__(self, node: NodeActor) -> None:
         self._node = node
@@ -105,8 +111,10 @@ class _NodeActorWithoutBarrier:
 def gossip_before_fsync(
     original: Callable[..., None], publisher: GossipPublisher, node: NodeActor, *others: Any
 ) -> None:
-    """Gossip publishes a change when it is made, without waiting for the disk; after a crash others believe in a version
-    of a point that its owner never had. Reported as ``view-of-nothing``.
+    """Gossip publishes a change at once, without waiting for the disk.
+
+    After a crash, other nodes believe in a version of a point that the owner never had. Reported as
+    ``view-of-nothing``.
     """
     original(publisher, _NodeActorWithoutBarrier(node), *others)
     append = node.journal.append
@@ -129,9 +137,10 @@ def gossip_before_fsync(
 def asked_before_fsync(
     original: Callable[..., None], endpoint: ReplicationEndpoint, node: NodeActor, *others: Any
 ) -> None:
-    """A node answers the replication requests of others from memory without waiting for the disk. After a crash it is
-    behind what they have seen, concludes that it runs on an old copy of its history, and stops serving. Reported as
-    ``never-answered``.
+    """A node answers replication requests from memory without waiting for the disk.
+
+    After a crash the node is behind the versions that other nodes have seen, mistakes its database for an old copy, and
+    stops serving. Reported as ``never-answered``.
     """
     original(endpoint, _NodeActorWithoutBarrier(node), *others)
 
@@ -145,8 +154,9 @@ def asked_before_fsync(
 def older_view_believed(
     original: Callable[..., str], view: View, data: Availability, witness: Witness, epoch: int, node: NodeView
 ) -> str:
-    """A repeated or late message with an older version of a point replaces a newer one. Reported as
-    ``view-went-back``.
+    """A repeated or late message with an older version of a point replaces a newer version.
+
+    Reported as ``view-went-back``.
     """
     known = view.points.get(data.id)
     if known is not None and witness < known.witness and view.put(data.id, witness, data):
@@ -162,15 +172,16 @@ def older_view_believed(
     settings={"virtual": {"crash_at_commit_share": 0}, "random_faults": _LOSSY_GOSSIP},
 )
 def gap_not_noticed(original: Callable[..., None], view: View, node: NodeView) -> None:
-    """A digest that differs from the view triggers no anti-entropy, so that what gossip lost stays lost until the point
-    changes again. Reported as ``view-late``.
+    """A digest that differs from the view triggers no anti-entropy.
+
+    An update lost by gossip stays lost until the point changes again. Reported as ``view-late``.
     """
     original(view, node)
     node.is_missing = node.digest is None
 
 
 def _ignore_position(_original: Callable[..., None], _view: View, node_id: str, position: Witness) -> None:
-    """Take no notice of a ping that has no points hash."""
+    """Ignore a ping without a points hash."""
     del node_id, position
 
 
@@ -188,8 +199,9 @@ def _ignore_position(_original: Callable[..., None], _view: View, node_id: str, 
 def busy_owner_hides_its_hash(
     original: Callable[..., tuple[int, int, str | None]], summary: PointsSummary
 ) -> tuple[int, int, str | None]:
-    """An owner leaves its points hash out of pings while its points keep changing. So a node that doesn't hear its gossip
-    never starts a repair. Reported as ``view-old`` and ``view-frozen``.
+    """An owner leaves the points hash out of pings while the points keep changing.
+
+    A node that misses the owner's gossip therefore never starts a repair. Reported as ``view-old`` and ``view-frozen``.
     """
     points, ver, points_hash = original(summary)
     node_actor = summary._node_actor
@@ -204,8 +216,9 @@ def busy_owner_hides_its_hash(
 def forged_version_stays(
     original: Callable[..., None], view: View, points: Sequence[ReplicatedPoint], asked: Question
 ) -> None:
-    """Anti-entropy accepts only versions that are newer than what gossip said, so that a forged version is never
-    replaced. Reported as ``view-late``.
+    """Anti-entropy rejects versions older than the version from gossip, so a forged version is never replaced.
+
+    Reported as ``view-late``.
     """
     newer = [point for point in points if point.id not in view.points or view.points[point.id].witness <= point.witness]
     original(view, newer, asked)
@@ -215,8 +228,9 @@ def forged_version_stays(
 def epoch_not_raised(
     original: Callable[..., tuple[int, int]], database: Database, connection: Connection, now_ms: int
 ) -> tuple[int, int]:
-    """A restart does not begin a new epoch, so that versions from before and after it cannot be told apart. Reported as
-    ``epoch-reused``.
+    """A restart does not begin a new epoch, so versions from before and after the restart cannot be told apart.
+
+    Reported as ``epoch-reused``.
     """
     from sqlalchemy import update
 
@@ -232,8 +246,9 @@ def epoch_not_raised(
 def suspicion_never_refuted(
     original: Callable[..., None], members: Members, claim: Claim, teller: str, now: Now
 ) -> None:
-    """A node does not refute a suspicion of its current incarnation, so that it stays suspected. Reported as
-    ``members-differ``.
+    """A node does not refute a suspicion of its current incarnation, and so stays suspected.
+
+    Reported as ``members-differ``.
     """
     if claim.node != members.claim.node or claim.incarnation > members.claim.incarnation:
         original(members, claim, teller, now)
@@ -254,8 +269,10 @@ def suspicion_never_refuted(
     },
 )
 def dead_never_asked_again(original: Callable[..., None], prober: Prober, node_id: str) -> None:
-    """Dead nodes are not probed any more. After a partition in which each side declared the other dead, nobody probes
-    anybody. Reported as ``members-differ``.
+    """Dead nodes are not probed any more.
+
+    After a partition in which each side declared the other dead, the two sides never probe each other again. Reported
+    as ``members-differ``.
     """
     from nodes.domain.cluster import NodeState
 
@@ -264,7 +281,7 @@ def dead_never_asked_again(original: Callable[..., None], prober: Prober, node_i
 
 
 class _PeersWithoutEpoch:
-    """Calls to other nodes, without the epoch of the process that responded."""
+    """A ``Peers`` port that strips the responding process's epoch from every answer."""
 
     def __init__(self, peers: Peers) -> None:
         self._peers = peers
@@ -286,9 +303,9 @@ class _PeersWithoutEpoch:
 def superseded_answer_believed(
     original: Callable[..., None], fenced: FencedPeers, peers: Peers, fence: Callable[[], Fence]
 ) -> None:
-    """A node accepts the response of a moved peer's old process although it has been in contact with the new process
-    since it sent the request. What the old process acknowledged is lost. Reported as ``reservation-lost`` and
-    ``event-lost``.
+    """A node accepts the response of a moved peer's old process, even after contact with the new process.
+
+    Changes acknowledged by the old process are lost. Reported as ``reservation-lost`` and ``event-lost``.
     """
     original(fenced, _PeersWithoutEpoch(peers), fence)
 
@@ -302,8 +319,10 @@ def superseded_answer_believed(
     settings=_MOVES_DURING_REQUESTS,
 )
 def past_answers(original: Callable[..., None], membership: Membership, node_id: str, request: Request) -> None:
-    """Requests and answers between nodes aren't fenced by epoch. After a move, the old process accepts requests for the new
-    one, and what it acknowledges is lost. Reported as ``reservation-lost``.
+    """Requests and answers between nodes aren't fenced by epoch.
+
+    After a move, the old process accepts requests meant for the new process, and the acknowledged changes are lost.
+    Reported as ``reservation-lost``.
     """
     original(membership, node_id, replace(request, met_epoch=None))
 
@@ -323,16 +342,19 @@ def old_backup_served(
     on_forked: Callable[[str], None],
     rivals: Rivals | None = None,
 ) -> None:
-    """A node that starts compares only its epoch with what others have seen of it. Each start raises the epoch, so that
-    an old backup passes the check, and what was acknowledged since is lost. Reported as ``event-lost``.
+    """A starting node checks only its epoch against the position that other nodes have seen.
+
+    Each start raises the epoch, so an old backup passes the check, and changes acknowledged since the backup are lost.
+    Reported as ``event-lost``.
     """
     original(detector, node_id, clock, peers, view, limits, lambda: (own()[0], 2**62), on_forked, rivals)
 
 
 @planted_bug("nodes.cluster.peers.circuit_breaker:Breaker.wait_s", "P8", budget_seeds=20)
 def breaker_never_tries(original: Callable[..., float], breaker: Breaker, now_s: float) -> float:
-    """An open circuit breaker never lets a trial request through, so that the peer's points stay unreachable from this
-    node. Reported as ``never-answered``.
+    """An open circuit breaker never lets a trial request through, so the peer's points stay unreachable from this node.
+
+    Reported as ``never-answered``.
     """
     from nodes.cluster.peers.circuit_breaker import BreakerState
 
@@ -350,8 +372,9 @@ def breaker_never_tries(original: Callable[..., float], breaker: Breaker, now_s:
 def home_ignores_registrations(
     original: Callable[..., None], index: MarkIndex, owner: str, marks: Sequence[int]
 ) -> None:
-    """A directory node takes an owner's marks only until its handover is complete, and confirms later ones without keeping
-    them. So lists lose bookings. Reported as ``not-listed``.
+    """A directory node stores an owner's marks only until the handover is complete.
+
+    Later marks are confirmed but not kept, so lists lose bookings. Reported as ``not-listed``.
     """
     if owner in index._always_asked:
         original(index, owner, marks)

@@ -1,4 +1,4 @@
-"""Bugs in the journal, the store and the idempotency cache: what was acknowledged is lost, or done twice."""
+"""Bugs in the journal, the store and the idempotency cache: acknowledged changes are lost, or made twice."""
 
 from __future__ import annotations
 
@@ -30,7 +30,9 @@ CRASHES_AT_SLOW_COMMITS: dict[str, Json] = {
         "crowd_size": 6,
     }
 }
-"""Settings for bugs that show what isn't on disk yet: much happens during a commit, and the node often dies in it."""
+"""Settings for bugs that expose changes before they are on disk: much happens during a commit, and the node often
+dies during a commit.
+"""
 _REPEATS_IN_CROWDS: dict[str, Json] = {
     "virtual": {
         "repeat_share": 0.3,
@@ -40,15 +42,18 @@ _REPEATS_IN_CROWDS: dict[str, Json] = {
         "limits": {"answers_recent": 1, "segment_records": 1},
     }
 }
-"""A repetition waits behind a crowd while slow batches of one record make the first response durable."""
+"""Settings with which a repeated request waits behind a crowd while slow single-record batches make the first
+response durable.
+"""
 
 
 @planted_bug("nodes.store.journal:Journal.reply_when_durable", "P2", budget_seeds=20, scenario=("crash",))
 def reply_before_fsync(
     original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
 ) -> None:
-    """Replies do not wait until the batch with their event is on disk; a crash in between loses it. Reported as
-    ``reservation-lost``.
+    """A reply does not wait until the request's event is on disk, and a crash in between loses the event.
+
+    Reported as ``reservation-lost``.
     """
     original(journal, 0, reply, answer)
 
@@ -62,8 +67,9 @@ def reply_before_fsync(
 def repeat_before_barrier(
     original: Callable[..., CacheEntry | None], cache: IdempotencyCache, key: str, now_ms: int
 ) -> CacheEntry | None:
-    """A repeated request is answered from the idempotency cache while the batch of the first one is still being
-    written; a crash in that moment loses what was acknowledged. Reported as ``reservation-lost``.
+    """A repeated request is answered from the idempotency cache while the first request's batch is still being written.
+
+    A crash at this moment loses the acknowledged change. Reported as ``reservation-lost``.
     """
     entry = original(cache, key, now_ms)
     return None if entry is None else replace(entry, segment=0)
@@ -90,8 +96,9 @@ class _StoreWithoutErrors:
     settings={"random_faults": {"disk_full": {"per_hour": 10}}},
 )
 def failed_batch_acknowledged(original: Callable[..., None], journal: Journal, store: Store, **options: Any) -> None:
-    """A batch that the store rejected counts as written, and its requests are answered with success. Reported as
-    ``reservation-lost`` and ``ver-gap``.
+    """A batch rejected by the store counts as written, and the batch's requests are answered with success.
+
+    Reported as ``reservation-lost`` and ``ver-gap``.
     """
     original(journal, _StoreWithoutErrors(store), **options)
 
@@ -113,8 +120,9 @@ def _in_force_only(
 def just_ended_forgotten(
     original: Callable[..., Reservation | Session | None], actor: PointActor, identifier: str
 ) -> Reservation | Session | None:
-    """A session that has ended is looked up in the store only, which does not have its end while the batch is being
-    written: a stop at the window's very end is acknowledged with a running session. Reported as ``stop-differs`` or
+    """An ended session is looked up in the store only, which lacks the end while the batch is being written.
+
+    A stop at the window's very end is then acknowledged with a running session. Reported as ``stop-differs`` or
     ``acknowledged-nothing``.
     """
     return None
@@ -132,8 +140,10 @@ def just_ended_forgotten(
 def first_change_of_a_row_wins(
     original: Callable[..., list[Snapshot]], events: Iterable[JournalEvent]
 ) -> list[Snapshot]:
-    """Of several changes of one row in a batch the first is written instead of the last, so that tables and journal
-    differ. Reported as ``row-differs``. A node refuses to start from such tables, so none may crash.
+    """When a batch changes a row several times, the first change is written instead of the last, so tables and journal
+    differ.
+
+    Reported as ``row-differs``. A node refuses to start from such tables, so no node may crash in the test.
     """
     return original(reversed(list(events)))
 
@@ -146,8 +156,10 @@ def first_change_of_a_row_wins(
     settings={"virtual": {"crash_at_commit_share": 0.03}},
 )
 def batch_in_two_transactions(original: Callable[..., None], database: Database, batch: Batch) -> None:
-    """The store writes a batch's events and its idempotency keys in two transactions. When a crash falls between them,
-    the retry is refused although the first attempt took effect. Reported as ``refused-and-done``.
+    """The store writes a batch's events and idempotency keys in two transactions.
+
+    After a crash between the transactions, the retry is refused although the first attempt took effect. Reported as
+    ``refused-and-done``.
     """
     original(database, replace(batch, answers=[]))
     original(database, type(batch)(answers=batch.answers))
@@ -166,8 +178,10 @@ def _never_stored(original: Callable[..., bool], cache: IdempotencyCache, key: s
 def retry_forgotten(
     original: Callable[..., CacheEntry | None], cache: IdempotencyCache, key: str, now_ms: int
 ) -> CacheEntry | None:
-    """Idempotency keys are found neither in memory nor in the store, so that a retry is refused the window that the
-    first attempt got. Reported as ``refused-and-done`` and ``two-answers``.
+    """Idempotency keys are found neither in memory nor in the store, so a retry is refused the window that the first
+    attempt got.
+
+    Reported as ``refused-and-done`` and ``two-answers``.
     """
     return None
 
@@ -176,7 +190,8 @@ def retry_forgotten(
 def keys_not_recovered(
     original: Callable[..., None], cache: IdempotencyCache, keys: Iterable[str], now_ms: int
 ) -> None:
-    """After a restart no idempotency key counts as used, so that a retry across a crash is executed as a new request.
+    """After a restart no idempotency key counts as used, so a retry across a crash is executed as a new request.
+
     Reported as ``refused-and-done`` and ``two-answers``.
     """
     original(cache, (), now_ms)
@@ -196,7 +211,8 @@ def evicted_before_durable(
     is_durable: Callable[[int], bool],
     buggify: Buggify | None = None,
 ) -> None:
-    """Cached responses are evicted before the store has them, so that a repeated request finds its key nowhere.
+    """Cached responses are evicted before being stored, so the key of a repeated request is found nowhere.
+
     Reported as ``two-answers`` and ``refused-and-done``.
     """
     original(cache, limits, lambda _segment: True, buggify)
@@ -210,7 +226,8 @@ def evicted_before_durable(
     settings=_REPEATS_IN_CROWDS,
 )
 def evicted_while_it_waited(original: Callable[..., bool], cache: IdempotencyCache, key: str, since: int) -> bool:
-    """A repeated request whose key was evicted while the request waited in the mailbox is executed as a new one.
+    """A repeated request whose key was evicted while the request waited in the mailbox is executed as a new request.
+
     Reported as ``two-answers`` and ``refused-and-done``.
     """
     return False
@@ -226,8 +243,9 @@ def evicted_while_it_waited(original: Callable[..., bool], cache: IdempotencyCac
 def refusal_from_memory(
     original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
 ) -> None:
-    """A refusal does not wait for the disk, although it may depend on events that are not durable; after a crash it
-    names a state that never existed. Reported as ``no-such-state``.
+    """A refusal does not wait for the disk, although the refusal may depend on events that are not durable yet.
+
+    After a crash the refusal names a state that never existed. Reported as ``no-such-state``.
     """
     original(journal, segment if answer.status < 400 else 0, reply, answer)
 
@@ -236,8 +254,9 @@ def refusal_from_memory(
     "nodes.store.journal:Journal.when_room", "P8", budget_seeds=50, scenario=("segment_records", "crowds_per_hour")
 )
 def one_of_the_waiting_woken(original: Callable[..., None], journal: Journal, callback: Callable[[], None]) -> None:
-    """When the journal has room again, only one of the mailboxes that wait for it is resumed; the others' points never
-    answer again. Reported as ``never-answered``.
+    """When a full journal has room again, only the first waiting mailbox is resumed.
+
+    The points of the other mailboxes never answer again. Reported as ``never-answered``.
     """
     if not journal._waiting_for_room:
         original(journal, callback)

@@ -22,6 +22,9 @@ _TRIMMING: dict[str, Json] = {"network": {"keep_history_s": 120}, "virtual": {"a
 async def removed_before_durable(
     original: Callable[..., Awaitable[None]], self: Archiver, folder: ArchiveFolder, period: Period
 ) -> None:
-    """Rows are removed although their file was never synced. Reported as ``archive-incomplete``."""
+    """Archived rows are removed from the database although the archive file was never synced.
+
+    Reported as ``archive-incomplete``.
+    """
     folder.sync = lambda draft: None  # type: ignore[method-assign]  # noqa: ARG005
     await original(self, folder, period)

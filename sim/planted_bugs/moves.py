@@ -1,4 +1,4 @@
-"""Bugs in moving a reservation, and in the limits of what one driver holds."""
+"""Bugs in moving a reservation, and in the limits on a driver's reservations."""
 
 from __future__ import annotations
 
@@ -21,8 +21,9 @@ if TYPE_CHECKING:
 def refused_move_gives_up(
     original: Callable[..., Answer], actor: PointActor, envelope: Envelope, now_ms: int
 ) -> Answer:
-    """A move cancels first and reserves then, so the old window is lost if the new one is taken. Reported as
-    ``move-gave-up``.
+    """A move cancels first and reserves afterwards, so the old window is lost if the new window is taken.
+
+    Reported as ``move-gave-up``.
     """
     from nodes.domain.commands import Cancel, MoveReservation
     from nodes.domain.decide import decide
@@ -40,7 +41,7 @@ def refused_move_gives_up(
 
 @planted_bug("nodes.domain.move_rules:price_after", "P9", budget_seeds=20, needs_tariffs=True)
 def moved_at_old_price(original: Callable[..., Offer], point: Point, held: Reservation, start_ms: int) -> Offer:
-    """A reservation keeps its tariff however far it is moved. Reported as ``tariff-differs``."""
+    """A reservation keeps the original tariff however far the reservation is moved. Reported as ``tariff-differs``."""
     return original(point, held, held.start_ms)
 
 
@@ -53,11 +54,11 @@ def move_dodges_fee(
     end_ms: int,
     now_ms: int,
 ) -> TooLateToMove | None:
-    """A driver who is late moves the start, and pays nothing for the time that was kept. Reported as ``fee-dodged``."""
+    """A late driver moves the start, and pays nothing for the time already kept free. Reported as ``fee-dodged``."""
     return original(point, held, start_ms, end_ms, min(now_ms, held.start_ms))
 
 
 @planted_bug("nodes.domain.reservation_rules:held_by", "P8", budget_seeds=20, needs_trips=True)
 def limit_per_point(original: Callable[..., list[Reservation]], point: Point, driver_id: str) -> list[Reservation]:
-    """The limits of a driver count only the reservations at the point that is asked. Reported as ``over-driver-limit``."""
+    """A driver's limits count only the reservations at the requested point. Reported as ``over-driver-limit``."""
     return [held for held in original(point, driver_id) if held.point_id == point.id]

@@ -1,4 +1,4 @@
-"""Planted bugs in what a node does for outside parties."""
+"""Planted bugs in a node's dealings with outside parties (OCPI)."""
 
 from __future__ import annotations
 
@@ -25,14 +25,20 @@ _LATE_S = 300
 
 @planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
 async def cursor_moved_early(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
-    """The cursor passes a CDR before the party has answered, so a failed one is never repeated. Reported as ``cdr-not-sent``."""
+    """The cursor passes a CDR before the party has answered, so a failed CDR is never repeated.
+
+    Reported as ``cdr-not-sent``.
+    """
     outbox._parties.change(outbox._name, confirmed=stored.entry.sequence)
     return await original(outbox, stored)
 
 
 @planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
 async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Outbox, stored: StoredCdr) -> Reply:
-    """A repeated CDR has the time of that attempt in its id, so the party may pay twice. Reported as ``cdr-invented``."""
+    """A repeated CDR gets a new id with the time of the attempt, so the party may pay twice.
+
+    Reported as ``cdr-invented``.
+    """
     if outbox.queues["cdrs"].problem is not None:
         entry = replace(stored.entry, id=f"{stored.entry.bill_id} {outbox._parties._clock.now_ms()}")
         stored = stored._replace(entry=entry)
@@ -43,8 +49,9 @@ async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Out
 def pages_by_time(
     original: Callable[..., tuple[int, list[StoredSession]]], connection: Connection, asked: PageQuery
 ) -> tuple[int, list[StoredSession]]:
-    """Sessions are listed by their last change, so one that changes between two pages hides another. Reported as
-    ``page-skipped``.
+    """Sessions are listed in order of last change, so a session that changes between two pages hides another session.
+
+    Reported as ``page-skipped``.
     """
     total, found = original(connection, asked._replace(offset=0, limit=1_000_000))
     found.sort(key=lambda stored: stored.shown.updated_ms)
@@ -72,7 +79,7 @@ async def pass_stored_late(
     presentation: CardPresentation,
     decision: Decision | None,
 ) -> None:
-    """A pass is written minutes after its station has heard of it, so a crash loses it. Reported as ``pass-lost``."""
+    """A pass is stored minutes after the station was told, so a crash loses the pass. Reported as ``pass-lost``."""
     from nodes.domain.ocpi import Pass
 
     if not isinstance(decision, Pass):
@@ -97,7 +104,7 @@ async def pass_stored_late(
 async def consent_judged_on_arrival(
     _original: Callable[..., Awaitable[str | None]], _consent: object, *_arguments: object
 ) -> None:
-    """A charge that is reported after its card was blocked is billed to nobody. Reported as ``wrong-driver``."""
+    """A charge reported after the card was blocked is billed to nobody. Reported as ``wrong-driver``."""
 
 
 @planted_bug("nodes.ocpi.cards:_refusal_in", "P16", budget_seeds=40, scenario=_PARTY, stations=_MANY_CARDS)

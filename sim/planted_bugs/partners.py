@@ -1,4 +1,4 @@
-"""Bugs in what companies tell each other of their drivers and bills."""
+"""Bugs in the exchange of drivers and bills between companies."""
 
 from __future__ import annotations
 
@@ -24,8 +24,10 @@ _OBJECTIONS = "nodes.domain.partners.objections"
 
 @planted_bug(f"{_BOOKS}.take", "P14", budget_seeds=20, needs_companies=True, scenario=("crash",))
 async def bill_sent_twice(original: Callable[..., Any], books: Books, partner: str, entry: Entry, tariff: Any) -> Any:
-    """After a failed exchange a bill is sent again with a new time of issue, so its home takes it for another. Reported as
-    ``copy-twice``.
+    """After a failed exchange a bill is sent again with a new time of issue, so the driver's home node takes the copy
+    for another bill.
+
+    Reported as ``copy-twice``.
     """
     if books._agreements.problems.get(partner):
         again = replace(entry.bill, issued_ms=entry.bill.issued_ms + 1)
@@ -35,7 +37,7 @@ async def bill_sent_twice(original: Callable[..., Any], books: Books, partner: s
 
 @planted_bug(f"{_BOOKS}.take", "P14", budget_seeds=10, needs_companies=True)
 async def credit_lost(original: Callable[..., Any], books: Books, partner: str, entry: Entry, tariff: Any) -> Any:
-    """A home skips its partner's credits, and moves its cursor past them. Reported as ``copy-missing``."""
+    """A home node skips a partner's credits, and moves the cursor past the credits. Reported as ``copy-missing``."""
     bill = entry.bill
     if bill.credits is None:
         return await original(books, partner, entry, tariff)
@@ -45,13 +47,19 @@ async def credit_lost(original: Callable[..., Any], books: Books, partner: str, 
 
 @planted_bug("nodes.domain.partners.contract:Contract.key", "P12", budget_seeds=2, needs_companies=True)
 def name_in_partners_key(_original: Any, contract: Contract, key: str) -> str:
-    """A home keeps its drivers' idempotency keys apart by their names. Reported as ``name-reached-partner``."""
+    """A home node puts the driver's name into the idempotency keys sent to partners.
+
+    Reported as ``name-reached-partner``.
+    """
     return f"{contract.driver_id}/{key}"
 
 
 @planted_bug("nodes.billing.issuer:BillIssuer.issue", "P14", budget_seeds=2, needs_companies=True)
 def partner_invents_a_charge(original: Callable[..., Any], issuer: BillIssuer, draft: Bill, *args: Any) -> Any:
-    """With each charge of a partner's driver, an owner bills one that never was. Reported as ``bill-invented``."""
+    """An owner bills an extra, invented charge with each charge of a partner's driver.
+
+    Reported as ``bill-invented``.
+    """
     if "@" in draft.driver_id and draft.session_id:
         original(issuer, replace(draft, session_id=None, reservation_id=None), args[0])
     return original(issuer, draft, *args)
@@ -65,7 +73,10 @@ def partner_invents_a_charge(original: Callable[..., Any], issuer: BillIssuer, d
     lies=("epochs",),
 )
 def rival_fences(original: Callable[..., Any], membership: Membership, *args: Any) -> Any:
-    """A node believes another company's reply that a later process has replaced it. Reported as ``stopped-by-rival``."""
+    """A node believes another company's claim that a later process has replaced the node.
+
+    Reported as ``stopped-by-rival``.
+    """
     membership._rivals = None
     return original(membership, *args)
 
@@ -80,7 +91,10 @@ def rival_fences(original: Callable[..., Any], membership: Membership, *args: An
     settings={"random_faults": {"crash": {"per_hour": 12, "for_s": 5}}},
 )
 async def rival_forks(original: Callable[..., Any], detector: RollbackDetector) -> None:
-    """A node believes another company's reply that its database is an old copy. Reported as ``stopped-by-rival``."""
+    """A node believes another company's claim that the node's database is an old copy.
+
+    Reported as ``stopped-by-rival``.
+    """
     from nodes.cluster.rivals import Rivals
 
     detector._rivals = Rivals(detector._node_id, None, lambda _peer: False)
@@ -89,17 +103,17 @@ async def rival_forks(original: Callable[..., Any], detector: RollbackDetector) 
 
 @planted_bug(f"{_OBJECTIONS}:other_price", "P14", budget_seeds=5, needs_companies=True, lies=("reprices",))
 def confirmed_price_unchecked(_original: Any, *_args: Any) -> None:
-    """A home doesn't compare a bill's price with the booking's. Reported as ``untrue-bill-owed``."""
+    """A home node doesn't compare a bill's price with the booking's price. Reported as ``untrue-bill-owed``."""
 
 
 @planted_bug(f"{_OBJECTIONS}:impossible_energy", "P14", budget_seeds=5, needs_companies=True, lies=("inflates",))
 def billed_energy_unchecked(_original: Any, *_args: Any) -> None:
-    """A home accepts more energy than the point can deliver. Reported as ``untrue-bill-owed``."""
+    """A home node accepts a bill for more energy than the point can deliver. Reported as ``untrue-bill-owed``."""
 
 
 @planted_bug("nodes.domain.partners.bills:judged", "P14", budget_seeds=5, needs_companies=True, lies=("repeats",))
 def authorization_pays_many_bills(original: Callable[..., Any], *args: Any) -> PartnerBill:
-    """A bill doesn't use up its authorization. Reported as ``untrue-bill-owed``."""
+    """A bill doesn't use up the authorization, which can therefore pay many bills. Reported as ``untrue-bill-owed``."""
     copy: PartnerBill = original(*args)
     return replace(copy, spent=None)
 

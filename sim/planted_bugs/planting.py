@@ -1,15 +1,15 @@
 """Planted bugs: their declaration, and the replacement of functions of ``nodes`` in this process.
 
-A bug is declared with a decorator that names the function it replaces::
+A bug is declared with a decorator that names the function to replace::
 
     @planted_bug("nodes.domain.amounts:cost_minor", "P9", budget_seeds=20)
     def cost_off_by_one(original: Callable[..., int], energy_wh: int, price_per_kwh_minor: int) -> int:
         \"\"\"Every session costs one cent too much. Reported as ``cost``.\"\"\"
         return original(energy_wh, price_per_kwh_minor) + 1
 
-The replacement is called with the original function first, then with the arguments of the call. Its name and docstring
-are the bug's. Modules with bugs import ``nodes`` for type checking or inside functions only: an address that no longer
-exists breaks one bug, not the import of all.
+The replacement is called with the original function first, then with the arguments of the call. The function's name and
+docstring are the bug's. Modules with bugs import ``nodes`` for type checking or inside functions only: an
+address that no longer exists breaks one bug, not the import of all.
 """
 
 import sys
@@ -31,19 +31,21 @@ Replacement = Callable[..., Any]
 
 
 class PlantingError(LaboratoryError):
-    """A bug cannot be planted: the function that it replaces does not exist, or takes other arguments."""
+    """A bug cannot be planted: the function to replace does not exist, or takes other arguments."""
 
 
 class UnknownBug(PlantingError):
-    """The catalogue has no bug of that name."""
+    """The catalogue has no bug with the given name."""
 
 
 @dataclass(frozen=True, slots=True)
 class Change:
-    """One function that is replaced."""
+    """The replacement of one function."""
 
     address: str
-    """Where it is defined, not where it is imported: ``package.module:Class.method`` or ``package.module:function``."""
+    """The place of the function's definition, not of an import: ``package.module:Class.method`` or
+    ``package.module:function``.
+    """
     replacement: Replacement
 
 
@@ -53,30 +55,32 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that it breaks, ``P1`` to ``P16`` (docs/explanation/promises.md)."""
+    """The promise that the bug breaks, ``P1`` to ``P16`` (docs/explanation/promises.md)."""
     budget_seeds: int
-    """Number of seeds within which the exploration must find it."""
+    """Number of seeds within which the exploration must find the bug."""
     description: str
-    """What is wrong, and which check of the audit reports it."""
+    """Description of the mistake, with the audit's checks that report the bug."""
     changes: tuple[Change, ...]
     scenario: tuple[str, ...] = ()
-    """What a run needs to trigger it: kinds of faults, settings of ``virtual``, node limits, a ``line`` or a ``party``."""
+    """The features a run needs to trigger the bug: kinds of faults, settings of ``virtual``, node limits, a
+    ``line`` or a ``party``.
+    """
     needs_trips: bool = False
-    """Whether only vehicles that make trips trigger it."""
+    """Whether only vehicles that make trips trigger the bug."""
     settings: dict[str, Json] = field(default_factory=dict, hash=False)
     """Members of the scenario's ``virtual`` and ``random_faults``, for a bug that the settings drawn by a seed hardly ever
     trigger."""
     needs_stations: bool = False
-    """Whether only charging stations that speak OCPP trigger it."""
+    """Whether only charging stations that speak OCPP trigger the bug."""
     needs_tariffs: bool = False
-    """Whether only tariffs, or an operator who reads and corrects bills, trigger it."""
+    """Whether only tariffs, or an operator who reads and corrects bills, trigger the bug."""
 
     stations: Json = field(default_factory=dict, hash=False)
-    """Members that replace those of the scenario's ``network.stations``, for a bug that a mix of stations hides."""
+    """Members that override the scenario's ``network.stations``, for a bug that a mix of stations hides."""
     needs_companies: bool = False
-    """Whether only companies that are partners trigger it."""
+    """Whether only partner companies trigger the bug."""
     lies: tuple[str, ...] = ()
-    """How the companies lie that have no ``lies`` in the scenario, for a bug that only a liar reveals."""
+    """The ``lies`` of the companies that have none in the scenario, for a bug that only a lying company reveals."""
     party_faults: Json = field(default_factory=dict, hash=False)
     """The ``faults_per_hour`` of the outside parties that have none in the scenario, for a bug that needs a rare fault."""
 
@@ -139,7 +143,7 @@ def planted_bug(
 def plant(bug: PlantedBug) -> None:
     """Plant the bug in this process, permanently. Raises ``PlantingError``; then nothing is changed.
 
-    Only for processes that were started for it: workers of an exploration, and nodes started by a test.
+    Only for processes started for this purpose: workers of an exploration, and nodes started by a test.
     """
     for change, target in [(change, find_target(change)) for change in bug.changes]:
         target.replace_by(change.replacement)
@@ -150,7 +154,7 @@ class Target:
     """A function or method of ``nodes`` that can be replaced."""
 
     owner: Any
-    """The class or module that defines it."""
+    """The class or module that defines the function."""
     name: str
     function: Callable[..., Any]
     is_classmethod: bool
@@ -173,8 +177,9 @@ class Target:
 
 
 def find_target(change: Change) -> Target:
-    """Return the function that a change replaces. Raises ``PlantingError`` if it doesn't exist or takes other
-    arguments.
+    """Return the function that a change replaces.
+
+    Raises ``PlantingError`` if the function is missing or takes other arguments.
     """
     module, _, qualified_name = change.address.partition(":")
     *classes, name = qualified_name.split(".")

@@ -32,14 +32,17 @@ def _next_free_one_ms_early(
 
 
 def _next_start_one_ms_early(original: Callable[..., int | None], calendar: Calendar, from_ms: int) -> int | None:
-    """Also return a window that overlaps by one millisecond, so that none is extended over it."""
+    """Also return a window that overlaps by one millisecond, so that no window is extended over the overlap."""
     return original(calendar, from_ms - 1)
 
 
 def _add_overlapping(
     original: Callable[..., None], calendar: Calendar, start_ms: int, end_ms: int, reservation_id: str
 ) -> None:
-    """Add a window that overlaps others, which the original asserts not to happen: they are shortened meanwhile."""
+    """Add a window that overlaps others.
+
+    The other windows are shortened meanwhile, to pass the original's assertion.
+    """
     nodes = [calendar._root]
     overlapping = []
     while nodes:
@@ -99,14 +102,16 @@ def _decide_at_any_time(original: Callable[..., Decision], point: Point, command
     also={"nodes.domain.decide:decide": _decide_at_any_time},
 )
 def clock_that_went_back_believed(original: Callable[..., int], point: Point, clock_ms: int) -> int:
-    """A point acts at the clock's time although the clock was set back, so that time which was used and released is
-    sold again. Reported as ``overlap-in-table``.
+    """A point acts at the clock's time although the clock was set back, so time that was used and released is sold
+    again.
+
+    Reported as ``overlap-in-table``.
     """
     return clock_ms
 
 
 _copies: dict[int, tuple[Point, Answer]] = {}
-"""By ``id()`` of the point: the point, and the response with its state when it was last copied."""
+"""Each point and the response with the point's last copied state, by ``id()`` of the point."""
 
 
 def _apply_and_copy(
@@ -149,29 +154,33 @@ def anybody_cancels(original: Callable[..., bool], command: Cancel, reservation:
 
 @planted_bug("nodes.domain.point:Point.no_show_ms", "P8", budget_seeds=20)
 def no_show_kept(original: Callable[..., int], point: Point, reservation: Reservation) -> int:
-    """A no-show keeps its point until the window's end, whatever the terms say. Reported as ``no-show-held`` and
-    ``no-show-leaked``.
+    """A no-show keeps the point until the window's end, whatever the terms say.
+
+    Reported as ``no-show-held`` and ``no-show-leaked``.
     """
     return reservation.end_ms
 
 
 @planted_bug("nodes.domain.point:Point.is_excused", "P8", budget_seeds=50, scenario=("operator_acts_per_hour",))
 def repair_forgotten(original: Callable[..., bool], point: Point, reservation: Reservation) -> bool:
-    """A driver who couldn't charge is a no-show if the point works again before the reservation is released. Reported
-    as ``no-show-blamed``.
+    """A driver who couldn't charge at a faulty point counts as a no-show if the point works again before the
+    reservation is released.
+
+    Reported as ``no-show-blamed``.
     """
     return point.out_of_service is not None
 
 
 @planted_bug("nodes.domain.reservation_rules:extended_end_ms", "P8", budget_seeds=20)
 def extended_again(original: Callable[..., int], point: Point, reservation: Reservation, now_ms: int) -> int:
-    """Every window is extended again and again, also one with an end. Reported as ``window-stretched``."""
+    """Every window is extended again and again, even a window with a fixed end. Reported as ``window-stretched``."""
     return original(point, replace(reservation, extended=False), now_ms)
 
 
 @planted_bug("nodes.actors.timers:PointTimers._arm", "P8", budget_seeds=20)
 def earlier_alarm_not_set(original: Callable[..., None], timers: PointTimers) -> None:
-    """A point's timer that is due earlier does not reset the running one, so that its point is woken too late.
+    """A new, earlier deadline does not reset the running timer, so the deadline's point is woken too late.
+
     Reported as ``no-show-held``, ``ended-late`` and ``no-show-leaked``.
     """
     if timers._timer is None:
@@ -196,7 +205,8 @@ def tolerance_billed(
 
 @planted_bug("nodes.domain.decide:decide", "P9", budget_seeds=20, scenario=("operator_acts_per_hour",))
 def billed_at_todays_price(original: Callable[..., Decision], point: Point, command: Command, now_ms: int) -> Decision:
-    """A session under a reservation costs the point's price at its start instead of the price that was reserved.
+    """A session under a reservation costs the point's price at the session's start instead of the reserved price.
+
     Reported as ``price-differs``.
     """
     from nodes.domain.events import SessionStarted
@@ -227,7 +237,7 @@ def mailbox_unbounded(
     capacity: int,
     burst: int,
 ) -> None:
-    """A point's mailbox accepts every request, however many wait in it. Reported as ``over-bound``."""
+    """A point's mailbox accepts every request, however many requests are waiting. Reported as ``over-bound``."""
     original(mailbox, handle, backpressure, call_soon, capacity=2**62, burst=burst)
 
 

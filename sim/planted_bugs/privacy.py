@@ -33,8 +33,10 @@ def _with_members(item: StreamItem, journal_event: JournalEvent, names: list[str
 def events_blanked_not_listed(
     original: Callable[..., StreamItem], node_id: str, journal_event: JournalEvent
 ) -> StreamItem:
-    """The event stream blanks the driver where somebody thought of it, and shows all other members: the cards of stations'
-    sessions, and the driver of an attached or recorded one. Reported as ``card-shown`` and ``name-shown``.
+    """The event stream blanks the driver in some types of events, and shows all other members.
+
+    Cards of stations' sessions and the driver of an attached or recorded session become public. Reported as
+    ``card-shown`` and ``name-shown``.
     """
     event: Any = journal_event.event
     blanked = {"trip_id", "trip_stop", "trip_points", "stops", "fingerprint"}
@@ -48,7 +50,7 @@ def events_blanked_not_listed(
 def stop_names_the_other_stops(
     original: Callable[..., StreamItem], node_id: str, journal_event: JournalEvent
 ) -> StreamItem:
-    """The event of a trip's stop shows the points of its other stops. Reported as ``route-shown``."""
+    """The event of a trip's stop shows the points of the trip's other stops. Reported as ``route-shown``."""
     shown = ["trip_points"] if journal_event.event.type == "reservation.prepared" else []
     return _with_members(original(node_id, journal_event), journal_event, shown)
 
@@ -57,7 +59,7 @@ def stop_names_the_other_stops(
 def driver_in_public_feed(
     original: Callable[..., None], changes: PendingPointChanges, stamped: JournalEvent, limit: int
 ) -> None:
-    """The MQTT message about a new reservation names its driver. Reported as ``name-shown``."""
+    """The MQTT message about a new reservation names the driver. Reported as ``name-shown``."""
     original(changes, stamped, limit)
     event: Any = stamped.event
     if event.type == "reservation.reserved":
@@ -73,12 +75,15 @@ def anybody_reads_a_booking(
     witness: Witness,
     now_ms: int,
 ) -> Answer:
-    """Whoever knows the id of a reservation or session can read it. Reported as ``name-shown``."""
+    """Anybody can read a reservation or session by id alone. Reported as ``name-shown``."""
     anybodys: Any = query
     return original(query if subject is None else replace(anybodys, driver_id=None), point, subject, witness, now_ms)
 
 
 @planted_bug("nodes.dispatcher:without_needless_token", "P12", budget_seeds=5)
 def token_goes_to_any_node(original: Callable[..., Request], request: Request, owner: str) -> Request:
-    """A node forwards its caller's token also to a node that it isn't for. Reported as ``credential-sent``."""
+    """A node forwards a caller's token even to nodes for which the token isn't valid.
+
+    Reported as ``credential-sent``.
+    """
     return request

@@ -28,14 +28,18 @@ _LONG_OUTAGES: dict[str, Json] = {
         "clock_drift": {"per_hour": 0},
     },
 }
-"""A node that runs lowers its grants in time anyway."""
+"""Settings with long crashes of the node, because a running node lowers its grants in time anyway."""
 
 
 @planted_bug(f"{_SAFETY}:with_grant", "P13", budget_seeds=10, needs_stations=True)
 def raised_before_lowering_is_acknowledged(
     original: Callable[..., Allotment], allotment: Allotment, grant: Grant
 ) -> Allotment:
-    """A new grant replaces the old one as soon as it is sent, so its power goes to others at once. Reported as ``overload``."""
+    """A new grant replaces the old grant when sent, not when acknowledged, so the freed power goes to other points too
+    early.
+
+    Reported as ``overload``.
+    """
     return replace(original(allotment, grant), grants=(grant,))
 
 
@@ -68,14 +72,14 @@ def _plan_without_idle_points(
     stations={"quirk_share": 0, "offline_per_hour": 0},
 )
 def default_not_counted(original: Callable[..., int], allotment: Allotment, max_w: int) -> int:
-    """A point's reserved share is given to others while no car is there. Reported as ``overload``."""
+    """A point's reserved share of power is given to other points while no car is there. Reported as ``overload``."""
     is_managed = allotment.default_w is not None and not allotment.disobeys
     return 0 if is_managed else original(allotment, max_w)
 
 
 @planted_bug(f"{_CONTROLLER}._counted", "P13", budget_seeds=30, needs_stations=True)
 def offline_counted_as_zero(original: Callable[..., Count], controller: SiteController, slot: Slot) -> Count:
-    """The power of a station that has lost its connection goes to the others. Reported as ``overload``."""
+    """The power of a disconnected station goes to the other stations. Reported as ``overload``."""
     counted = original(controller, slot)
     return counted if slot.is_online else counted._replace(lasting_w=0, lent=())
 
@@ -90,7 +94,10 @@ def offline_counted_as_zero(original: Callable[..., Count], controller: SiteCont
 def timeout_taken_as_not_applied(
     original: Callable[..., Allotment], allotment: Allotment, grant: Grant, outcome: Outcome
 ) -> Allotment:
-    """A grant whose response is lost no longer counts, although the station follows it. Reported as ``overload``."""
+    """A grant whose response is lost no longer counts, although the station follows the grant.
+
+    Reported as ``overload``.
+    """
     from nodes.sites.safety import Outcome
 
     return original(allotment, grant, Outcome.NOT_SENT if outcome is Outcome.UNKNOWN else outcome)
@@ -98,7 +105,10 @@ def timeout_taken_as_not_applied(
 
 @planted_bug(f"{_SAFETY}:margin_ms", "P13", budget_seeds=100, needs_stations=True, settings=_LONG_OUTAGES)
 def no_margin_for_clocks(original: Callable[..., int]) -> int:
-    """Lent power ends in time only by the node's clock, not by that of a station that is behind. Reported as ``overload``."""
+    """Lent power expires without a margin for clock errors, and so too late at a station whose clock is behind.
+
+    Reported as ``overload``.
+    """
     from nodes.sites.safety import CLOCK_ERROR_MS
 
     return original() - CLOCK_ERROR_MS
@@ -106,7 +116,10 @@ def no_margin_for_clocks(original: Callable[..., int]) -> int:
 
 @planted_bug(f"{_CONTROLLER}._save", "P13", budget_seeds=30, needs_stations=True, scenario=("crash",))
 def grants_not_durable(original: Callable[..., None], controller: SiteController, slot: Slot) -> None:
-    """Grants are only in memory: after a restart the node gives their power to others. Reported as ``overload``."""
+    """Grants are only in memory: after a restart the node gives the granted power to other points.
+
+    Reported as ``overload``.
+    """
     allotment = slot.allotment
     slot.allotment = replace(slot.allotment, grants=())
     original(controller, slot)

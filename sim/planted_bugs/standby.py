@@ -1,4 +1,4 @@
-"""Bugs in the lease, with which a frozen process wakes and goes on answering beside its successor."""
+"""Bugs in the lease, which let a frozen process wake up and go on answering beside its successor."""
 
 from __future__ import annotations
 
@@ -16,7 +16,10 @@ _RENEW = "nodes.cluster.lease:Lease._renew"
 
 @planted_bug(_RENEW, "P6", budget_seeds=10, scenario=("takeover",))
 async def lease_never_expires(original: Callable[..., Awaitable[None]], lease: Lease) -> None:
-    """A process serves until a renewal fails, however long ago the last one was. Reported as ``superseded-acted``."""
+    """A process serves until a renewal of the lease fails, however old the last renewal is.
+
+    Reported as ``superseded-acted``.
+    """
     await original(lease)
     lease._until_s = inf
 

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 _LATE_MS = 60_000
 _FEW_IDS = 16
-"""Among so few, ids collide within a run."""
+"""Size of a range of transaction ids so small that ids collide within a run."""
 _numbers = count(1)
 
 
@@ -37,9 +37,7 @@ _numbers = count(1)
 def second_session_for_repeated_start(
     original: Callable[..., str], station_id: str, report: TransactionReport, attempt: int = 0
 ) -> str:
-    """A ``StartTransaction`` that a station repeats, because it got no response, begins another session. Reported as
-    ``second-session``.
-    """
+    """A ``StartTransaction`` repeated after a lost response begins another session. Reported as ``second-session``."""
     return str(next(_numbers))
 
 
@@ -47,7 +45,7 @@ def second_session_for_repeated_start(
 def closing_reading_dropped(
     original: Callable[..., Sequence[Event] | Refusal], point: Point, command: ReportTransaction, now_ms: int
 ) -> Sequence[Event] | Refusal:
-    """What a station reports of a session whose window is over isn't billed. Reported as ``billed-less``."""
+    """Energy that a station reports after the session's window is over isn't billed. Reported as ``billed-less``."""
     from nodes.domain.stations.transaction_rules import transaction_of
 
     session = transaction_of(point, command.station_id, command.transaction_id)
@@ -80,8 +78,9 @@ def offline_session_billed_to_another(
 def station_answered_before_fsync(
     original: Callable[..., None], journal: Journal, segment: int, reply: Reply, answer: Answer
 ) -> None:
-    """Stations get their responses before the disk has what they reported; a crash in between loses it. Reported as
-    ``billed-less`` and ``not-billed``.
+    """Stations get responses before their reports are on disk, and a crash in between loses the reports.
+
+    Reported as ``billed-less`` and ``not-billed``.
     """
     original(journal, 0, reply, answer)
 
@@ -101,8 +100,10 @@ def _idle_time_counts(original: Callable[..., Session], session: Session, at_ms:
 def samples_from_zero_override_stop(
     original: Callable[..., Session], session: Session, at_ms: int, stop_wh: int
 ) -> Session:
-    """A stop of the total register is one more sample after those that count from 0 (``samples-from-zero``), and the jump
-    that is believed grows while a full car stands idle. Reported as ``billed-more`` and ``billed-less``.
+    """A stop with the total register is treated as a further sample after samples that count from 0
+    (``samples-from-zero``).
+
+    The jump accepted as plausible grows while a full car stands idle. Reported as ``billed-more`` and ``billed-less``.
     """
     from nodes.domain.stations.meter import with_register
 
@@ -113,8 +114,10 @@ def samples_from_zero_override_stop(
 def total_samples_override_stop(
     original: Callable[..., Session], session: Session, at_ms: int, stop_wh: int
 ) -> Session:
-    """A stop that counts from 0 is one more sample after those of the total register (``start-from-zero``). Reported as
-    ``billed-more``.
+    """A stop that counts from 0 is treated as a further sample after samples of the total register
+    (``start-from-zero``).
+
+    Reported as ``billed-more``.
     """
     from nodes.domain.stations.meter import with_register
 
@@ -125,7 +128,9 @@ def total_samples_override_stop(
 async def made_up_id_is_another_charge(
     original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, report: TransactionReport, named: Session | None
 ) -> list[Match]:
-    """A positive id that the node didn't give begins a charge of its own (``id-max``, ``id-counter``, ``id-truncated``).
+    """A positive transaction id that the node didn't issue begins a separate charge (``id-max``, ``id-counter``,
+    ``id-truncated``).
+
     Reported as ``billed-less``, ``second-session`` and ``never-charged``.
     """
     from nodes.stations.matching import Match
@@ -141,8 +146,10 @@ def refused_stop_ends_other_plug(
     stop: TransactionReport,
     *others: Any,
 ) -> tuple[Session, Point] | tuple[None, None]:
-    """A stop without an id ends the active session of its card, also if it is that of a refused start at another connector
-    (``refused-without-id``). Reported as ``billed-more`` and ``billed-less``.
+    """A stop without an id ends the card's active session, even if the stop belongs to a refused start at another
+    connector (``refused-without-id``).
+
+    Reported as ``billed-more`` and ``billed-less``.
     """
     for point in connectors.points():
         if point.session is not None and stop.id_tag is not None and point.session.id_tag == stop.id_tag:
@@ -179,8 +186,9 @@ _CLOSED_BILL_OPEN = {"nodes.domain.stations.transaction_rules:_before_end": _clo
 async def late_reading_grows_closed_bill(
     original: Callable[..., Awaitable[list[Match]]], matcher: Matcher, session: Session, report: TransactionReport
 ) -> list[Match]:
-    """A reading of the next charge that names the ended one (``stale-id``) is added to the closed bill. Reported as
-    ``closed-bill-changed`` and ``billed-more``.
+    """A reading of the next charge with the ended charge's id (``stale-id``) is added to the closed bill.
+
+    Reported as ``closed-bill-changed`` and ``billed-more``.
     """
     return await _named_charge_takes(report.reason is None, original, matcher, session, report)
 
@@ -211,21 +219,23 @@ def _few_ids(original: Callable[..., str], station_id: str, report: TransactionR
 def colliding_start_taken_for_repetition(
     original: Callable[..., bool], session: Session, start: TransactionReport
 ) -> bool:
-    """A start of OCPP 1.6 whose hash equals that of an earlier one counts as its repetition. The hash is small, so that this
-    happens. Reported as ``not-billed`` and ``billed-less``.
+    """A start of OCPP 1.6 with the same hash as an earlier start counts as a repetition.
+
+    The bug also shrinks the hash, to cause collisions. Reported as ``not-billed`` and ``billed-less``.
     """
     return True
 
 
 @planted_bug("nodes.ocpp.connection:Connection._end", "P11", budget_seeds=50, needs_stations=True)
 def stop_before_hang_up_dropped(original: Callable[..., None], connection: Connection, *, keeps_calls: bool) -> None:
-    """Calls that still wait when their connection ends are discarded (``hangs-up``). Reported as ``billed-less``."""
+    """Calls still waiting when the connection ends are discarded (``hangs-up``). Reported as ``billed-less``."""
     original(connection, keeps_calls=False)
 
 
 @planted_bug("nodes.stations.forgotten_charges:_is_forgotten", "P11", budget_seeds=50, needs_stations=True)
 def forgotten_charge_blocks_point(original: Callable[..., bool], doubt: Any) -> bool:
-    """A session whose station never reports its end (``no-stop``, ``forgets-charge``) lasts until its window is over.
+    """A session whose end the station never reports (``no-stop``, ``forgets-charge``) lasts until the window is over.
+
     Reported as ``point-blocked``.
     """
     return False
@@ -239,7 +249,9 @@ def stop_sent_once(original: Callable[..., bool], stop: Any, actor: Any, connect
 
 @planted_bug("nodes.stations.matching:Matcher.id_at_station", "P11", budget_seeds=200, needs_stations=True)
 def stop_by_shared_id(original: Callable[..., str | None], matcher: Matcher, session: Session) -> str | None:
-    """A remote stop uses the station's own id although its other connector's charge has the same (``id-max``, ``id-zero``).
+    """A remote stop uses the station's own transaction id although the charge at the other connector has the same id
+    (``id-max``, ``id-zero``).
+
     Reported as ``stopped-unasked`` and ``stop-not-repeated``.
     """
     return matcher.sample_id(session)
@@ -247,14 +259,17 @@ def stop_by_shared_id(original: Callable[..., str | None], matcher: Matcher, ses
 
 @planted_bug("nodes.stations.warnings:StationWarnings.warn", "P11", budget_seeds=50, needs_stations=True)
 def rejected_reservation_unnoticed(original: Callable[..., None], warnings: StationWarnings, text: str) -> None:
-    """A ``ReserveNow`` that the station rejects leaves no trace (``rejects-reservation``). Reported as ``no-warning``."""
+    """A ``ReserveNow`` rejected by the station causes no warning (``rejects-reservation``).
+
+    Reported as ``no-warning``.
+    """
     if "ReserveNow" not in text:
         original(warnings, text)
 
 
 @planted_bug("nodes.stations.actor:StationActor.on_refused", "P11", budget_seeds=50, needs_stations=True)
 def unreadable_message_unnoticed(original: Callable[..., None], actor: StationActor, error: CallFailed) -> None:
-    """A message that is no JSON leaves no trace (``broken-json``). Reported as ``no-warning``."""
+    """A message with invalid JSON causes no warning (``broken-json``). Reported as ``no-warning``."""
 
 
 @planted_bug(
@@ -265,8 +280,10 @@ def unreadable_message_unnoticed(original: Callable[..., None], actor: StationAc
     stations={"quirks": ["wipes-queue"], "quirk_share": 1, "offline_per_hour": 1},
 )
 async def cache_cleared_before_delivery(original: Any, withdrawals: Any, link: Any, *, has_cache: bool) -> bool:
-    """``ClearCache`` is sent as soon as a station is back, and deletes its stored reports (``wipes-queue``). Reported as
-    ``billed-less`` and ``not-billed``.
+    """``ClearCache`` is sent as soon as a station is back online, and deletes the station's stored reports
+    (``wipes-queue``).
+
+    Reported as ``billed-less`` and ``not-billed``.
     """
     del original, withdrawals, link, has_cache
     return True
@@ -280,4 +297,4 @@ async def cache_cleared_before_delivery(original: Any, withdrawals: Any, link: A
     stations={"quirks": ["kwh-as-wh"], "quirk_share": 1},
 )
 def power_not_compared(original: Any, total: Any, readings: Any) -> None:
-    """A register in kWh that is labelled Wh is believed without a word (``kwh-as-wh``). Reported as ``not-alerted``."""
+    """A register in kWh but labelled Wh is believed without an alert (``kwh-as-wh``). Reported as ``not-alerted``."""

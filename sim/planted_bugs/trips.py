@@ -58,8 +58,10 @@ async def commit_before_decision_is_durable(
 async def every_stop_belongs(
     original: Callable[..., Coroutine[Any, Any, tuple[TripStatus, bool]]], coordinator: Coordinator, query: ReadDecision
 ) -> tuple[TripStatus, bool]:
-    """A participant in doubt that asks about a confirmed trip is answered that its stop is part of it, also when the
-    trip got another point for that stop. Reported as ``half-a-trip`` (one stop too many).
+    """A participant in doubt is told that its stop belongs to a confirmed trip, even if the trip got another point for
+    this stop.
+
+    Reported as ``half-a-trip`` (one stop too many).
     """
     from nodes.domain.trips.trip import TripStatus
 
@@ -89,6 +91,7 @@ async def key_under_way_not_joined(
     "nodes.trips.participant:InDoubtStops.start", "P8", budget_seeds=200, scenario=("crash",), needs_trips=True
 )
 def doubts_forgotten_in_a_crash(original: Callable[..., None], in_doubt: InDoubtStops) -> None:
-    """After a restart a participant does not ask for the decision on stops that it prepared before. Reported as
-    ``in-doubt-leaked``.
+    """After a restart a participant does not ask for the decision on stops prepared before the restart.
+
+    Reported as ``in-doubt-leaked``.
     """

@@ -22,7 +22,7 @@ _LINE = ("line",)
 
 
 def _after_commit(journal: Journal, act: Callable[[], object]) -> None:
-    """Act when all that the journal holds now is on disk."""
+    """Call ``act`` when the journal's present contents are on disk."""
     from nodes.responses.answer import Answer
 
     def on_done(committed: asyncio.Future[Answer]) -> None:
@@ -42,8 +42,9 @@ def _after_commit(journal: Journal, act: Callable[[], object]) -> None:
     settings={"virtual": {"fsync_ms": {"uniform": [100, 1_000]}}},
 )
 def line_served_later(original: Callable[..., None], actor: PointActor, now_ms: int) -> None:
-    """A point serves the line in a turn of its own, after the commit that has freed it. A newcomer can come between. Reported as
-    ``passed-over``.
+    """A freed point serves the waiting list in a later turn, after the commit.
+
+    A newcomer can take the point in between. Reported as ``passed-over``.
     """
     journal = actor._context.journal
     if journal.is_durable(actor.segment) or not actor.point.line.entries:
@@ -56,7 +57,7 @@ def line_served_later(original: Callable[..., None], actor: PointActor, now_ms: 
 def newest_served_first(
     original: Callable[..., list[WaitingEntry]], line: Line, site_id: str | None, point_ids: Iterable[str] = ()
 ) -> list[WaitingEntry]:
-    """The line is read from its end. Reported as ``passed-over``."""
+    """The waiting list is served from the end, newest entry first. Reported as ``passed-over``."""
     return original(line, site_id, point_ids)[::-1]
 
 
@@ -68,8 +69,10 @@ def newest_served_first(
     settings={"virtual": {"crash_at_commit_share": 0.02}},
 )
 def entry_written_later(original: Callable[..., int], journal: Journal, record: Any) -> int:
-    """A booked entry is written after its reservation's commit, so a crash between them lets it wait again. Reported as
-    ``entry-differs``.
+    """A booked waiting entry is written after the reservation's commit, so after a crash in between the entry waits
+    again.
+
+    Reported as ``entry-differs``.
     """
     if getattr(record, "last_ver", None) is None or record.reservation_id is None:
         return original(journal, record)
@@ -79,8 +82,10 @@ def entry_written_later(original: Callable[..., int], journal: Journal, record: 
 
 @planted_bug("nodes.actors.node_actor:NodeActor.handle", "P4", budget_seeds=10, scenario=_LINE)
 async def key_per_point(original: Callable[..., Awaitable[Answer]], node_actor: NodeActor, request: Request) -> Answer:
-    """An attempt has a key of its own for each point, so a repetition doesn't find the first answer. Reported as
-    ``not-one-effect`` and ``two-answers``.
+    """A request for any point uses a separate idempotency key for each point tried, so a repetition doesn't find the
+    first answer.
+
+    Reported as ``not-one-effect`` and ``two-answers``.
     """
     from nodes.domain.frozen import replaced
 
@@ -98,7 +103,10 @@ async def key_per_point(original: Callable[..., Awaitable[Answer]], node_actor: 
     settings={"virtual": {"operator_acts_per_hour": 60}},
 )
 def cleared_fault_serves_nobody(original: Callable[..., None], actor: PointActor, events: Sequence[Event]) -> None:
-    """Only the end of a booking makes a point serve the line, and not its return into service. Reported as ``left-waiting``."""
+    """A point serves the waiting list only at the end of a booking, and not on returning into service.
+
+    Reported as ``left-waiting``.
+    """
     original(actor, [event for event in events if event.type != "point.changed"])
 
 
@@ -110,7 +118,7 @@ def cleared_fault_serves_nobody(original: Callable[..., None], actor: PointActor
     settings={"virtual": {"operator_acts_per_hour": 60}},
 )
 def failed_point_keeps_reservations(_original: Callable[..., object], *_arguments: object) -> None:
-    """A reservation for any point stays at a point that has failed. Reported as ``stranded``."""
+    """A reservation for any point stays at a failed point instead of being relocated. Reported as ``stranded``."""
 
 
 @planted_bug(
@@ -121,7 +129,9 @@ def failed_point_keeps_reservations(_original: Callable[..., object], *_argument
     settings={"virtual": {"operator_acts_per_hour": 60, "crash_at_commit_share": 0.02}},
 )
 def relocation_in_two_commits(original: Callable[..., None], actor: PointActor, *arguments: object) -> None:
-    """A relocated driver gets the waiting entry after the cancellation's commit, so a crash between them leaves the driver
-    with nothing. Reported as ``relocation-differs``.
+    """A relocated driver gets the waiting entry after the cancellation's commit, so a crash in between leaves the
+    driver with nothing.
+
+    Reported as ``relocation-differs``.
     """
     _after_commit(actor._context.journal, lambda: original(actor, *arguments))

@@ -1,4 +1,4 @@
-"""Bugs of shared power that only show with stations and cars as they really are."""
+"""Bugs of shared power that only show with the quirks of real stations and cars."""
 
 from __future__ import annotations
 
@@ -22,7 +22,11 @@ _WATCH = "nodes.sites.station_watch:StationWatch"
 
 
 def _bug(address: str, *quirks: str, share: float = 1.0, **stations: Any) -> Callable[[Replacement], PlantedBug]:
-    """Declare a bug among stations with these quirks. The audit judges it only while the node reaches them for minutes."""
+    """Declare a bug that needs stations with these quirks.
+
+    Most faults are switched off, because the audit judges such a bug only while the node reaches the stations for
+    minutes.
+    """
     calm = dict.fromkeys(
         ("breaks_per_hour", "offline_per_hour", "restarts_per_hour", "failures_per_hour", "clock_skew_s"), 0
     )
@@ -47,7 +51,10 @@ def _bug(address: str, *quirks: str, share: float = 1.0, **stations: Any) -> Cal
 async def foreign_limit_cleared_first(
     original: Callable[..., Awaitable[Outcome]], profiles: Profiles, slot: Slot, power_w: int
 ) -> Outcome:
-    """An installer's profile is cleared before the station has accepted the node's. Reported as ``limit-removed``."""
+    """An installer's profile is cleared before the station has accepted the node's profile.
+
+    Reported as ``limit-removed``.
+    """
     if not slot.allotment.is_cleared and (link := profiles._link(slot.wiring.station_id or "")):
         await link.clear(link.criteria(0, "TxDefaultProfile"))
     return await original(profiles, slot, power_w)
@@ -57,7 +64,10 @@ async def foreign_limit_cleared_first(
 def one_form_of_profile(
     original: Callable[..., list[ProfileForm]], profiles: Profiles, slot: Slot
 ) -> list[ProfileForm]:
-    """A station that refuses the first form of profile gets no other. Reported as ``not-limited``."""
+    """A station that refuses the first form of charging profile is offered no other form.
+
+    Reported as ``not-limited``.
+    """
     return original(profiles, slot)[:1]
 
 
@@ -70,7 +80,10 @@ def readings_need_a_register(original: Callable[..., None], link: StationLink, r
 
 @_bug(f"{_PROFILES}.ask_power", "ignores-profiles", "rare-readings", share=0.6, energy_wh=9_000)
 async def readings_not_asked_for(original: Any, profiles: Profiles, slot: Slot) -> bool:
-    """A station that reports seldom isn't asked. Reported as ``overload-lasts`` or ``handed-on``."""
+    """A station that seldom reports readings isn't asked for the current power.
+
+    Reported as ``overload-lasts`` or ``handed-on``.
+    """
     del original, profiles, slot
     return False
 
@@ -84,13 +97,16 @@ async def readings_not_asked_for(original: Any, profiles: Profiles, slot: Slot) 
     pause_s={"uniform": [240, 3_000]},
 )
 async def handed_on_by_the_timer(original: Any, link: StationLink, lowered: Any) -> None:
-    """A cut's power goes to others after a minute, whatever the meter shows. Reported as ``handed-on``."""
+    """Power freed by a lower limit goes to other points after a minute, whatever the meter shows.
+
+    Reported as ``handed-on``.
+    """
     del original, link, lowered
 
 
 @_bug(f"{_WATCH}._hindrance", "starts-with-energy")
 def zero_limit_hinders_in_silence(original: Any, watch: StationWatch) -> None:
-    """Nobody is told of a station that begins no charge under a limit of 0. Reported as ``standstill``."""
+    """A station that begins no charge under a limit of 0 causes no alert. Reported as ``standstill``."""
     del original, watch
 
 
