@@ -47,7 +47,10 @@ _PLACES = {
     "scenarios": "_scenarios",
     "sweep": "_sweeps",
 }
-"""The module of every name. They are imported when they are first used, because the simulation takes half a second."""
+"""The module of every public name.
+
+Modules are imported at first use, because importing the simulation takes half a second.
+"""
 
 __all__ = [
     "Capacity",

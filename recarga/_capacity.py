@@ -23,7 +23,7 @@ from sim.worlds.credentials import Credentials, token_issuer
 
 
 class Capacity:
-    """How much nodes take, and what runs out beyond. ``capacity`` returns it.
+    """The result of ``capacity``: the highest load that the nodes take, and the resource that limits the load.
 
     ::
 
@@ -33,29 +33,32 @@ class Capacity:
 
     def __init__(self, report: CapacityReport, temporary: TemporaryFolder | None = None) -> None:
         self.folder = Path(report.folder)
-        """The folder with the page and a run folder per step. Without ``out=`` it disappears with this object."""
+        """The folder with the page and a run folder per step.
+
+        Without ``out=`` the folder disappears with this object.
+        """
         self.verdict = report.verdict
         """``PASS``; ``FAIL``: a promise was broken, or the limits hold at no rate; ``INVALID``: the generator failed."""
         self.requests_per_s = report.capacity.requests_per_s
-        """Requests a second that got a decision, at the highest rate that held; None unless the verdict is ``PASS``."""
+        """Decided requests a second, at the highest rate that held; None unless the verdict is ``PASS``."""
         self.vehicles_per_s = report.capacity.vehicles_per_s
         """The highest arrival rate that held, in vehicles a second; None unless the verdict is ``PASS``."""
         self.limited_by = None if report.limited_by is None else report.limited_by.value
-        """What ran out, such as ``node_cpu``; ``docs/guides/measure_capacity.md`` lists the values."""
+        """The resource that ran out, such as ``node_cpu``; ``docs/guides/measure_capacity.md`` lists the values."""
         self.is_lower_bound = report.is_lower_bound
-        """Whether the nodes may take more."""
+        """Whether the result is only a lower bound, so that the nodes may take more load."""
         self.sentence = report.sentence
         """The result in one sentence."""
         self.explanation = report.explanation
-        """The verdict's reasons, and the evidence for what ran out."""
+        """The verdict's reasons, and the evidence for the limiting resource."""
         self.warnings = list(report.warnings)
-        """What to know before relying on the figures."""
+        """Warnings to read before relying on the figures."""
         self._report = report
         self._temporary = temporary
 
     @cached_property
     def steps(self) -> Any:
-        """A row per step, in the order in which they were played.
+        """A data frame with a row per step of the search, in the order of playing.
 
         ::
 
@@ -69,7 +72,7 @@ class Capacity:
         )
 
     def report(self) -> Page:
-        """Return the path of the page. As the last line of a notebook's cell, it shows the page.
+        """Return the path of the page. As the last line of a notebook's cell, the call shows the page.
 
         ::
 
@@ -107,9 +110,9 @@ def capacity(
     engine: str = "local",
     progress: bool = True,
 ) -> Capacity:
-    """Raise the arrival rate until a limit of ``slo`` fails, narrow it down, and audit every step.
+    """Raise the arrival rate until a limit of ``slo`` fails, narrow the rate down, and audit every step.
 
-    ``mode``: ``virtual`` predicts the capacity; ``local`` measures it on processes of this machine.
+    ``mode``: ``virtual`` predicts the capacity; ``local`` measures the capacity on processes of this machine.
     ``target``: the URL of a running node, or several; implies ``remote``. ``token``: an operator's token (default: the
     variable ``RECARGA_TOKEN``). ``auth_keys``, ``cluster``: the nodes' key file and their network's name, for a token per driver.
     ``scenario``, ``set``, ``out``: as in ``run``.

@@ -14,11 +14,11 @@ from sim.experiments import comparison
 from sim.experiments.comparison_page import write_comparison
 
 Side: TypeAlias = Run | Sweep | str | os.PathLike[str]
-"""A result of this package, or a folder."""
+"""One side of a comparison: a result of this package, or a folder."""
 
 
 class Comparison:
-    """The differences between two runs or two sweeps. ``compare`` returns it."""
+    """The differences between two runs or two sweeps, as returned by ``compare``."""
 
     def __init__(self, before: Side, after: Side, tolerance: float) -> None:
         self._sides = before, after
@@ -38,7 +38,7 @@ class Comparison:
 
     @property
     def warnings(self) -> list[str]:
-        """Limits of the scenario that changed the figures of a side.
+        """Warnings about limits of the scenario that changed the figures of a side.
 
         ::
 
@@ -48,10 +48,11 @@ class Comparison:
 
     @cached_property
     def figures(self) -> Any:
-        """A row per figure, and per setting of a sweep. ``verdict`` is ``better``, ``same``, ``worse`` or ``unclear``.
+        """A data frame with a row per figure, and per setting of a sweep.
 
+        ``verdict`` is ``better``, ``same``, ``worse`` or ``unclear``.
         ``difference`` ± ``half_width`` is the 95 % confidence interval; single runs have none. Revenue is in the minor unit of
-        ``currency``; it has no row if the currencies differ.
+        ``currency``, and has no row if the currencies differ.
 
         ::
 
@@ -73,7 +74,7 @@ class Comparison:
         )
 
     def report(self) -> Page:
-        """Return the path of a page with the comparison. As the last line of a notebook's cell, it shows the page.
+        """Return the path of a page with the comparison. As the last line of a notebook's cell, the call shows the page.
 
         ::
 
@@ -89,7 +90,7 @@ class Comparison:
 def compare(before: Side, after: Side, *, tolerance: float = 0.05) -> Comparison:
     """Compare two runs, or two sweeps setting by setting. Both sides are results of this package, or folders.
 
-    ``tolerance``: how much worse a figure may become, as a share of its value before. Raises ``Error``.
+    ``tolerance``: how much worse a figure may become, as a share of the value before. Raises ``Error``.
 
     ::
 

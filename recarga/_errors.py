@@ -10,7 +10,7 @@ from sim.errors import BadSweep, LaboratoryError
 
 
 class Error(Exception):
-    """A run, a sweep or a folder has a problem. The text is that of the command line: what is wrong, and where.
+    """A run, a sweep or a folder has a problem. The text names problem and place, as on the command line.
 
     ::
 
@@ -22,7 +22,7 @@ class Error(Exception):
 
 
 class ScenarioError(Error, ValueError):
-    """A scenario or a setting is invalid. The text has one problem a line, each with its place and what was expected.
+    """A scenario or a setting is invalid. The text has one problem a line, each with the place and the expected value.
 
     ::
 
@@ -33,8 +33,10 @@ class ScenarioError(Error, ValueError):
 
 @contextmanager
 def readable_errors(in_memory: str = "") -> Iterator[None]:
-    """Raise what the laboratory expects to go wrong as ``Error``. ``in_memory``: the file of a scenario that the user wrote
-    as Python objects, whose lines would mean nothing to them.
+    """Context manager that converts the laboratory's expected exceptions to ``Error`` and ``ScenarioError``.
+
+    ``in_memory`` is the temporary file of a scenario given as Python objects. Line numbers in this file would mean
+    nothing to the user, and are left out.
     """
     try:
         yield

@@ -19,7 +19,10 @@ Columns: TypeAlias = Mapping[str, list[Any]]
 _LIBRARIES: Sequence[Library] = ("pandas", "polars")
 _ROWS_SHOWN = 10
 _NO_FORMULA = r"^'([=+@\t\r-])"
-"""The apostrophe before what a spreadsheet would take for a formula (``sim.report.tables``). Data frames don't need it."""
+"""Pattern of the apostrophe that guards text against being read as a spreadsheet formula (``sim.report.tables``).
+
+Data frames don't need the apostrophe.
+"""
 
 
 class Table(Sequence[dict[str, Any]]):
@@ -79,7 +82,7 @@ def _shown(value: Any) -> str:
 
 
 def read_frame(path: Path, library: Library | None = None) -> Any:
-    """Return a table of a run as a data frame. ``path`` is that of its CSV file. Raises ``Error``."""
+    """Return a table of a run as a data frame. ``path`` is the table's CSV file. Raises ``Error``."""
     chosen = _chosen(library)
     parquet = path.with_suffix(".parquet")
     if chosen != "plain" and find_spec("pyarrow") is not None and parquet.exists():
@@ -103,7 +106,7 @@ def frame_of(columns: Columns, library: Library | None = None) -> Any:
 
 
 def frame_of_rows(rows: Iterable[Mapping[str, Any]]) -> Any:
-    """Return rows as a data frame with every name that one of them has."""
+    """Return rows as a data frame, with a column for every name that occurs in any row."""
     listed = list(rows)
     names = dict.fromkeys(name for row in listed for name in row)
     return frame_of({name: [row.get(name) for row in listed] for name in names})
@@ -169,7 +172,7 @@ def _read_csv(path: Path) -> dict[str, list[Any]]:
 
 
 def _typed(texts: Sequence[str], kind: str | None) -> list[Any]:
-    """Return the values of a column; without ``kind``, of the first kind that all of them have."""
+    """Convert the texts of a column to values. Without ``kind``, the first kind that fits all texts is used."""
     for read in map(_READERS.__getitem__, [kind] if kind else ["integer", "number", "text"]):
         try:
             return [read(text) if text else None for text in texts]

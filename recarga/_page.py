@@ -7,19 +7,22 @@ from typing import Any
 
 _HEIGHT_PX = 640
 _OWN_ANCHORS = '<base href="about:srcdoc">'
-"""Without this, a link to a section would open the notebook's own address in the frame."""
+"""A tag for the page's head, without which a link to a section would open the notebook's own address in the frame."""
 _FILE_LINK = re.compile(r' href="(?!#|[a-z]+:)[^"]*"')
-"""Links to files beside the page, which a notebook can't reach. Their text stays."""
+"""Pattern of links to files beside the page, which a notebook can't reach.
+
+The target is removed; the link's text stays.
+"""
 
 
 class Page(PosixPath):
-    """The path of an HTML page, which a notebook shows when it is a cell's result."""
+    """The path of an HTML page. As the result of a notebook's cell, the page is displayed."""
 
     owner: Any = None
-    """What has to live as long as the page: the temporary folder that it is in."""
+    """An object that must live as long as the page: the page's temporary folder."""
 
     def _repr_html_(self) -> str | None:
-        """Return the page in a frame of its own: its styles and scripts don't reach the notebook."""
+        """Return the page in an iframe, so that the page's styles and scripts don't reach the notebook."""
         if not self.is_file():
             return None
         text = _FILE_LINK.sub("", self.read_text(encoding="utf-8"))

@@ -1,4 +1,7 @@
-"""The progress of a run or a sweep on one line: in a notebook, or in a terminal, where it disappears at the end."""
+"""The progress of a run or a sweep on one line, in a notebook or a terminal.
+
+In a terminal the line disappears at the end.
+"""
 
 import sys
 from time import monotonic
@@ -9,7 +12,10 @@ _EVERY_S = 0.2
 
 
 class ProgressLine:
-    """A context manager with a line that ``show`` replaces. A program whose errors go to a file has none."""
+    """Context manager with a progress line that ``show`` replaces.
+
+    Nothing is shown if stderr is not a terminal or notebook.
+    """
 
     def __init__(self, *, is_shown: bool) -> None:
         self._display = _notebook_display() if is_shown else None
@@ -30,7 +36,7 @@ class ProgressLine:
             self._write(text)
 
     def end(self, text: str) -> None:
-        """Show the last text. In a notebook it stays."""
+        """Show the final text, which stays visible in a notebook."""
         if self._display is not None:
             self._write(text)
 

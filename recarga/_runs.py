@@ -32,7 +32,9 @@ if TYPE_CHECKING:
 
 
 _ONE_AT_A_TIME = Lock()
-"""Virtual time replaces ``time.sleep`` and other functions while it passes, so runs in several threads take turns."""
+"""Lock with which runs in several threads take turns, because virtual time replaces ``time.sleep`` and other
+functions during a run.
+"""
 
 
 class TemporaryFolder:
@@ -44,7 +46,7 @@ class TemporaryFolder:
 
 
 class Run:
-    """A finished run: its verdict, figures, tables and report. ``run`` and ``open`` return it.
+    """A finished run, as returned by ``run`` and ``open``: verdict, figures, tables and report.
 
     Energy is in watt-hours, amounts of money are in the currency's minor unit (cents), and times are those of the
     scenario's clock. ``docs/reference/tables.md`` describes the columns.
@@ -52,13 +54,15 @@ class Run:
 
     def __init__(self, folder: Path, report: "Report", temporary: TemporaryFolder | None = None) -> None:
         self.folder = folder
-        """The run folder, with all files of the run. Without ``out=`` it disappears with this object."""
+        """The run folder, with all files of the run. Without ``out=`` the folder disappears with this object."""
         self._report = report
         self._temporary = temporary
 
     @property
     def verdict(self) -> str:
-        """``PASS``; ``FAIL``: a promise was broken, or a strict limit failed; ``INVALID``: the run proves nothing.
+        """The run's verdict: ``PASS``, ``FAIL`` or ``INVALID``.
+
+        ``FAIL`` means a broken promise or a failed strict limit. An ``INVALID`` run proves nothing.
 
         ::
 
@@ -78,7 +82,7 @@ class Run:
 
     @property
     def notes(self) -> "list[Note]":
-        """Limits and defaults that changed the figures, each with ``key``, ``text``, ``vehicles`` and ``is_warning``.
+        """Notes on limits and defaults that changed the figures, each with ``key``, ``text``, ``vehicles`` and ``is_warning``.
 
         ::
 
@@ -88,7 +92,7 @@ class Run:
 
     @property
     def summary(self) -> dict[str, Any]:
-        """The main figures, with units in their names; ``…_share`` is from 0 to 1. None: there is no value.
+        """The main figures, with units in their names; ``…_share`` is from 0 to 1. A missing value is None.
 
         ::
 
@@ -124,7 +128,7 @@ class Run:
 
     @cached_property
     def promises(self) -> Any:
-        """A row per promise that the audit checks, P1 to P16, with its verdict and the number of violations.
+        """A data frame with a row per audited promise, P1 to P16: the verdict and the number of violations.
 
         ::
 
@@ -134,7 +138,7 @@ class Run:
 
     @cached_property
     def vehicles(self) -> Any:
-        """A row per vehicle: what it wanted, when it came, how long it waited (seconds), where it charged, how it ended.
+        """A data frame with a row per vehicle: wanted energy, arrival, waiting time (seconds), point and outcome.
 
         ::
 
@@ -144,7 +148,7 @@ class Run:
 
     @cached_property
     def sessions(self) -> Any:
-        """A row per charging session: where, from when until when, energy (watt-hours) and cost (minor unit).
+        """A data frame with a row per charging session: point, start, end, energy (watt-hours) and cost (minor unit).
 
         ::
 
@@ -154,9 +158,9 @@ class Run:
 
     @cached_property
     def requests(self) -> Any:
-        """A row per request of a vehicle to the nodes, with its outcome and latency (milliseconds).
+        """A data frame with a row per request of a vehicle to the nodes: outcome and latency (milliseconds).
 
-        It is as long as the run's history, and made when it is first read.
+        The table is as long as the run's history, and is built at the first access.
 
         ::
 
@@ -166,7 +170,7 @@ class Run:
 
     @cached_property
     def points(self) -> Any:
-        """A row per charging point: demand, sessions, energy (watt-hours), revenue (minor unit), share of time in use.
+        """A data frame with a row per point: demand, sessions, energy (watt-hours), revenue (minor unit), share of time in use.
 
         ::
 
@@ -176,8 +180,9 @@ class Run:
 
     @cached_property
     def load_profile(self) -> Any:
-        """A row per site and quarter of an hour: mean and peak power, the limit (watts), and the price. Only runs with
-        sites have it; ``table("sites")`` has their figures.
+        """A data frame with a row per site and quarter of an hour: mean and peak power, the limit (watts), and the price.
+
+        Only runs with sites have this table; ``table("sites")`` has the sites' figures.
 
         ::
 
@@ -187,8 +192,8 @@ class Run:
 
     @cached_property
     def economics(self) -> Any:
-        """A row per site with the key ``economics``: revenue, costs and margin of a year (minor unit), and the years to
-        pay back. ``notes`` has the assumptions.
+        """A data frame with a row per site that has the key ``economics``: revenue, costs and margin of a year (minor
+        unit), and the years to pay back. ``notes`` has the assumptions.
 
         ::
 
@@ -198,7 +203,7 @@ class Run:
 
     @property
     def tables(self) -> list[str]:
-        """The names that ``table`` takes. A table without rows isn't there.
+        """The names of the tables that ``table`` can return. Tables without rows are left out.
 
         ::
 
@@ -210,7 +215,7 @@ class Run:
     def table(self, name: str, library: Library | None = None) -> Any:
         """Return any table of the run, such as ``hours`` or ``timeline``, as a data frame.
 
-        ``library`` is ``pandas``, ``polars`` or ``plain``; without, the first of them that is installed.
+        ``library`` is ``pandas``, ``polars`` or ``plain``; the default is the first installed library.
 
         ::
 
@@ -226,7 +231,7 @@ class Run:
         return read_frame(path, library)
 
     def report(self) -> Page:
-        """Return the path of the HTML report. As the last line of a notebook's cell, it shows the report.
+        """Return the path of the HTML report. As the last line of a notebook's cell, the call shows the report.
 
         ::
 
@@ -249,7 +254,7 @@ class Run:
 
     @property
     def headline(self) -> str:
-        """Name, verdict, and how many vehicles charged after how long, and what energy they got, on one line.
+        """A one-line summary: name, verdict, number of vehicles that charged, waiting time and delivered energy.
 
         ::
 
@@ -275,14 +280,14 @@ def run(
     out: str | os.PathLike[str] | None = None,
     progress: bool = True,
 ) -> Run:
-    """Run a scenario, audit it, and return the result. Nothing is printed but a line of progress.
+    """Run and audit a scenario, and return the result. Nothing is printed but a line of progress.
 
-    ``scenario``: a file, the name of a shipped scenario, or its content: a mapping, or what ``recarga.scenario`` returns.
-    ``seed``: replaces the scenario's; the same seed gives the same run.
+    ``scenario``: a file, the name of a shipped scenario, or a scenario's content: a mapping, or a ``recarga.Scenario``.
+    ``seed``: replaces the scenario's seed; the same seed gives the same run.
     ``set``: changes to the scenario, by path: ``{"network.points_per_node": 8}``.
     ``mode``: ``virtual``, with the nodes' own code in virtual time, or ``model``: without nodes, many times faster, for
     questions about chargers and drivers.
-    ``out``: the run folder, new or empty; without, a temporary one that lives as long as the result.
+    ``out``: the run folder, new or empty; the default is a temporary folder that lives as long as the result.
 
     Raises ``ScenarioError``, ``Error``, and ``OSError`` for ``out``. Probable mistakes in the scenario are warnings.
 
@@ -343,7 +348,7 @@ def _command(scenario: Path, changes: list[str], mode: str) -> str:
 
 
 def open(folder: str | os.PathLike[str]) -> Run:  # noqa: A001 - ``recarga.open``, like ``gzip.open``
-    """Return the run in an existing run folder, such as one of ``recarga run``. Raises ``Error`` if there is none.
+    """Return the run in an existing run folder, as written by ``recarga run``. Raises ``Error`` if there is none.
 
     ::
 

@@ -16,7 +16,7 @@ from sim.scenario.shipped import find_scenario, shipped_scenarios, summary_of
 
 
 class Scenario(Mapping[str, Any]):
-    """A valid scenario from Python objects; ``scenario()`` makes it. It is a read-only mapping of the scenario's keys.
+    """A valid scenario from Python objects, as returned by ``scenario()``: a read-only mapping of the scenario's keys.
 
     ::
 
@@ -41,7 +41,7 @@ class Scenario(Mapping[str, Any]):
         return f"recarga.scenario(**{self._data!r})"
 
     def save(self, path: str | os.PathLike[str]) -> Path:
-        """Write it as a YAML file for ``recarga run``, and return the path.
+        """Write the scenario as a YAML file for ``recarga run``, and return the path.
 
         ::
 
@@ -62,8 +62,8 @@ ScenarioLike: TypeAlias = str | os.PathLike[str] | Mapping[str, Any]
 def scenario(extends: str | os.PathLike[str] | None = None, /, **sections: Any) -> Scenario:
     """Return a scenario from Python objects, for ``run`` and ``sweep``.
 
-    ``extends`` is a scenario file or the name of a shipped one that the sections change. The sections and their keys are
-    those of a scenario file, with units in their names: ``duration_s`` is in seconds, ``max_power_w`` in watts. Times may be
+    ``extends`` is the base that the sections change: a scenario file, or the name of a shipped scenario. Sections and
+    keys are as in a scenario file, with units in the names: ``duration_s`` is in seconds, ``max_power_w`` in watts. Times may be
     ``datetime`` and ``timedelta``. Relative paths start in the current folder. Raises ``ScenarioError`` with every problem.
 
     ::
@@ -80,7 +80,7 @@ def scenario(extends: str | os.PathLike[str] | None = None, /, **sections: Any) 
 
 
 def scenarios() -> dict[str, str]:
-    """Return the names of the scenarios that come with Recarga, and what each is for.
+    """Return the purpose of each scenario that comes with Recarga, by the scenario's name.
 
     ::
 
@@ -91,7 +91,10 @@ def scenarios() -> dict[str, str]:
 
 
 def plain(data: Mapping[str, Any]) -> dict[str, Any]:
-    """Return Python objects as the plain data of a YAML file. Raises ``ScenarioError`` for what has no place in one."""
+    """Return Python objects as the plain data of a YAML file.
+
+    Raises ``ScenarioError`` for objects that can't be converted.
+    """
     try:
         found: dict[str, Any] = orjson.loads(orjson.dumps(dict(data), _plain_object, orjson.OPT_SERIALIZE_NUMPY))
     except TypeError as error:
@@ -113,7 +116,7 @@ def _plain_object(value: Any) -> Any:
 
 @contextmanager
 def scenario_file(scenario: ScenarioLike) -> Iterator[Path]:
-    """Context manager with the path of a scenario; one from Python objects is written to a temporary file."""
+    """Context manager with the path of a scenario. A scenario from Python objects is written to a temporary file."""
     if not isinstance(scenario, Mapping):
         yield Path(scenario)
         return

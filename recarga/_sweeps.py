@@ -32,17 +32,17 @@ if TYPE_CHECKING:
 
 
 class Sweep:
-    """A finished sweep: its figures as data frames, and its page. ``sweep`` returns it."""
+    """A finished sweep, as returned by ``sweep``: the figures as data frames, and the HTML page."""
 
     def __init__(self, folder: Path, report: "SweepReport", temporary: TemporaryFolder | None = None) -> None:
         self.folder = folder
-        """The sweep's folder. Without ``out=`` it disappears with this object."""
+        """The sweep's folder. Without ``out=`` the folder disappears with this object."""
         self._report = report
         self._temporary = temporary
 
     @property
     def verdict(self) -> str:
-        """``PASS``, ``FAIL`` or ``INVALID`` as the worst run, or ``ERROR``: some could not be run.
+        """The worst run's verdict (``PASS``, ``FAIL`` or ``INVALID``), or ``ERROR`` if some runs could not be played.
 
         ::
 
@@ -52,7 +52,7 @@ class Sweep:
 
     @property
     def warnings(self) -> list[str]:
-        """What to know before reading the figures, such as that a limit of the scenario has cut runs short.
+        """Warnings to read before the figures, for example about a limit of the scenario that has cut runs short.
 
         ::
 
@@ -72,7 +72,7 @@ class Sweep:
 
     @cached_property
     def figures(self) -> Any:
-        """A row per combination of settings: the means over all seeds, with units in their names.
+        """A data frame with a row per combination of settings: the means over all seeds, with units in the column names.
 
         ``…_low`` and ``…_high`` are the ends of the 95 % confidence interval. ``docs/reference/sweeps.md`` explains the figures.
         ``revenue_minor_per_h`` is in the minor unit of ``currency``, such as cents. ``payback_years`` is infinite
@@ -87,7 +87,7 @@ class Sweep:
 
     @cached_property
     def runs(self) -> Any:
-        """A row per run: its settings, seed, verdict and figures.
+        """A data frame with a row per run: settings, seed, verdict and figures.
 
         ::
 
@@ -100,7 +100,7 @@ class Sweep:
         )
 
     def report(self) -> Page:
-        """Return the path of the sweep's page. As the last line of a notebook's cell, it shows the page.
+        """Return the path of the sweep's page. As the last line of a notebook's cell, the call shows the page.
 
         ::
 
@@ -113,7 +113,7 @@ class Sweep:
 
     @property
     def headline(self) -> str:
-        """Name, verdict and size on one line.
+        """A one-line summary: name, verdict, and the numbers of settings and runs.
 
         ::
 
@@ -146,10 +146,10 @@ def sweep(
 
     ``set``: maps a scenario key to its values: a list, a ``range``, or text such as ``"4..32:4"`` (both ends included).
     Several keys make a grid. A single value applies to all runs. Without ``set``, the scenario's section ``sweep`` says what varies.
-    ``replications``: runs per combination (default: 10), with the same seeds in all of them. ``until_half_width``: adds
+    ``replications``: runs per combination (default: 10), with the same seeds in each. ``until_half_width``: adds
     more runs, up to ``replications_max`` (default: 50), until half the interval is at most this share of the value.
     ``mode``, ``out``: as in ``run``; ``local`` runs node processes in real time, one run at a time.
-    A sweep in the same folder goes on where it stopped.
+    A sweep in the same folder is resumed.
     ``workers``: the number of processes (default: one per core).
 
     Raises ``ScenarioError``, ``Error`` and ``OSError``.
@@ -198,7 +198,7 @@ def sweep(
 
 @contextmanager
 def _interruptible(*, is_resumable: bool) -> Iterator[None]:
-    """Leave out how to go on after an interrupt if the results are gone."""
+    """Context manager that drops the advice on resuming from an interrupt, if the results are not kept."""
     try:
         yield
     except SweepInterrupted:
