@@ -1,4 +1,4 @@
-"""``python -m sim``: the same as ``recarga``."""
+"""Entry point of ``python -m sim``, which is the same as ``recarga``."""
 
 from sim.cli import main
 

@@ -1,5 +1,6 @@
-"""Reads the archive of a node whose journal is trimmed, for the audit and the report alike. It is in ``archive`` beside the
-node's database.
+"""Reads the archive of a node whose journal is trimmed, for the audit and the report alike.
+
+The archive is in the folder ``archive`` beside the node's database.
 """
 
 import gzip
@@ -18,18 +19,20 @@ _COLUMNS = ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "d
 
 @dataclass(slots=True)
 class Archive:
-    """How a database and its archive fit together."""
+    """The result of checking a node's archive against the node's database."""
 
     first_ver: int = 1
-    """The first event that can be read: 1, unless the archive lacks removed ones."""
+    """The first event that can be read: 1, unless the archive lacks removed events."""
     missing: list[str] = field(default_factory=list)
-    """What was removed from the database and isn't in the archive, and damaged files."""
+    """Descriptions of damaged files, and of data removed from the database but missing in the archive."""
     repeated: list[str] = field(default_factory=list)
 
 
 def attach_archive(path: Path, connection: sqlite3.Connection) -> Archive:
-    """Let the table ``journal`` of a connection have the archived events too, if all are there, and else only the events after
-    the removed ones. The files don't change. Raises ``sqlite3.Error`` and ``OSError``.
+    """Add the archived events to the table ``journal`` as seen by a connection.
+
+    If the archive is incomplete, the table has only the events after the removed range. The files don't change. Raises
+    ``sqlite3.Error`` and ``OSError``.
     """
     archive = Archive()
     has_table = connection.execute("SELECT 1 FROM sqlite_master WHERE name = 'retention'").fetchone()

@@ -1,4 +1,4 @@
-"""The battery of every simulated vehicle: how much of the offered power it takes, in closed form."""
+"""The battery of every simulated vehicle: how much of the offered power is taken, in closed form."""
 
 import math
 from collections.abc import Iterator
@@ -8,24 +8,32 @@ from nodes.domain.frozen import statically_frozen
 from nodes.domain.point import Connector
 
 Curve = tuple[tuple[float, float], ...]
-"""Points ``(state of charge, share of the maximum power)``, joined by straight lines. The first has the share 1, which also
-applies before it; shares fall from point to point and stay above 0; the last is at the state 1."""
+"""A charging curve: points ``(state of charge, share of the maximum power)``, joined by straight lines.
+
+The first point has the share 1, which also applies at lower states; shares fall from point to point and stay above 0;
+the last point is at the state 1.
+"""
 
 AC_CONNECTORS = frozenset({Connector.IEC_62196_T1, Connector.IEC_62196_T2, Connector.GBT_AC})
 """Connectors for alternating current only, which the vehicle's own charger converts."""
 _AC_POWER_W_MAX = 44_000
-"""Three phases with 63 A."""
+"""Highest power of AC charging: three phases with 63 A."""
 
 
 def linear_taper(from_soc: float) -> Curve:
-    """Return the curve with full power up to a state of charge, and a tenth of it when full."""
+    """Return a curve with full power up to ``from_soc``, falling to a tenth of the power when full."""
     return (from_soc, 1.0), (1.0, 0.1)
 
 
 _DC_CURVE: Curve = ((0.38, 1.0), (0.8, 0.48), (1.0, 0.12))
-"""Fitted to medians of public vehicle data: 0.96, 0.85, 0.48, 0.30 and 0.12 at 10, 50, 80, 90 and 100 %."""
+"""The typical DC curve, fitted to medians of public vehicle data: 0.96, 0.85, 0.48, 0.30 and 0.12 at 10, 50, 80, 90
+and 100 %.
+"""
 _AC_CURVE = linear_taper(0.95)
-"""The vehicle's own charger is so much weaker than its battery that it is the limit until nearly full."""
+"""The typical AC curve.
+
+The on-board charger is so much weaker than the battery that the charger is the limit until nearly full.
+"""
 
 
 def typical_curve(connector: str | None, charger_w: float) -> Curve:
@@ -37,11 +45,11 @@ def typical_curve(connector: str | None, charger_w: float) -> Curve:
 
 @statically_frozen
 class Battery:
-    """A battery at some state of charge. It takes the offered power, or what its curve allows if that is less.
+    """A battery at some state of charge, which takes the offered power up to the limit of the charging curve.
 
-    A charge at one offer has constant power until the curve falls below the offer. Then, on each line of the curve, power is
-    ``P + slope * energy``, so that ``energy(t) = P * (exp(slope * t) - 1) / slope``. When the offer changes, go on with the
-    battery at its new state: nothing else of the past matters.
+    A charge at a fixed offer has constant power until the curve falls below the offer. Then, on each line of the curve,
+    power is ``P + slope * energy``, so that ``energy(t) = P * (exp(slope * t) - 1) / slope``. When the offer changes,
+    go on with a battery at the new state: nothing else of the past matters.
     """
 
     capacity_wh: float
@@ -51,7 +59,7 @@ class Battery:
     curve: Curve
 
     def power_w(self, offered_w: float) -> float:
-        """Return the power that it takes now."""
+        """Return the power that the battery takes now."""
         if self.soc >= 1:
             return 0.0
         if self.soc <= self.curve[0][0]:
@@ -60,7 +68,7 @@ class Battery:
         return min(offered_w, curve_w)
 
     def energy_wh(self, offered_w: float, duration_s: float) -> float:
-        """Return the energy that it takes in that time."""
+        """Return the energy that the battery takes in ``duration_s``."""
         power_w = min(offered_w, self.max_power_w)
         if power_w <= 0:
             return 0.0
@@ -78,7 +86,10 @@ class Battery:
         return self.capacity_wh * (1 - self.soc)
 
     def duration_s(self, offered_w: float, energy_wh: float = math.inf) -> float:
-        """Return the time until it has taken that energy or is full. Infinite if it needs energy and none is offered."""
+        """Return the time until the battery has taken ``energy_wh`` or is full.
+
+        Infinite if energy is needed but no power offered.
+        """
         if energy_wh <= 0 or self.soc >= 1:
             return 0.0
         power_w = min(offered_w, self.max_power_w)
@@ -98,9 +109,9 @@ class Battery:
     def segments(
         self, offered_w: float, from_s: float, until_s: float
     ) -> Iterator[tuple[float, float, float, float, float]]:
-        """Yield what it takes in a period, as ``(from_s, until_s, first_w, last_w, energy_wh)``.
+        """Yield the segments of a charge in a period, as ``(from_s, until_s, first_w, last_w, energy_wh)``.
 
-        Within each, the power is constant or falls exponentially. They end when it is full.
+        Within a segment, the power is constant or falls exponentially. The segments end when the battery is full.
         """
         power_w = min(offered_w, self.max_power_w)
         if power_w <= 0:
@@ -118,7 +129,9 @@ class Battery:
             yield from_s, end_s, min(first_w, power_w), min(first_w * (1 + growth), power_w), first_w * growth / slope
 
     def _taper_soc(self, power_w: float) -> float:
-        """Return the state of charge, from the present one on, above which the curve allows less than that power."""
+        """Return the state of charge, at least the present state, above which the curve allows less than
+        ``power_w``.
+        """
         share = power_w / self.max_power_w
         for (from_soc, from_share), (to_soc, to_share) in pairwise(self.curve):
             if share > to_share:

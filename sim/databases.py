@@ -9,16 +9,16 @@ from tempfile import TemporaryDirectory
 
 
 class DatabaseInUseError(Exception):
-    """The database changed while it was being read. The text names its file and what to do."""
+    """The database changed while being read. The text names the file and the remedy."""
 
 
 @contextmanager
 def open_read_only(path: Path) -> Iterator[sqlite3.Connection]:
-    """Open a node's database without changing its files.
+    """Open a node's database without changing the files.
 
-    A write-ahead log beside it (the node was killed, or still runs) holds the last commits. Then both are copied and read
-    there, because SQLite would change the originals. Raises ``OSError``, ``sqlite3.Error``, and at the end
-    ``DatabaseInUseError`` if a process has written to the files meanwhile, whatever else that has led to.
+    If the node was killed or still runs, a write-ahead log holds the last commits. Database and log are then read from
+    a copy, because SQLite would change the originals. Raises ``OSError`` and ``sqlite3.Error``. If a process has
+    written to the files meanwhile, ``DatabaseInUseError`` is raised at the end, in place of any other error.
     """
     log = path.with_name(f"{path.name}-wal")
     before = _stamps(path, log)
@@ -47,5 +47,5 @@ _IN_USE = "{}: somebody writes to it; stop the node first"
 
 
 def _stamps(*paths: Path) -> list[tuple[int, int]]:
-    """Return size and modification time of each file; 0 for a missing one."""
+    """Return size and modification time of each file; zeros for a missing file."""
     return [(path.stat().st_size, path.stat().st_mtime_ns) if path.exists() else (0, 0) for path in paths]

@@ -1,4 +1,4 @@
-"""The laboratory's exceptions. Their messages are for users: which file, seed or option, what is wrong, what to do.
+"""The laboratory's exceptions. The messages are for users, and name the file, seed or option, the problem and the remedy.
 
 ::
 
@@ -29,19 +29,22 @@ class LaboratoryError(Exception):
 
 
 class AuditError(LaboratoryError):
-    """The audit cannot read a run's files: which file, which line or row, what is wrong. No verdict on the promises."""
+    """The audit cannot read a run's files, and gives no verdict. The text names file, line or row, and problem."""
 
 
 class MeasureError(LaboratoryError):
-    """A run's files cannot be read for measuring: which one, where, what is wrong; one line."""
+    """A run's files cannot be read for measuring. The text is a single line with file, place and problem."""
 
 
 class ReportError(LaboratoryError):
-    """A run cannot be reported: which file, where, what is wrong; one line."""
+    """A run cannot be reported. The text is a single line with file, place and problem."""
 
 
 class TargetError(LaboratoryError):
-    """A server that is tested from outside, or its adapter, cannot be used: which request or line, and why."""
+    """A server tested from outside, or the server's adapter, cannot be used.
+
+    The text names request or line, and reason.
+    """
 
 
 class WorkerError(LaboratoryError):
@@ -65,7 +68,7 @@ class BadSeeds(ExploreError):
 
 
 class WorkerDied(ExploreError):
-    """A worker process ended while it ran ``seed``. The message includes the end of its stderr."""
+    """A worker process ended while running ``seed``. The message includes the end of the process's stderr."""
 
     def __init__(self, seed: int, how: str) -> None:
         super().__init__(f"seed {seed}: its worker process {how}")
@@ -73,4 +76,4 @@ class WorkerDied(ExploreError):
 
 
 class ReplayError(ExploreError):
-    """A run folder cannot be replayed: which file, what is wrong."""
+    """A run folder cannot be replayed. The text names file and problem."""

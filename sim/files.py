@@ -13,7 +13,7 @@ T = TypeVar("T")
 
 
 def replace_file(path: Path, content: bytes, error: type[LaboratoryError]) -> None:
-    """Write a file atomically, through a temporary one. Raises ``error``, naming file and cause."""
+    """Write a file atomically, through a temporary file. Raises ``error``, naming file and cause."""
     written = path.with_name(f"{path.name}.new")
     try:
         written.write_bytes(content)
@@ -25,9 +25,9 @@ def replace_file(path: Path, content: bytes, error: type[LaboratoryError]) -> No
 def read_versioned(
     path: Path, version: int, read: Callable[[Any], T], error: type[LaboratoryError], advice: str = ""
 ) -> T:
-    """Read a JSON file whose ``schema_version`` must be ``version``, and return what ``read`` makes of its data.
+    """Read a JSON file whose ``schema_version`` must be ``version``, and return the data as converted by ``read``.
 
-    Raises ``error`` in one line: which file, where, what is wrong. ``advice`` is added if the version is another.
+    Raises ``error`` with a single line that names file, place and problem. ``advice`` is added if the version differs.
     """
     try:
         data = orjson.loads(path.read_bytes())

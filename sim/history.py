@@ -43,15 +43,15 @@ from sim.errors import LaboratoryError
 Json = dict[str, Any]
 
 FUNCTIONS = ("reserve", "cancel", "start", "meter", "stop", "trip", "cancel_trip", "operate", "read", "move", "leave")
-"""The ``f`` of requests."""
+"""The values of ``f`` that denote requests."""
 
 
 class HistoryError(LaboratoryError):
-    """A history cannot be read: which file, which line, what is wrong."""
+    """A history cannot be read. The text names file, line and problem."""
 
 
 class HistoryWriter:
-    """Appends records to a history file. A ``time_ns`` below the previous one is raised to it."""
+    """Appends records to a history file. A ``time_ns`` below the previous record's time is raised to that time."""
 
     _BUFFERED_MAX = 0
 
@@ -109,10 +109,10 @@ class HistoryWriter:
 
 
 class BufferedHistoryWriter(HistoryWriter):
-    """Encodes records some at a time, which takes half as long. They must not be changed afterwards. Call ``flush`` at the
-    end.
+    """A history writer that encodes records in batches, which takes half as long.
 
-    For runs in virtual time, whose history nobody reads before their end. ``on_record`` is called at once.
+    Records must not be changed after being appended. Call ``flush`` at the end. Meant for runs in virtual time, whose
+    history is not read before the end. ``on_record`` is called at once.
     """
 
     _BUFFERED_MAX = 63
@@ -135,9 +135,10 @@ def read_history(path: Path) -> Iterator[Json]:
 
 
 def select_history(path: Path, functions: Collection[str]) -> Iterator[Json]:
-    """Yield only the records with one of these ``f``. The others are not parsed, which takes a tenth of the time.
+    """Yield only the records whose ``f`` is in ``functions``. Other records are not parsed, so this takes a tenth of
+    the time.
 
-    Raises ``HistoryError`` like ``read_history``, but doesn't notice what is wrong with the others.
+    Raises ``HistoryError`` like ``read_history``, but doesn't notice errors in the other records.
     """
     wanted = re.compile(f'"f":"(?:{"|".join(map(re.escape, functions))})"'.encode()).search
     try:

@@ -1,20 +1,20 @@
-"""``power.jsonl`` of a run: what flowed in the simulated world, whatever a node believes. One JSON object a line.
+"""``power.jsonl`` of a run: the true power flows in the simulated world, whatever a node believes. One JSON object a line.
 
 Times are seconds since the scenario's start. Every line has ``type`` and ``site``, the site's name.
 
-``site``     ``id``; ``node`` (null: several); ``definition``, its entry in the node's points file (null: it has no limit);
+``site``     ``id``; ``node`` (null: several); ``definition``, the entry in the node's points file (null: no limit);
              ``points``, the highest power by point; ``loads``, by point the pairs of an index in ``limits_w`` and the watts
              there per watt; ``prices``, pairs of a time and the price per kWh from then on; ``demand_charge_per_kw``;
-             ``ends_s``, when its files of ``prices``, ``load`` and ``solar`` end, if that may be within the run;
+             ``ends_s``, when the files of ``prices``, ``load`` and ``solar`` end, if that may be within the run;
              ``curves``, pairs of a time and the watts of ``load`` and ``solar``; ``rated_w``, of the grid connection;
-             ``connection``, pairs of a time and what the grid may give by its schedule
-``limit``    ``from_s``; ``limit_w``, what the connection leaves for the chargers; ``limits_w``, of every circuit and phase
-``charge``   one visit: ``point`` (null: it found no charger); ``vehicle``; ``class``; ``arrival_s``, when it came;
-             ``plugged_s`` (null: never); ``departure_s``, as planned; ``unplugged_s``, or when it gave up; ``wanted_wh``;
-             ``max_w``; ``phases`` (null: all of its charger); ``obeys``; ``segments``; ``loads`` (null: those of its
-             point); ``battery``, the vehicle's as ``sim.battery`` has it (null: unknown); of a site's own vehicle
-             also ``own``, with its ``name``, its ``capacity_wh`` and its ``soc`` on arrival
-``duty``     one that an own vehicle had too little energy for: ``vehicle``; ``at_s``, when that showed; ``missing_wh``
+             ``connection``, pairs of a time and the grid's scheduled limit
+``limit``    ``from_s``; ``limit_w``, the power left for the chargers; ``limits_w``, of every circuit and phase
+``charge``   one visit: ``point`` (null: no charger was found); ``vehicle``; ``class``; ``arrival_s``;
+             ``plugged_s`` (null: never); ``departure_s``, as planned; ``unplugged_s``, or the time of giving up; ``wanted_wh``;
+             ``max_w``; ``phases`` (null: all of the charger); ``obeys``; ``segments``; ``loads`` (null: as for the
+             point); ``battery``, the vehicle's, as in ``sim.battery`` (null: unknown); of a site's own vehicle
+             also ``own``, with ``name``, ``capacity_wh`` and ``soc`` on arrival
+``duty``     a duty for which an own vehicle lacked energy: ``vehicle``; ``at_s``, when the lack showed; ``missing_wh``
 ``problem``  ``at_s`` (null: unknown); ``text``, why a scheduler's result was not used
 
 A segment is ``[from_s, until_s, first_w, last_w, energy_wh]``: the power is constant, or falls exponentially.
@@ -34,7 +34,7 @@ Segment = tuple[float, float, float, float, float]
 
 
 class PowerLog:
-    """Passes each record to ``write``. Without it, records are dropped."""
+    """Writes the records of ``power.jsonl`` by passing each to ``write``. By default, records are dropped."""
 
     def __init__(self, write: Callable[[Json], object] = lambda _: None) -> None:
         self.write = write
@@ -42,7 +42,7 @@ class PowerLog:
     @classmethod
     @contextmanager
     def open(cls, path: Path) -> Iterator["PowerLog"]:
-        """Write to a new file."""
+        """Context manager with a log that writes to a new file."""
         with path.open("wb", buffering=1 << 16) as file:
             yield cls(lambda record: file.write(orjson.dumps(record, option=orjson.OPT_APPEND_NEWLINE)))
 
@@ -122,7 +122,7 @@ def read_power_log(path: Path) -> list[Json]:
 
 
 def by_site(records: Iterable[Json]) -> dict[str, list[Json]]:
-    """Return the records of each site, by its name. The first is that of the type ``site``."""
+    """Return the records of each site, by site name. A site's first record has the type ``site``."""
     sites: dict[str, list[Json]] = {}
     for record in records:
         sites.setdefault(record["site"], []).append(record)

@@ -1,4 +1,4 @@
-"""Figures as people write them, for every message, table and page of the laboratory: no exponents, no noise of floating point."""
+"""Formats figures for every message, table and page of the laboratory, without exponents or floating-point noise."""
 
 from collections.abc import Iterable, Sequence
 from decimal import Decimal
@@ -8,21 +8,21 @@ NOTHING = "\N{EN DASH}"
 
 
 def numeral(value: float, digits: int = 12, *, grouped: bool = True) -> str:
-    """``1,000``, ``0.3``, ``0.00002``: rounded to significant ``digits``, but never before the point.
+    """Format a number with significant ``digits``, never rounding before the point: ``1,000``, ``0.3``, ``0.00002``.
 
-    The default shows a value as the user gave it. Not ``grouped``, it can be written in a scenario.
+    The default shows a value as given by the user. Without ``grouped``, the result can be written in a scenario.
     """
     rounded = f"{value:.0f}" if abs(value) >= 10 ** (digits - 1) else f"{value:.{digits}g}"
     return format(Decimal(rounded) + 0, ",f" if grouped else "f")  # + 0: no sign of -0
 
 
 def percent(part: float, digits: int = 3) -> str:
-    """``5 %``, ``0.02 %``, ``1,200 %``: a share with significant ``digits``."""
+    """Format a share as a percentage with significant ``digits``: ``5 %``, ``0.02 %``, ``1,200 %``."""
     return f"{numeral(100 * part, digits)} %"
 
 
 def flow_text(value: object) -> str:
-    """``[a, b]``, ``{uniform: [0.3, 3]}``, ``true``: plain data on one line, as in a scenario file."""
+    """Format plain data on one line, as in a scenario file: ``[a, b]``, ``{uniform: [0.3, 3]}``, ``true``."""
     match value:
         case None:
             return "null"
@@ -39,27 +39,30 @@ def flow_text(value: object) -> str:
 
 
 def whole(number: float | None) -> str:
-    """``5,553``."""
+    """Format a number without decimals: ``5,553``."""
     return NOTHING if number is None else f"{number:,.0f}"
 
 
 def count(number: float, noun: str, plural: str = "") -> str:
-    """``1 point``, ``60 points``. ``plural``: if it isn't the noun with an s."""
+    """Format a number with a noun: ``1 point``, ``60 points``. ``plural`` is for nouns that don't just add an s."""
     return f"{numeral(number)} {noun if number == 1 else plural or f'{noun}s'}"
 
 
 def times(number: int) -> str:
-    """``once``, ``twice``, ``3 times``."""
+    """Format a number of occurrences: ``once``, ``twice``, ``3 times``."""
     return {1: "once", 2: "twice"}.get(number, f"{number:,} times")
 
 
 def decimal(number: float | None, digits: int = 1) -> str:
-    """``4.7``."""
+    """Format a number with ``digits`` decimals: ``4.7``."""
     return NOTHING if number is None else f"{number:,.{digits}f}"
 
 
 def share(part: float, all_of: float) -> str:
-    """``8.5 %``; never 0 % for a value above 0, and never 100 % for one below 1."""
+    """Format a part of a whole as a percentage: ``8.5 %``.
+
+    A share strictly between 0 and 1 never shows as 0 % or 100 %.
+    """
     if not all_of:
         return NOTHING
     value = 100 * part / all_of
@@ -71,12 +74,12 @@ def share(part: float, all_of: float) -> str:
 
 
 def figure(value: float | None) -> str:
-    """``0.982``, ``17.4``, ``6,454``: three significant digits, or all of a whole number."""
+    """Format a number with three significant digits, or all digits before the point: ``0.982``, ``17.4``, ``6,454``."""
     return NOTHING if value is None else numeral(round(value, 9), 3)
 
 
 def margin(value: float | None) -> str:
-    """``+28.4``, with a sign: above 0, the limit holds."""
+    """Format a limit's margin with a sign: ``+28.4``. Above 0, the limit holds."""
     if value is None:
         return NOTHING
     sign = "+" if value > 0 else "\N{MINUS SIGN}" if value < 0 else "\N{PLUS-MINUS SIGN}"
@@ -84,19 +87,21 @@ def margin(value: float | None) -> str:
 
 
 def size(number: float | None) -> str:
-    """``0.4 MB``, ``12.3 MB``."""
+    """Format a number of bytes: ``0.4 MB``, ``12.3 MB``."""
     return NOTHING if number is None else f"{number / 1e6:,.1f} MB"
 
 
 def milliseconds(value: float | None) -> str:
-    """``0.42``, ``7.99``, ``98.5``, ``1,234``: three significant digits."""
+    """Format milliseconds without the unit, with about three significant digits: ``0.42``, ``7.99``, ``98.5``,
+    ``1,234``.
+    """
     if value is None:
         return NOTHING
     return f"{value:.2f}" if value < 9.995 else f"{value:.1f}" if value < 99.95 else f"{value:,.0f}"
 
 
 def duration(seconds: float | None) -> str:
-    """``0.8 s``, ``72 s``, ``9 min 1 s``, ``3 h``, ``2 d 4 h``."""
+    """Format a duration in at most two units: ``0.8 s``, ``72 s``, ``9 min 1 s``, ``3 h``, ``2 d 4 h``."""
     if seconds is None:
         return NOTHING
     if seconds < 0:
@@ -114,17 +119,17 @@ def duration(seconds: float | None) -> str:
 
 
 def energy(energy_wh: float | None) -> str:
-    """``3,664.7 kWh``."""
+    """Format energy in kWh: ``3,664.7 kWh``."""
     return NOTHING if energy_wh is None else f"{energy_wh / 1000:,.1f} kWh"
 
 
 def power(power_w: float | None) -> str:
-    """``22 kW``, ``7.4 kW``."""
+    """Format power in kW: ``22 kW``, ``7.4 kW``."""
     return NOTHING if power_w is None else f"{power_w / 1000:,.1f}".removesuffix(".0") + " kW"
 
 
 def listed(parts: Iterable[str]) -> str:
-    """``a, b and c``."""
+    """Join the non-empty parts as an English list: ``a, b and c``."""
     found: Sequence[str] = [part for part in parts if part]
     return found[0] if len(found) == 1 else f"{', '.join(found[:-1])} and {found[-1]}" if found else ""
 
