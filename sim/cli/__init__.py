@@ -1,6 +1,6 @@
 """The command ``recarga``.
 
-Importing all subcommands takes longer than many of them run, so ``main`` imports only the one on the command line.
+Importing all subcommands takes longer than many subcommands run, so ``main`` imports only the requested subcommand.
 """
 
 import os
@@ -149,8 +149,10 @@ _COMMANDS = {
     ),
     "version": ("sim.cli.validate:version", "Print the version."),
 }
-"""Every subcommand: where it is, a function or a ``typer.Typer`` with subcommands of its own; and the first paragraph of
-its help."""
+"""Import path and summary of every subcommand.
+
+The path names a function or a ``typer.Typer`` with further subcommands; the summary is the first paragraph of the help.
+"""
 
 _GROUPS = {
     "For planners: simulate sites and networks": "init scenarios validate show run sweep compare report",
@@ -175,7 +177,7 @@ def main() -> None:
 
 
 def _overview() -> typer.Typer:
-    """Return a command line that can only list its subcommands, or say that one doesn't exist."""
+    """Return a command line that can only list the subcommands, or report an unknown subcommand."""
     app = _empty_application()
     for name, group in GROUP_OF.items():
         app.command(name, help=_COMMANDS[name][1], rich_help_panel=group)(_no_options)
@@ -229,7 +231,7 @@ def _no_options() -> None:
 
 
 def __getattr__(name: str) -> typer.Typer:
-    """Build ``app``, the command line with all subcommands, when it is first imported."""
+    """Build ``app``, the command line with all subcommands, at the first import of the name."""
     if name != "app":
         raise AttributeError(f"module {__name__!r} has no attribute {name!r}")
     app = globals()["app"] = _application(_COMMANDS)

@@ -52,7 +52,7 @@ def calibrate(
 
 
 def _check_out(out: Path) -> None:
-    """Refuse, before a minute is spent, what can't be written, and files that are no profile of any version."""
+    """Check ``--out`` before a minute is spent: refuse unwritable paths, and existing files that are no CPU profile."""
     if not out.parent.is_dir():
         raise BadOption(f"--out {out}: there is no folder {out.parent}")
     if out.is_dir():

@@ -62,9 +62,9 @@ def capacity(
 ) -> None:
     """Raise the arrival rate until a limit fails, audit every step, and say how much the nodes take and what runs out.
 
-    Exit code: 0 a capacity was found, 1 error, 2 bad scenario or option, 3 the load generator failed at the lowest rate,
-    99 a promise was broken, or the limits hold at no rate. At servers that are tested from outside (`seed_race`), a broken
-    promise is 1, and a wrong target or adapter is 2.
+    Exit code: 0 a capacity was found, 1 error, 2 bad scenario or option, 3 the load generator failed at the lowest
+    rate, 99 a promise was broken, or the limits hold at no rate. For servers tested from outside (`seed_race`), a
+    broken promise gives exit code 1, and a wrong target or adapter gives 2.
     """
     from sim.capacity import CapacityPlan
     from sim.cli.capacity_display import CapacityDisplay, print_result

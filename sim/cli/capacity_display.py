@@ -1,4 +1,4 @@
-"""What ``recarga capacity`` prints: a line per step, the step under way, and the result."""
+"""The output of ``recarga capacity``: a line per step, the step under way, and the result."""
 
 from collections.abc import Sequence
 from dataclasses import asdict
@@ -17,7 +17,7 @@ _EXIT_CODES = {"PASS": ExitCode.PASS, "INVALID": ExitCode.INVALID, "FAIL": ExitC
 
 
 class CapacityDisplay(ProgressDisplay, Listener):
-    """Prints each step when it ends. In a terminal, a bar below them shows the one under way."""
+    """Prints a line for each finished step. In a terminal, a bar below the lines shows the step under way."""
 
     def __init__(self, *, json: bool) -> None:
         super().__init__(json=json)
@@ -58,7 +58,7 @@ class CapacityDisplay(ProgressDisplay, Listener):
 
 
 def print_result(report: CapacityReport, *, json: bool) -> ExitCode:
-    """Print the result, with its sentence last, and return the exit code."""
+    """Print the result, with the summary sentence last, and return the exit code."""
     page = Path(report.folder) / HTML_FILE
     if json:
         say(event="result", **asdict(report), report=str(page))

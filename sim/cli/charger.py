@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 
 _SINCE_S = 1_767_225_600
 _REGISTER_MAX_WH = 2_000_000_000
-"""Many central systems keep a register in 32 bits."""
+"""Value at which the meter's initial register wraps around. Many central systems keep a register in 32 bits."""
 
 
 class Protocol(StrEnum):
@@ -66,7 +66,7 @@ def charger(
 ) -> None:
     """Run a simulated charging station, which connects to any OCPP central system.
 
-    Drivers charge again and again. On a terminal, type 'help' for what else may happen to a station.
+    Drivers charge again and again. On a terminal, type 'help' for commands that simulate other events, such as faults.
     """
     with foreseen(json=False):
         if not url.startswith(("ws://", "wss://")):
@@ -103,7 +103,7 @@ def _quirks(names: list[str], protocol: Protocol) -> tuple[Quirk, ...]:
 
 
 def _tls_context(url: str, cert: Path | None, key: Path | None) -> "SSLContext | None":
-    """Return a context with the client certificate, if there is one. Raises ``BadOption``."""
+    """Return a TLS context with the client certificate; None without a certificate. Raises ``BadOption``."""
     import ssl
 
     if cert is None and key is None:
@@ -196,7 +196,7 @@ async def _charge_once(station: "Station", driver: "Driver") -> None:
 
 @contextmanager
 def _typed_commands(console: "Console") -> Iterator[None]:
-    """Execute the lines of standard input, if that is a terminal."""
+    """Context manager that executes typed commands from standard input, if standard input is a terminal."""
     if not sys.stdin.isatty():
         yield
         return

@@ -14,7 +14,7 @@ if TYPE_CHECKING:
     from sim.experiments.comparison import Change, Comparison
 
 _PATHS_MAX = 5
-"""Most paths shown at which two scenarios differ."""
+"""Maximum number of printed paths at which two scenarios differ."""
 
 
 def compare(
@@ -33,9 +33,9 @@ def compare(
 ) -> None:
     """Compare two runs, or two sweeps setting by setting, find regressions, and write a page.
 
-    A regression is a figure that became worse by more than the tolerance, with its whole confidence interval, or a run
-    that fails and did not fail before. Exit code: 0, or 1 error; with --fail-on-regression 99 if there is a regression,
-    else 3 if a run proves nothing.
+    A regression is a newly failing run, or a figure whose whole confidence interval is worse by more than the
+    tolerance. Exit code: 0, or 1 error; with --fail-on-regression 99 if there is a regression, else 3 if a run proves
+    nothing.
     """
     from sim.experiments.comparison import compare as compare_folders
 
@@ -54,7 +54,7 @@ def compare(
 def _write_page(
     found: "Comparison", before: Path, after: Path, tolerance: float, out: Path | None, *, json: bool
 ) -> Path | None:
-    """Write the page and return its path. Where the default place can't be written, only warn: the result counts."""
+    """Write the page and return the path. If the default path can't be written, only warn: the result matters more."""
     from sim.errors import ExperimentError
     from sim.experiments.comparison_page import write_comparison
 

@@ -31,15 +31,17 @@ def check_control(scenario: "Scenario", *, is_virtual: bool) -> None:
 
 @dataclass(frozen=True, slots=True)
 class ControlRun:
-    """A control run that has been requested with ``begin_control``."""
+    """A control run requested with ``begin_control``."""
 
     arguments: tuple[Path, Sequence[str], str, str, Path]
     """The arguments of ``play_control``, without ``on_progress``."""
     worker: Child | None
-    """The process that plays the control run beside the main run. With a single core there is none."""
+    """The process that plays the control run beside the main run; None on a machine with a single core."""
 
     def finish(self, folder: "RunFolder", on_progress: OnProgress) -> None:
-        """Wait for the control run, or play it now, and write ``control.json`` into the folder of the main run."""
+        """Wait for the control run, or play the control run now, and write ``control.json`` into the main run's
+        folder.
+        """
         advice = f"for the run itself: recarga report {folder.path}"
         try:
             content = self._result(on_progress)
@@ -63,7 +65,7 @@ class ControlRun:
 
 @contextmanager
 def begin_control(path: Path, changes: Sequence[str], strategy: str, command: str) -> Iterator[ControlRun]:
-    """Start the control run on a second core, if there is one. The arguments describe the main run.
+    """Start the control run on a second core, if available. The arguments describe the main run.
 
     Leaving the context ends the worker process, and removes the files of the control run.
     """

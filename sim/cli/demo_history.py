@@ -1,4 +1,6 @@
-"""A week of history for the network of ``recarga up``: each node runs through it in virtual time, with drivers and a station."""
+"""A week of history for the network of ``recarga up``, simulated per node in virtual time, with drivers and a
+station.
+"""
 
 import asyncio
 import shutil
@@ -44,13 +46,16 @@ _CARDS = {name: name.upper() for name in DRIVERS} | {
     name: f"04{Random(name).getrandbits(48):012X}"  # noqa: S311 - an example
     for name in _NAMES.split()
 }
-"""By driver."""
+"""Each driver's card id, by name."""
 _LOST_CARD = "04D15AB1ED0042"
 _UNKNOWN_CARD = "04C0FFEE123480"
 _ARRIVALS = (2, 1, 1, 1, 1, 3, 6, 11, 14, 11, 9, 10, 13, 12, 9, 9, 11, 15, 17, 14, 10, 7, 5, 3)
-"""Weights of the hours of a day, in this machine's time zone."""
+"""Weights of arrivals in each hour of a day, in this machine's time zone."""
 _POINTS_MAX = 60
-"""Points of the network that have a history, beside those of stations. With ``_CHARGES_MAX`` it bounds the time taken."""
+"""Maximum number of points with a history, besides the stations' points.
+
+Together with ``_CHARGES_MAX`` this bounds the simulation's time.
+"""
 _CHARGES_MAX = 420
 _CHARGES_PER_POINT = 14
 _FILLS = (0.29, 0.58, 0.84, 1.0)
@@ -73,7 +78,7 @@ class _Charge:
 
 
 def write_history(city: City, folder: Path, stations: Sequence[StationPlan] = (), now_ms: int | None = None) -> int:
-    """Write each node's database into a folder that has none. Returns the number of charges, which are all over."""
+    """Write each node's database into a folder without databases. Returns the number of charges, which are all over."""
     end_ms = (time.time_ns() // 1_000_000 if now_ms is None else now_ms) - _MINUTE_MS
     wired = {point_id for plan in stations for point_id in plan.point_ids}
     files: dict[str, Json] = {}
@@ -100,7 +105,7 @@ def write_history(city: City, folder: Path, stations: Sequence[StationPlan] = ()
 
 
 def _plan_charges(powers_w: dict[str, int], end_ms: int) -> list[_Charge]:
-    """Return charges in the order of their start. No point and no driver has two at once."""
+    """Return charges in order of start. No point and no driver has two charges at once."""
     random = Random(1)  # noqa: S311 - a simulation
     count = min(_CHARGES_MAX, _CHARGES_PER_POINT * len(powers_w))
     hours_ms = range(end_ms - _WEEK_MS + _HOUR_MS, end_ms, _HOUR_MS)
@@ -177,7 +182,10 @@ async def _charge_by_app(node: Node, charge: _Charge) -> None:
 
 
 async def _run_station(node: Node, plan: StationPlan, number: int, charges: Sequence[_Charge], end_ms: int) -> None:
-    """Let drivers charge with their cards. In pauses, the station loses its network, has a fault, and refuses two cards."""
+    """Let drivers charge with cards at a station.
+
+    In pauses, the station goes offline, has a fault, and refuses two cards.
+    """
     operator = StationOperator(node.stations, node.actor, node.clock)
     now_ms = node.clock.now_ms()
     for driver_id, id_tag in _CARDS.items():
@@ -271,7 +279,7 @@ def _connect(node: Node, station: Station) -> None:
 
 
 class _Store:
-    """The ``Store`` port without threads, which virtual time forbids."""
+    """The ``Store`` port without threads, because virtual time forbids threads."""
 
     def __init__(self, database: SqliteDatabase) -> None:
         self._database = database
@@ -295,7 +303,7 @@ class _Store:
 
 
 class _NoPeers:
-    """The ``Peers`` port of a node that is alone."""
+    """The ``Peers`` port of a node without peers."""
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
         del url, request, timeout_ms

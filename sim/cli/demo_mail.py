@@ -31,7 +31,10 @@ class _Printer:
 
 @asynccontextmanager
 async def printing_mail(*, json: bool) -> AsyncGenerator[bool]:
-    """Print the mail of nodes that are started within the context. Yields False if the user has named a mail server."""
+    """Context manager that prints the mail of nodes started within it.
+
+    Yields False if the user has named a mail server.
+    """
     if os.environ.get("RECARGA_MAIL_URL"):
         yield False
         return
@@ -48,7 +51,7 @@ async def printing_mail(*, json: bool) -> AsyncGenerator[bool]:
 
 
 async def give_addresses(urls: Iterable[str]) -> None:
-    """Give each of the demo's drivers an address at each node, unless they have one."""
+    """Give each demo driver without an email address an address, at each node."""
     async with aiohttp.ClientSession() as session:
         for url in urls:
             for driver_id in DRIVERS:

@@ -21,11 +21,11 @@ _TARIFFS = {
 _GROUPS = {"residents": ["bruno", "davi"]}
 _COMPANIES = ("Recarga Sol", "Recarga Maré", "Recarga Brisa")
 _IN_TURN = (None, "city", "express")
-"""None: the point keeps its price per kWh."""
+"""The tariffs that points get in turn. With None, the point keeps the plain price per kWh."""
 
 
 def add_tariffs(city: City) -> None:
-    """Give two of three points a tariff, and the first companies a name."""
+    """Give two of every three points a tariff, and the first companies a name."""
     for file, company in zip(city.files.values(), _COMPANIES, strict=False):
         file["company"] = company
     for file in city.files.values():

@@ -1,4 +1,4 @@
-"""The command ``recarga explore``. What it needs to play is imported once its options are valid, so that ``--help`` is quick."""
+"""The command ``recarga explore``. Heavy modules are imported only inside the command, so that ``--help`` is quick."""
 
 import secrets
 import shlex
@@ -16,7 +16,7 @@ from sim.processes.python import usable_cores
 
 _ALL = "all"
 _NEW_SEEDS = range(10**9, 10**12)
-"""Where new seeds begin: above those that people type, and exact in every reader of JSON."""
+"""Range for the first of new random seeds: above the seeds that people type, and exact in every reader of JSON."""
 
 
 def explore(
@@ -118,7 +118,10 @@ def explore(
 
 
 def _draw_seeds(count: int, *, json: bool) -> str:
-    """Return a random range as ``--seeds`` takes it. It is printed at once, so that a killed run can be repeated."""
+    """Return a random range in the form of ``--seeds``.
+
+    The range is printed at once, so that a killed run can be repeated.
+    """
     first = secrets.choice(_NEW_SEEDS)
     seeds = f"{first}..{first + count - 1}"
     if json:
@@ -129,7 +132,7 @@ def _draw_seeds(count: int, *, json: bool) -> str:
 
 
 def _check(seeds: str | None, planted: str | None) -> None:
-    """Raise ``BadOption`` for options that contradict each other."""
+    """Raise ``BadOption`` for an invalid range of seeds, or an unknown planted bug."""
     from sim.errors import BadSeeds
     from sim.explore.task import parse_seeds
     from sim.planted_bugs import UnknownBug, find

@@ -1,4 +1,4 @@
-"""A call of ``recarga explore``: plays the seeds, and keeps, shrinks and describes the lowest that failed."""
+"""A call of ``recarga explore``: plays the seeds, and saves, shrinks and describes the lowest failing seed."""
 
 from collections.abc import Mapping, Sequence
 from contextlib import ExitStack, closing
@@ -88,7 +88,7 @@ def _others(figures: Mapping[str, int]) -> str:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Exploring:
-    """One call of the command."""
+    """The options and actions of a call of ``recarga explore``."""
 
     scenario: Path
     changes: Sequence[str]
@@ -100,14 +100,17 @@ class Exploring:
     """The command line without ``--seeds``."""
     json: bool
     cluster: tuple[NewWorkers, int] | None = None
-    """What makes pools on a cluster, and their size; None: seeds run here. A failing one is always saved and shrunk here."""
+    """Factory and size of pools on a cluster; None if seeds run on this machine.
+
+    A failing seed is always saved and shrunk on this machine.
+    """
 
     @property
     def _pools(self) -> tuple[NewWorkers, int]:
         return self.cluster or (Workers, self.workers)
 
     def seeds(self, text: str, *, keep_going: bool, shrink_s: float | None) -> ExitCode:
-        """Play all seeds; save, shrink and describe the lowest one that failed. ``shrink_s`` None: don't shrink."""
+        """Play the seeds; save, shrink and describe the lowest failing seed. With ``shrink_s`` None, don't shrink."""
         loaded = self._load()
         seeds = parse_seeds(text)
         folder = None if self.out is None else self._folder(loaded, seeds[0])
@@ -131,7 +134,7 @@ class Exploring:
         return ExitCode.VIOLATION
 
     def _play(self, plan: Plan, workers: Workers, tally: Tally) -> SeedOutcome | None:
-        """Play all seeds and add up their results; return the lowest that failed. Raises ``WorkerDied``."""
+        """Play the seeds and add up the results. Return the lowest failing seed's outcome. Raises ``WorkerDied``."""
         lowest: SeedOutcome | None = None
         with ExplorationDisplay(json=self.json) as display:
             display.phase("seed", len(plan.seeds), f"seed {plan.seeds[0]}" if len(plan.seeds) == 1 else "")
@@ -280,7 +283,7 @@ def _of_seed(outcome: SeedOutcome) -> dict[str, Any]:
 
 
 def shrunk_lines(kept: KeptRun, small: Shrunk) -> list[str]:
-    """Return the size of the shrunk scenario, how to replay it, and the description of its failure."""
+    """Return lines with the size of the shrunk scenario, the replay command, and the timeline of the failure."""
     before = kept.sizes()
     after = small.run.sizes()
     sizes = ", ".join(f"{name} {before[name]:,.0f} -> {after[name]:,.0f}" for name in before)
@@ -296,7 +299,7 @@ def shrunk_lines(kept: KeptRun, small: Shrunk) -> list[str]:
 
 
 def _picture_line(folder: Path) -> list[str]:
-    """Return where a failing run's report is, if it got one."""
+    """Return a line with the path of a failing run's report; no line if there is no report."""
     page = RunFolder(folder).report_html
     return [f"  see what happened: {page}"] if page.is_file() else []
 

@@ -49,7 +49,7 @@ def init(
 ) -> None:
     """Write a small scenario of your own: a site with its chargers and customers, with comments, to edit.
 
-    Existing files are never overwritten. The JSON Schema is written beside it, for completion in editors.
+    Existing files are never overwritten. The JSON Schema is written beside the scenario, for completion in editors.
     """
     from sim.scenario.shipped import not_found, shipped_scenarios, summary_of
 
@@ -101,7 +101,7 @@ def init(
 
 
 def _write_adapter(file: Path, name: str, target: str | None, *, json: bool) -> None:
-    """Write an adapter, and the scenario that names it."""
+    """Write an adapter, and a scenario that uses the adapter."""
     adapter = file.with_name(f"{name}_adapter.py")
     for path in (file, adapter):
         if path.exists():
@@ -118,7 +118,7 @@ def _write_adapter(file: Path, name: str, target: str | None, *, json: bool) -> 
 
 
 def _routes_as_comments(target: str, *, json: bool) -> str:
-    """Return a server's routes as Python comments; nothing, with a warning, if it doesn't describe them."""
+    """Return a server's routes as Python comments. If the server has no OpenAPI document, warn and return nothing."""
     import asyncio
 
     from nodes.redaction import is_http_url
@@ -149,7 +149,7 @@ def _scenario_name(stem: str) -> str:
 
 
 def _write_schema(folder: Path) -> Path | None:
-    """Write the schema beside a scenario. If another version of it is there, leave it and return its path."""
+    """Write the schema beside a scenario. If another version is already there, keep that file and return its path."""
     from sim.scenario.shipped import SCHEMA_FILE, shipped_folder
 
     file = folder / SCHEMA_FILE
@@ -158,7 +158,7 @@ def _write_schema(folder: Path) -> Path | None:
 
 
 def _write(file: Path, text: str) -> bool:
-    """Write a new file. False if there is one already."""
+    """Write a new file. Return False if the file exists already."""
     try:
         with file.open("x", encoding="utf-8") as new:
             new.write(text)

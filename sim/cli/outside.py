@@ -1,4 +1,4 @@
-"""What ``recarga run`` and ``recarga capacity`` do at servers that are no nodes of Recarga."""
+"""The part of ``recarga run`` and ``recarga capacity`` that tests servers other than Recarga's nodes."""
 
 import asyncio
 import shlex
@@ -19,12 +19,15 @@ from sim.scenario.schema import Scenario
 from sim.wording import count
 
 _TARGETS_MAX = 8
-"""The trial tries every pair."""
+"""Maximum number of targets, limited because the trial tries every pair."""
 _EXIT_CODES = {"PASS": ExitCode.PASS, "INVALID": ExitCode.INVALID, "FAIL": ExitCode.ERROR}
 
 
 def check_race_options(scenario: Scenario, targets: Sequence[str], words: Sequence[str]) -> None:
-    """Raise ``BadOption`` unless the options suit a scenario with ``race``. ``words``: those of targets and workers."""
+    """Raise ``BadOption`` unless the options suit a scenario with ``race``.
+
+    ``words`` are the command-line arguments for targets and workers.
+    """
     assert scenario.race is not None
     name = scenario.name
     urls = {*targets, *(server.url for server in scenario.race.servers)}

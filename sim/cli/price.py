@@ -39,7 +39,7 @@ def price(
 ) -> None:
     """Calculate what a charge costs under a tariff, or check a bill, ours or another company's. Needs no node.
 
-    With only a tariff, check it and say what it means.
+    Given only a tariff, the command checks the tariff and prints a summary.
     """
     from sim.cli import price_call
 

@@ -1,4 +1,4 @@
-"""The work of ``recarga price``: reads its files and options, and explains the result."""
+"""The work of ``recarga price``: reads the files and options, and explains the result."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -42,7 +42,7 @@ class SimpleCharge(NamedTuple):
 
 
 def checked_zone(name: str | None) -> str | None:
-    """Return the value of ``--time-zone``."""
+    """Return the validated value of ``--time-zone``. Raises ``ConfigError``."""
     try:
         return None if name is None else checked_time_zone(name)
     except ValueError as error:
@@ -84,7 +84,7 @@ def price_charge(path: Path, charge: SimpleCharge, zone: str | None, is_foreign:
 
 
 def check_cdrs(tariff_path: Path | None, path: Path, zone: str | None, is_foreign: bool, json: bool) -> None:
-    """Print the cost of each CDR of a file, and whether the CDR says the same."""
+    """Print the cost of each CDR of a file, and whether the CDR's own total agrees."""
     document = read_document(path)
     cdrs = _objects(document, "charging_periods")
     currency = _member(cdrs[0][1], "currency")
@@ -122,7 +122,10 @@ def check_cdrs(tariff_path: Path | None, path: Path, zone: str | None, is_foreig
 
 
 def _objects(document: Document, key: str) -> list[tuple[_Place, Any]]:
-    """Return a file's objects with their places: one or a list, also within an OCPI response. ``key``: one that they have."""
+    """Return a file's objects, each with its path in the document.
+
+    The file holds an object or a list, possibly within an OCPI response. ``key`` is a member that the objects have.
+    """
     data: Any = document.data
     place: _Place = ()
     if isinstance(data, dict) and key not in data and "data" in data:
@@ -142,9 +145,9 @@ def _member(data: Any, *keys: str) -> str | None:
 def _read_tariffs(
     path: Path, is_foreign: bool, currency: str | None = None, now_ms: int | None = None
 ) -> tuple[list[tuple[dict[str, str], Tariff]], list[str]]:
-    """Return a file's tariffs, each after the members that identify it, and the warnings, which are printed.
+    """Return a file's tariffs as (identifying members, tariff), and the warnings, which are also printed.
 
-    Gaps are looked for from ``now_ms`` on, if that is given.
+    If ``now_ms`` is given, the tariffs are checked for gaps from then on.
     """
     document = read_document(path)
     tariffs = []
@@ -174,7 +177,7 @@ def _warned(warnings: Iterable[object]) -> list[str]:
 
 
 def _usage(charge: SimpleCharge, tariff: Tariff, zone: str | None) -> pricing.Usage:
-    """Return the usage that the options describe. One is required only where the cost depends on it."""
+    """Return the usage that the options describe. An option is required only if the cost depends on the option."""
     is_no_show = charge.reserved is not None and (charge.charge, charge.idle, charge.kwh) == (None, None, None)
     dimensions = {
         part.dimension for parts, restrictions in tariff.elements if not restrictions.reservation for part in parts

@@ -30,7 +30,7 @@ _LINE_EVERY_S = 5.0
 
 
 class Display:
-    """A context manager that shows the bar, if there is one. Subclasses add the content."""
+    """Base class of progress displays: a context manager that shows a bar in a terminal. Subclasses add the content."""
 
     def __init__(self, *columns: ProgressColumn, json: bool, description: str = "", total: float | None = None) -> None:
         self._json = json
@@ -50,7 +50,7 @@ class Display:
             self._bar.stop()
 
     def _is_line_due(self) -> bool:
-        """Whether it is time for another line."""
+        """Whether another line of progress is due."""
         return time.monotonic() >= self._next_line_s
 
     def _no_line_for_a_while(self) -> None:
@@ -62,7 +62,7 @@ _SPEED_AFTER_S = 0.05
 
 
 class ProgressDisplay(Display):
-    """The progress of a run. ``time_lapse``: show the speed of its time."""
+    """The progress of a run. With ``time_lapse``, the speed of the scenario's time is shown too."""
 
     def __init__(self, *, json: bool, time_lapse: bool = False) -> None:
         columns = (
@@ -153,8 +153,9 @@ class ExplorationDisplay(Display):
         self._total = 0
 
     def phase(self, name: str, total: int, title: str = "") -> None:
-        """Begin a phase of ``total`` steps, each a ``name``; 0: unknown number. ``title`` replaces the number in the first
-        line.
+        """Begin a phase of ``total`` steps (0: unknown).
+
+        ``name`` is the noun for a step; ``title`` replaces the first line.
         """
         self._name = name
         self._done = 0
@@ -184,7 +185,7 @@ class ExplorationDisplay(Display):
 
 
 _LONG_S = 120.0
-"""Remaining time from which a sweep advises the faster mode."""
+"""Remaining time from which a sweep recommends the faster mode."""
 _START_S = 5.0
 """Time that workers may take to start."""
 
@@ -210,7 +211,7 @@ class SweepDisplay(Display):
         self._failed_words = "failed" if has_nodes else "missed a limit"
 
     def show(self, task: "Task | None", result: "Result | None") -> None:
-        """Show a result, or only the time if there is none."""
+        """Show a result, or only the time if ``result`` is None."""
         if result is not None and result.failed:
             self._failed += 1
         if self._json:

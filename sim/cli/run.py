@@ -45,20 +45,20 @@ _WEBSOCKETS = ("ws://", "wss://")
 
 @dataclass(frozen=True, slots=True)
 class RemoteOptions:
-    """The options for runs against deployed nodes. ``words`` returns them as command-line arguments."""
+    """The options for runs against deployed nodes. ``words`` returns the options as command-line arguments."""
 
     targets: tuple[str, ...] = ()
     token_file: Path | None = None
     """File with an operator's token; None: ``RECARGA_TOKEN``, or no authentication."""
     auth_keys: Path | None = None
-    """The nodes' key file: with it every driver gets a token of its own."""
+    """The nodes' key file, with which every driver gets a separate token."""
     cluster: str = CLUSTER
     stations: Path | None = None
-    """File with the ids, passwords and cards that another central system knows."""
+    """File with the ids, passwords and cards known to another central system."""
 
     @property
     def is_central_system(self) -> bool:
-        """Whether the target is no node, but any central system of OCPP."""
+        """Whether the target is an arbitrary OCPP central system rather than a node."""
         return any(url.startswith(_WEBSOCKETS) for url in self.targets)
 
     def words(self) -> Iterator[str]:
@@ -165,8 +165,8 @@ def run(
     """Run a scenario, audit every response, and write a report.
 
     Exit code: 0 pass, 1 error, 2 bad scenario or option, 3 the run proves nothing (for example because the load
-    generator was late), 99 a promise was broken or a limit failed. With `seed_race` and other scenarios that have `race`,
-    a broken promise is 1, and a wrong target or adapter is 2.
+    generator was late), 99 a promise was broken or a limit failed. With `seed_race` and other scenarios that have
+    `race`, a broken promise gives exit code 1, and a wrong target or adapter gives 2.
     """
     from sim.runs.run_folder import RunFolder
     from sim.scenario.load import load_scenario
@@ -322,7 +322,7 @@ def _play_remote(
 
 
 def _interrupted(folder: "RunFolder") -> CommandError:
-    """Write the report of what was played, whose verdict is ``INVALID``, and return the error."""
+    """Write the report of the interrupted run, with the verdict ``INVALID``, and return the error to raise."""
     if not folder.scenario.exists():
         return CommandError("interrupted")
     with suppress(LaboratoryError, KeyboardInterrupt):  # nothing was played; or the user doesn't want to wait for it
@@ -404,7 +404,7 @@ def _play_virtual(
 
 
 def report_on(folder: "RunFolder", *, json: bool, details: bool = False) -> ExitCode:
-    """Audit a run, write its report, print the summary, and return the exit code."""
+    """Audit a run, write the report, print the summary, and return the exit code."""
     from sim.report.audited import audit_and_report
     from sim.report.terminal import print_report
 
@@ -434,7 +434,7 @@ def rerun_command(
     broker: BrokerKind = BrokerKind.EMBEDDED,
     remote: RemoteOptions | None = None,
 ) -> str:
-    """Return the command that repeats the run. It has no ``--out``, because a folder with a run is rejected."""
+    """Return the command that repeats the run. ``--out`` is left out, because a folder with a run is rejected."""
     words = ["recarga", "run", str(scenario)]
     for change in changes:
         words += ["--set", change]

@@ -25,7 +25,7 @@ def audit(
 ) -> None:
     """Check every promise against the history and the databases of a run.
 
-    Exit code: 0 pass, 1 error, 2 bad option, 3 the run proves nothing (for example because its history was cut),
+    Exit code: 0 pass, 1 error, 2 bad option, 3 the run proves nothing (for example because the history was truncated),
     99 a promise was broken.
     """
     with foreseen(json=json):
@@ -92,7 +92,7 @@ def report(
 ) -> None:
     """Audit a run again, and rewrite report.html, report.json and the tables.
 
-    The exit codes are those of `recarga run`.
+    The exit codes are the same as for `recarga run`.
     """
     from sim.cli.run import report_on
     from sim.runs.run_folder import RunFolder
@@ -109,7 +109,7 @@ def replay(
 ) -> None:
     """Repeat a virtual run from its folder, and compare the two: they must be identical, callback by callback.
 
-    Exit code: 0 identical, 1 error, 99 different; the first line of the history that differs is shown.
+    Exit code: 0 identical, 1 error, 99 different; the first differing line of the history is shown.
     """
     from sim.explore.replay import read_recorded
     from sim.explore.replay import replay as play_again

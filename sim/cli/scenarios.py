@@ -3,13 +3,16 @@
 from sim.cli.terminal import JsonOption, console, foreseen, say
 
 _NAME_COLUMNS = 18
-"""Leaves 60 of a terminal's 80 for the summary. A longer name needs a shorter one."""
+"""Width of the column of names, which leaves 60 of a terminal's 80 columns for the summary.
+
+A scenario with a longer name needs a shorter summary.
+"""
 
 
 def scenarios(json: JsonOption = False) -> None:
     """List the scenarios that come with Recarga.
 
-    Their names work wherever a command takes a scenario file, and for `extends` in your own scenarios.
+    These names work wherever a command takes a scenario file, and for `extends` in your own scenarios.
     """
     from sim.scenario.shipped import shipped_scenarios, summary_of
 

@@ -1,4 +1,4 @@
-"""``recarga show`` for files, recognised by their content."""
+"""``recarga show`` for files, whose kind is recognised by content."""
 
 import re
 import sys
@@ -19,7 +19,7 @@ _Kind: TypeAlias = Literal["scenario", "points", "sessions", "series"]
 _SCENARIO_KEYS = {"time", "fleet", "network", "extends"}
 _POINTS_KEYS = {"points", "defaults", "file", "features", "evses", "locations", "coordinates"}
 _OF_POINTS = r"lat|breit|coord|power|puissance|leistung|connect|price"
-"""What names of columns contain in files of charging points."""
+"""Pattern of the column names in files of charging points."""
 _OF_ENERGY = re.compile(r"(?i)^(?!.*(/|per|pri[cx]|preis|pre[cç]|tarif|cost)).*(wh\b|[eé]nerg|consum|verbr)")
 _WITH_TIME = re.compile(r"\d:\d\d")
 _SERIES_KEYS = (
@@ -36,14 +36,14 @@ _SERIES_KEYS = (
     "header_line",
     "day_columns",
 )
-"""With one of these in ``--set``, the user has said that a file is a series."""
+"""Keys of ``--set`` by which the user declares a file to be a series."""
 _ROWS_COMPARED = 20
 _ROWS = 10
-"""Rows of a file that are shown to people."""
+"""Number of a file's rows that are printed."""
 
 
 def show_file(path: Path, changes: list[str], *, json: bool) -> None:
-    """Print what a file says: a scenario with all defaults, charging points, recorded sessions, or a series."""
+    """Print a file's contents: a scenario with all defaults, charging points, recorded sessions, or a series."""
     from sim.scenario.shipped import exists
 
     kind = _kind_of(path) if exists(path) else "scenario"  # the name of a shipped one, or an error
@@ -64,7 +64,7 @@ def show_file(path: Path, changes: list[str], *, json: bool) -> None:
 
 
 def _kind_of(path: Path) -> _Kind:
-    """Recognise a file by its keys or columns."""
+    """Recognise the kind of a file by keys or columns."""
     from nodes.documents.table_json import is_json
     from nodes.documents.tables import encoding_of, read_content
     from nodes.documents.workbooks import is_workbook
@@ -102,7 +102,7 @@ def _is_series(path: Path) -> bool:
 
 
 def _json_keys(text: str) -> set[str]:
-    """Return the keys of a mapping; of damaged JSON, those at its beginning."""
+    """Return the keys of a JSON object; for damaged JSON, the keys near the beginning."""
     try:
         data = loads(text)
     except (ValueError, RecursionError):
@@ -111,7 +111,7 @@ def _json_keys(text: str) -> set[str]:
 
 
 def _kind_of_workbook(path: Path) -> _Kind:
-    """Recognise a workbook by all its sheets; sessions come first. Raises ``DocumentError``."""
+    """Recognise the kind of a workbook by all sheets; sessions take precedence. Raises ``DocumentError``."""
     from nodes.documents.tables import read_content
     from nodes.documents.workbooks import tables_in
     from nodes.points.source import has_places
@@ -137,7 +137,7 @@ def _kind_of_table(path: Path) -> _Kind:
 
 
 def _kind_of_rows(table: "Table") -> _Kind:
-    """Recognise rows by their columns. Where those have unknown names, sessions are told by times and energy."""
+    """Recognise the kind of a table by the columns. With unknown column names, times and energy indicate sessions."""
     from nodes.documents.table_json import JsonTable
     from nodes.points.columns import fields_of
     from nodes.points.registers import register_of

@@ -10,7 +10,7 @@ _INDENT = "    "
 
 
 def show_keys(text: str, *, json: bool) -> None:
-    """Print the keys whose path or description has all words of a text; all keys if it has none."""
+    """Print the keys whose path or description contains all words of ``text``; all keys if ``text`` is empty."""
     words = text.lower().split()
     found = [
         key

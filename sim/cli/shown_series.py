@@ -30,13 +30,16 @@ _OTHER_WORDS = word_set(
     "session station charger point evse evses coordinates connector card vehicle arrival departure ankunft abfahrt duration dauer "
     "lat latitude ladepunkt ladestation transaction"
 )
-"""Name columns of sessions and points."""
+"""Words in column names that indicate sessions or points rather than a series."""
 _OF_METERS = word_set("meter metering measuring access delivery")
-"""Make such a name that of a meter's column, as in "Metering point"."""
+"""Words that mark a column as a meter's despite ``_OTHER_WORDS``, as in the name "Metering point"."""
 _ORDERED_ROWS_MIN = 10
 _DAY_S = 86_400
 _ZONES = ("UTC", "Europe/Berlin", "America/New_York", "Europe/London", "Europe/Helsinki")
-"""Without a site, local times are shown in the first of these whose changes of the clock fit them."""
+"""Candidate time zones for a file without a site.
+
+Local times are shown in the first zone whose clock changes fit the file.
+"""
 
 
 def has_series(table: Table) -> bool:
@@ -59,7 +62,7 @@ def has_series(table: Table) -> bool:
 
 
 def _stamps_s(table: Table, rows: list[Row], columns: list[int]) -> list[float]:
-    """Return the times of the rows that have one, in seconds since 1970."""
+    """Return the times of the rows with a readable time, in seconds since 1970."""
     timed = [row for row in rows if row.cells[columns[0]]]
     order = order_of_dates([time_text(row, columns) for row in timed]) or "dmy"
     times = Times(table, timed[0], columns, SeriesFile(file=table.path, date_order=order), UTC)
@@ -83,7 +86,10 @@ def _has_equal_steps(stamps_s: list[float]) -> bool:
 
 
 def show_series(path: Path, changes: list[str], *, json: bool) -> None:
-    """Print how a file is read, and what it has. ``changes``: members of a ``SeriesFile``. Raises ``DocumentError``."""
+    """Print how a file is read, and a summary of the values. Raises ``DocumentError``.
+
+    ``changes`` set members of a ``SeriesFile``.
+    """
     members = {"file": str(path)} | dict(map(_member_of, changes))
     file = parse_document("{}", "--set").with_data(members).validate(SeriesFile)
     quantity = _quantity_of(table_of(file), file)
@@ -140,7 +146,7 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
 
 
 def _member_of(change: str) -> tuple[str, Plain]:
-    """Return the key and value of a ``--set``. A column's name needs no quotes, even with a colon in it."""
+    """Return the key and value of a ``--set``. A column's name needs no quotes, even with a colon."""
     key, _, text = change.partition("=")
     if key.endswith("column") and ": " in text and not text.startswith(("[", '"', "'")):
         return key, text
@@ -156,7 +162,7 @@ def _sum_words(series: Series) -> str:
 
 
 def _quantity_of(table: Table, file: SeriesFile) -> Quantity:
-    """Return what a file is about, by its units and the names of its columns."""
+    """Return a file's quantity (price, load or solar power), by the units and the column names."""
     layout = layout_of(table)
     candidates = Candidates(table, rows_of(table, layout)[:100])
     words = set().union(*candidates.words)

@@ -1,4 +1,6 @@
-"""``recarga show`` for files of recorded sessions: what was understood, and a scenario that replays a day of them."""
+"""``recarga show`` for files of recorded sessions: how the file was read, and a scenario that replays the busiest
+day.
+"""
 
 import sys
 from collections import Counter
@@ -25,7 +27,7 @@ _PREFIX = "fleet.replay."
 
 
 def show_sessions(path: Path, changes: Sequence[str], *, json: bool) -> None:
-    """Print the sessions of a file. What is wrong with other rows is printed to standard error.
+    """Print the sessions of a file. Problems of invalid rows are printed to standard error.
 
     Raises ``DocumentError`` if no row is a session.
     """
@@ -60,7 +62,10 @@ def show_sessions(path: Path, changes: Sequence[str], *, json: bool) -> None:
 
 
 def _settings(path: Path, changes: Sequence[str]) -> dict[str, Plain]:
-    """Return ``fleet.replay`` for the file, with what ``--set`` changes. Raises ``DocumentError`` and ``BadOption``."""
+    """Return ``fleet.replay`` for the file, with the changes of ``--set``.
+
+    Raises ``DocumentError`` and ``BadOption``.
+    """
     settings: dict[str, Plain] = {"path": str(path)}
     for change in changes:
         name, equals, value = change.partition("=")
@@ -95,7 +100,7 @@ def _session_json(session: RecordedSession) -> dict[str, Any]:
 
 
 def _columns(file: SessionFile) -> dict[str, str]:
-    """Return the columns that were taken, by meaning."""
+    """Return the names of the columns in use, by meaning."""
     return {
         meaning: " and ".join(file.table.header[index] for index in indices)
         for meaning, indices in file.taken.indices.items()

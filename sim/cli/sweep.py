@@ -1,4 +1,4 @@
-"""The command ``recarga sweep``. What it needs to play is imported once its options are valid, so that ``--help`` is quick."""
+"""The command ``recarga sweep``. Heavy modules are imported only inside the command, so that ``--help`` is quick."""
 
 import shlex
 import sys

@@ -1,4 +1,4 @@
-"""A call of ``recarga sweep``: shows the progress, prints the result, and has the exit code."""
+"""A call of ``recarga sweep``: shows the progress, prints the result, and returns the exit code."""
 
 from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
@@ -45,13 +45,14 @@ _EXIT_CODES = {
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Sweeping(SweepPlan):
-    """One call of the command."""
+    """The options and actions of a call of ``recarga sweep``."""
 
     json: bool
 
     def run(self) -> ExitCode:
-        """Play the missing replications and write the report. Raises ``BadSweep`` and ``DocumentError`` before the
-        first one.
+        """Play the missing replications, write and print the report, and return the exit code.
+
+        Raises ``BadSweep`` and ``DocumentError`` before the first replication.
         """
 
         def on_warnings(messages: Iterable[str]) -> None:
@@ -120,7 +121,7 @@ class Sweeping(SweepPlan):
 
 
 def _cut_short(report: SweepReport) -> Iterator[str]:
-    """Yield the settings whose figures the length of runs or the number of replications has limited, as the page does."""
+    """Yield warnings about settings with too short runs or too few replications, as on the page."""
     if unsteady := listed(cell.label for cell in report.cells if cell.settled < len(cell.runs)):
         yield f"no steady state in some runs of {unsteady}: their figures depend on time.duration_s"
     if imprecise := listed(cell.label for cell in report.cells if cell.precise is False):

@@ -57,7 +57,7 @@ def warn(messages: Iterable[str], *, json: bool) -> None:
 
 
 _PLAIN_WIDTH = 1_000
-"""Columns of output that is no terminal. Rich would assume 80, and cut the cells of tables."""
+"""Width of output that doesn't go to a terminal. Rich would assume 80 columns, and cut the cells of tables."""
 
 
 def console() -> "Console":
@@ -77,7 +77,7 @@ def console() -> "Console":
 
 
 class CommandError(LaboratoryError):
-    """A command cannot continue. Its text says why."""
+    """A command cannot continue. The text says why."""
 
 
 class BadOption(CommandError):
@@ -86,9 +86,10 @@ class BadOption(CommandError):
 
 @contextmanager
 def stopping_in_order() -> Iterator[None]:
-    """Treat SIGTERM and a closed terminal like Ctrl-C (``KeyboardInterrupt``), so that processes are stopped and files completed.
+    """Treat SIGTERM and a closed terminal like Ctrl-C (``KeyboardInterrupt``), so that processes are stopped and files
+    completed.
 
-    Without effect outside the main thread, where no signal arrives.
+    The context manager has no effect outside the main thread, where no signal arrives.
     """
     if threading.current_thread() is not threading.main_thread():
         yield
@@ -112,7 +113,7 @@ def _interrupt(*_: object) -> None:
 
 @contextmanager
 def foreseen(*, json: bool) -> Iterator[None]:
-    """Report expected errors as a message on stderr and exit with the matching code."""
+    """Context manager that reports expected errors as a message on stderr, and exits with the matching code."""
     try:
         yield
     except (LaboratoryError, RecargaError) as error:

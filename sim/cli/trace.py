@@ -11,7 +11,10 @@ import typer
 from sim.cli.terminal import BadOption, CommandError, JsonOption, foreseen, say, warn
 
 _REQUESTS_MANY = 500_000
-"""About 400 MB of JSON. Perfetto needs several times a file's size, and a browser gives it a few GB."""
+"""Number of requests from which a trace is too large for a browser: about 400 MB of JSON.
+
+Perfetto needs several times a file's size, and gets a few GB from a browser.
+"""
 
 
 def trace(
@@ -56,7 +59,7 @@ def trace(
 
 
 def _write(history: Path, path: Path, from_s: float, to_s: float) -> int:
-    """Write the file whole or not at all; return the number of requests. It replaces nothing but a trace."""
+    """Write the trace file atomically, and return the number of requests. Only an existing trace is ever replaced."""
     from sim.report.perfetto import write_trace
 
     opened = gzip.open if path.suffix == ".gz" else open

@@ -13,7 +13,9 @@ if TYPE_CHECKING:
     from sim.fleet.city import City
 
 _EMPTY_MARK = "no-samples"
-"""A file in the data folder. It keeps a later start without ``--empty`` from adding samples to the user's own data."""
+"""Name of a marker file in the data folder, which keeps a later start without ``--empty`` from adding samples to
+the user's own data.
+"""
 
 
 def up(
@@ -168,7 +170,7 @@ async def _run_network(
 
 
 async def _make_partners(urls: dict[str, str]) -> None:
-    """Let all companies accept each other's drivers. Terms of an earlier start stay as the operator has left them."""
+    """Let all companies accept each other's drivers. Existing terms from an earlier start are left unchanged."""
     import aiohttp
 
     async with aiohttp.ClientSession(raise_for_status=True) as session:
@@ -181,7 +183,7 @@ async def _make_partners(urls: dict[str, str]) -> None:
 
 
 async def _charge(city: "City", urls: dict[str, str], *, json: bool) -> None:
-    """Let drivers charge at some points of each node, until this is cancelled."""
+    """Let drivers charge at some points of each node, until cancelled."""
     from sim.charger.background import charge_in_background
 
     def tell(text: str) -> None:

@@ -38,14 +38,14 @@ def check_engine(engine: str) -> None:
 
 @dataclass(frozen=True, slots=True)
 class Spread:
-    """``--workers`` and ``--engine`` of a run."""
+    """The options ``--workers`` and ``--engine`` of a run, which spread the load over processes and machines."""
 
     count: int | None = None
     engine: str = LOCAL
 
     @classmethod
     def checked(cls, count: int | None, engine: str, *, is_live: bool) -> "Spread":
-        """Return the options. Raises ``BadOption``."""
+        """Return the validated options. Raises ``BadOption``."""
         check_engine(engine)
         if not is_live and (count not in (None, 1) or engine != LOCAL):
             raise BadOption("--workers and --engine are for local and remote runs; one in virtual time has one process")
