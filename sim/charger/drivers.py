@@ -17,7 +17,7 @@ class Driver:
     """A driver who charges with a card, and copes with other events at the connector."""
 
     def __init__(self, station: Station, card: str, energy_wh: int | None, random: Random) -> None:
-        """Without ``energy_wh``, each charge takes something between 5 and 30 kWh."""
+        """Create a driver. Without ``energy_wh``, each charge takes a random amount between 5 and 30 kWh."""
         self._station = station
         self._card = card
         self._energy_wh = energy_wh

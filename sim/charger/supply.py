@@ -1,4 +1,4 @@
-"""From charging profiles to current: the power that the firmware offers, and the vehicle's delayed reaction."""
+"""Turns charging profiles into current: the power that the firmware offers, and the vehicle's delayed reaction."""
 
 from collections.abc import Callable
 

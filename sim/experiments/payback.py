@@ -160,7 +160,7 @@ class Ranking:
 
     titles: list[str]
     rows: list[tuple[CellRow, list[tuple[str, str]], bool]]
-    """For each row, the cell, the figures, and whether the cell keeps the limits on average."""
+    """The rows: the cell, the figures, and whether the cell keeps the limits on average."""
 
 
 def ranking(cells: Sequence[CellRow]) -> Ranking | None:

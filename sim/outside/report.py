@@ -81,7 +81,7 @@ class RaceReport:
     violations: list[Example]
     """An example for each broken promise."""
     listed_within_s: dict[str, float]
-    """For each server, the longest time until the server's list showed a grant of another server."""
+    """The longest time until each server's list showed a grant of another server, by server."""
     warnings: list[str]
     untested: list[str]
     """Tests that these servers or this adapter don't allow."""

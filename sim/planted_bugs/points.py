@@ -32,7 +32,9 @@ def _next_free_one_ms_early(
 
 
 def _next_start_one_ms_early(original: Callable[..., int | None], calendar: Calendar, from_ms: int) -> int | None:
-    """Also return a window that overlaps by one millisecond, so that no window is extended over the overlap."""
+    """Return the next window's start, counting a window that overlaps by one millisecond, to prevent extensions
+    over it.
+    """
     return original(calendar, from_ms - 1)
 
 

@@ -1,7 +1,7 @@
 """A small HTTP/1.1 client for the load generator, on asyncio's protocols and httptools' parser.
 
-It sends every request once, follows no redirect, and tells a request that was not sent from one whose outcome is unknown.
-aiohttp needs as much CPU time for a request as a node does.
+The client sends every request once, follows no redirect, and tells an unsent request from a request with an unknown
+outcome. aiohttp needs as much CPU time for a request as a node does.
 """
 
 import asyncio
@@ -51,9 +51,10 @@ class HttpClient:
     async def request(
         self, method: str, path: str, headers: Mapping[str, str], body: bytes, timeout_s: float
     ) -> Response:
-        """Send a request and return its response. Raises ``NotSentError`` or ``NoAnswerError``.
+        """Send a request and return the response. Raises ``NotSentError`` or ``NoAnswerError``.
 
-        ``timeout_s`` includes the wait for a connection. It awaits only futures, so it needs no task of its own.
+        ``timeout_s`` includes the wait for a connection. The coroutine awaits only futures, and so needs no separate
+        task.
         """
         message = self._encode(method, path, headers, body)
         now_s = time.monotonic()
@@ -120,7 +121,7 @@ class HttpClient:
 
 @cache
 def _tls_context() -> ssl.SSLContext:
-    """Return the context that verifies servers by the system's authorities, or those of ``SSL_CERT_FILE``."""
+    """Return the TLS context for verifying servers, with the authorities of the system or of ``SSL_CERT_FILE``."""
     context = ssl.create_default_context()
     context.set_alpn_protocols(["http/1.1"])
     return context

@@ -46,10 +46,10 @@ The total limit grows with the network because each node asks every other node.
 
 
 class LocalWorld:
-    """Starts and stops the processes of a run, and injects faults into them.
+    """Starts and stops the processes of a run, and injects faults.
 
     ``folder`` gets each node's points file, database and log. With ``namespaces`` each process runs in the namespace
-    of its name.
+    with the process's name.
     """
 
     def __init__(
@@ -203,7 +203,7 @@ class LocalWorld:
         return [] if self._namespaces is None else self._namespaces.prefix(host)
 
     async def _start_broker(self) -> list[int]:
-        """Start the broker, or all members of its cluster, and return their ports."""
+        """Start the broker, or all members of the broker's cluster, and return the ports."""
         if self._kind is BrokerKind.RABBITMQ:
             folder = self._folder / "rabbitmq"
             self._rabbitmq = RabbitCluster(self._address("broker"), folder, self._command_prefix("broker"))

@@ -13,7 +13,7 @@ _PAGE = 500
 _IN_DOUBT = "recarga_stops_in_doubt "
 
 PointVersions = dict[str, tuple[tuple[int, int], bool]]
-"""For each point, the version that a node returns, and whether the node marks it as stale."""
+"""A node's version of each point, and whether the node marks the point as stale."""
 
 
 async def wait_for_convergence(urls: Mapping[str, str], within_s: float) -> dict[str, Any]:

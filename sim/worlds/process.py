@@ -38,10 +38,11 @@ def free_port() -> int:
 
 
 def reserve_port(port: int) -> bool:
-    """Reserve a loopback port for a server that starts later. Return False if it is in use or reserved.
+    """Reserve a loopback port for a server that starts later. Return False if the port is in use or reserved.
 
-    A closed connection stays on the port in TIME_WAIT, for a minute on Linux. Servers bind with ``SO_REUSEADDR`` and can
-    use the port; this function binds without it, so no other call in any process gets the same port meanwhile.
+    A closed connection stays on the port in TIME_WAIT, for a minute on Linux. Servers bind with ``SO_REUSEADDR`` and
+    can use the port; this function binds without the option, so no other call in any process gets the same port
+    meanwhile.
     """
     with socket.socket() as listener:
         try:

@@ -29,7 +29,7 @@ def find_rabbitmq() -> tuple[str, str] | None:
 
 
 class _Server(Child):
-    """A program that is ready when it listens on its port."""
+    """A server process, which counts as ready when the port accepts connections."""
 
     start_s = _START_S
 

@@ -1,4 +1,7 @@
-"""Nodes that are deployed elsewhere. They are not started, stopped or disturbed; at the end, their databases are exported."""
+"""The world of a run against nodes deployed elsewhere.
+
+The nodes are not started, stopped or disturbed; at the end, the nodes' databases are exported.
+"""
 
 import asyncio
 import time
@@ -97,7 +100,7 @@ async def _export(session: aiohttp.ClientSession, url: str, table: str, query: J
 
 
 async def _lines(session: aiohttp.ClientSession, url: str, table: str) -> AsyncIterator[Json]:
-    """Yield the records of an export, at least one, from all its parts. Raises ``RemoteError``."""
+    """Yield the records from all parts of an export. Raises ``RemoteError``, also for an empty export."""
     queries: list[Json] = [{}]
     while queries:
         query = queries.pop()

@@ -87,7 +87,7 @@ class _Supervised(Child):
             await self.start()
 
     def end(self, number: signal.Signals) -> None:
-        """Send a signal that ends the process, and keep it down until ``may_run`` is set."""
+        """End the process with a signal, and prevent restarts until ``may_run`` is set."""
         self.may_run.clear()
         self._is_stopping = True
         self._send(number)

@@ -1,4 +1,4 @@
-"""Registers a run's stations and cards at real nodes through their API, and removes them from nodes that go on running."""
+"""Registers a run's stations and cards at real nodes through the API, and cleans up at nodes that go on running."""
 
 import asyncio
 import secrets
@@ -51,7 +51,7 @@ class StationRegistry:
 
     @property
     def endpoints(self) -> dict[str, str]:
-        """By node, the URL to which stations append their id."""
+        """Each node's OCPP URL, to which a station appends the station's id."""
         return {node_id: f"ws{url.removeprefix('http')}/ocpp" for node_id, url in self._urls.items()}
 
     async def register(self, accounts: Sequence[StationAccount]) -> None:

@@ -162,7 +162,7 @@ class StationFleet(ABC):
     def _draw_quirks(self, account: StationAccount, *, is_201: bool) -> tuple[Quirk, ...]:
         """Draw the quirks of a station.
 
-        Each quirk has its own random stream, so that leaving out one quirk changes no other.
+        Each quirk has a separate random stream, so omitting a quirk changes no other.
         """
         stream = self._randomness.stream
         rolls = {quirk: stream(f"quirk.{quirk}", account.name).random() for quirk in self._settings.quirks}
@@ -221,7 +221,7 @@ class StationFleet(ABC):
             self._spawn(self._storm(number, storm))
 
     async def _storm(self, number: int, storm: Storm) -> None:
-        """Take many stations offline at one moment, and let them come back at another."""
+        """Take many stations offline at the same moment, and bring all back together later."""
         await self._sleep(storm.at_s)
         if self._is_healed:
             return

@@ -1,7 +1,7 @@
-"""A world without nodes: the same points under the same rules, and nothing between the vehicles and them.
+"""A world without nodes: the same points under the same rules, used by the vehicles directly.
 
-There are no messages, disks or gossip, so requests take no time and never fail; what it shows is who gets a charger,
-when, for how long and at what price.
+There are no messages, disks or gossip, so requests take no time and never fail. This world shows who gets a
+charger, when, for how long and at what price.
 
 ==============  =======================================================
 ``points``      the points, changed by the domain's own rules

@@ -40,7 +40,7 @@ class ModelBills:
         self._issued: Counter[str] = Counter()
         """Number of bills issued, by node."""
         self._numbers: dict[str, int] = {}
-        """Bill numbers of the sessions that were not ended by their drivers, by session id."""
+        """Bill numbers of the sessions not ended by the driver, by session id."""
 
     def end(self, point: Point, ended: Reservation | Session, tariff_id: str) -> None:
         """Bill an ended session or reservation, if there is anything to pay for."""

@@ -116,7 +116,7 @@ class ModelClient(FleetClient):
         return self._shared[site.name]
 
     def tell_pauses(self, point_id: str, pauses_s: Sequence[tuple[float, float]]) -> None:
-        """See ``FleetClient.tell_pauses``. The session gets the states that its node would have recorded."""
+        """See ``FleetClient.tell_pauses``. The session gets the states that a node would have recorded."""
         if (session := self.points[point_id].state.session) is not None:
             for pause_s in pauses_s:
                 times_ms = (self.start_ms + int(at_s * 1000) for at_s in pause_s)

@@ -38,8 +38,8 @@ class Places:
         self._ids = [point_id for _, _, point_id in located]
         self._on_sphere = {point_id: on_sphere(lat, lon) for lat, lon, point_id in located}
         self._cells: dict[_Cell, tuple[set[str], float]] = {}
-        """For each cell, a superset of the points within the radius of any place in the cell, and the squared chord
-        of the radius.
+        """Each cell's candidates (a superset of the points within the radius of any place in the cell), and the
+        squared chord of the radius.
         """
         self._last: tuple[float, float, float] | None = None
         self._frequent: dict[tuple[float, float, float], list[str]] = {}
@@ -48,7 +48,7 @@ class Places:
         """
 
     def within(self, lat: float, lon: float, radius_m: float, without: Collection[set[str]] = ()) -> list[str]:
-        """Return the points within the radius, nearest first, except those in any set of ``without``."""
+        """Return the points within the radius, nearest first, except the points in any set of ``without``."""
         place = lat, lon, radius_m
         if (known := self._frequent.get(place)) is None:
             if place != self._last:

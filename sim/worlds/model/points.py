@@ -31,9 +31,9 @@ from sim.worlds.model.taken import TakenPoints
 _TICK = Tick()
 _NEVER = 2**63
 _ENDED_KEPT = 20_000
-"""Number of remembered reservations and sessions that were not ended by their drivers, who may still ask about them.
+"""Maximum number of entries in ``ModelPoints._ended``, kept because drivers may still ask about these bookings.
 
-A driver who asks about an older record is told that the record is unknown, and leaves all the same.
+A driver asking about an older booking is told that the booking is unknown, and leaves all the same.
 """
 OnEnd = Callable[[Reservation | Session], None]
 """Called with every reservation and session that ends, and again when a closing reading completes a session's bill."""
@@ -113,7 +113,7 @@ class ModelPoints:
         self._bills = ModelBills(on_bill)
         self._on_end = on_end
         self._ended: dict[str, Reservation | Session] = {}
-        """Reservations and sessions that were not ended by their drivers, oldest first."""
+        """Reservations and sessions not ended by the driver, oldest first."""
         self._by_id: dict[str, ModelPoint] = {}
         self._taken = TakenPoints()
         for node_id, file in files.items():

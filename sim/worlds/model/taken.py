@@ -15,16 +15,17 @@ _KEPT_MAX = 2_000
 
 
 class TakenPoints:
-    """Lets searches skip points that earlier ones found reserved.
+    """Lets searches skip points that earlier searches found reserved.
 
-    Where nearly all points are taken, each search would look at every point nearby, and a run's time would grow with vehicles
-    times points. A point is forgotten when one of its windows may have become free: by a command, or by time alone.
+    Where nearly all points are taken, each search would look at every point nearby, and a run's time would grow with
+    vehicles times points. A point is forgotten when any of the point's windows may have become free: by a command, or
+    by time alone.
     """
 
     def __init__(self) -> None:
         self._by_time: defaultdict[int, set[str]] = defaultdict(set)
         self._by_point: defaultdict[str, list[set[str]]] = defaultdict(list)
-        """For each point, the sets of ``_by_time`` that contain the point."""
+        """The sets of ``_by_time`` in which each point is contained."""
         self._due: list[tuple[int, str]] = []
         """Heap of (time, point id): the times at which cached points may change without a command."""
 

@@ -13,7 +13,7 @@ from nodes.history.archive_folder import ArchiveFolder, Draft
 _STEP_S = 0.2
 """Maximum duration of a call to the archive."""
 _CRASH_WITHIN_S = 1.0
-"""Maximum delay of a crash after the archive call that triggers it, so that crashes also hit the following commits."""
+"""Maximum delay of a crash after the triggering archive call, so that crashes also hit the following commits."""
 _FULL_SHARE = 0.25
 """Share of the archive's faults that are a full disk. The other faults are crashes."""
 
@@ -26,7 +26,7 @@ class VirtualArchive(ArchiveFolder):
         self.fault_share: Callable[[], float] = lambda: 0.0
         self.crash_in: Callable[[float], object] = lambda _delay_s: None
         self.is_detached: Callable[[], bool] = lambda: False
-        """Whether the node has moved away with its database and its archive."""
+        """Whether the node has moved to another machine, with database and archive."""
         self._rng = rng
         self._counts = counts
         self._synced: set[Path] = set()

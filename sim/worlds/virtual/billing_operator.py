@@ -164,7 +164,7 @@ class BillingOperator:
         return [driver for driver in self._drivers if companies.homes.get(driver) is companies.of_node[node_id]]
 
     def _some_bill(self, node_id: str) -> Json | None:
-        """Return one of the last bills that a node has shown."""
+        """Return a random bill among the last bills seen from a node, or None."""
         bills = [bill for bill in self._shown.values() if bill["id"].startswith(f"{node_id}.") and not bill["credits"]]
         return self._rng.choice(bills[-_BILLS_READ:]) if bills else None
 

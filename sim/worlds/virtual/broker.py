@@ -1,7 +1,7 @@
-"""A simulated MQTT broker, and the ``Bus`` port of the nodes that connect to it.
+"""A simulated MQTT broker, and the nodes' ``Bus`` port to this broker.
 
-The broker has retained messages, wills and keep-alive timeouts. It can crash, hang, lose messages and repeat old
-ones. Like Mosquitto it has one thread, in which each message that it receives or delivers takes time.
+The broker has retained messages, wills and keep-alive timeouts, and can crash, hang, lose messages and repeat old
+messages. Like Mosquitto, the broker has a single thread, in which each received or delivered message takes time.
 """
 
 import asyncio
@@ -43,7 +43,7 @@ class Session:
     will: Message
     deliver: Callable[[Message], None]
     closed: Callable[[], None]
-    """Called at the client when it notices that the connection has ended."""
+    """Called at the client when the client notices the end of the connection."""
     to_client: Stream
     to_broker: Stream
     is_open: bool = field(default=False, init=False)
@@ -179,13 +179,14 @@ class VirtualBroker:
             self._after_keepalive(self._close_if_hung, session, self._hangs)
 
     def wake(self) -> None:
-        """End a hang and handle what has arrived meanwhile."""
+        """End a hang and handle the messages received meanwhile."""
         self._is_hung = False
         self._act_on_deferred()
 
     def cut(self) -> None:
-        """Report that a partition has begun. Sessions that it cuts off time out on both sides if it lasts long
-        enough.
+        """Report the beginning of a partition.
+
+        If the partition lasts long enough, cut-off sessions time out on both sides.
         """
         for session in self._sessions:
             if session.to_client.is_cut:
@@ -200,7 +201,7 @@ class VirtualBroker:
                 self._after_keepalive(self._drop_if_silent, session, is_silent)
 
     def uncut(self) -> None:
-        """Report that a partition has ended: TCP retransmits what it has buffered."""
+        """Report the end of a partition: TCP retransmits the buffered data."""
         for session in list(self._sessions):
             session.to_client.flush()
             session.to_broker.flush()
@@ -358,7 +359,7 @@ class VirtualBus:
     def _receive_publish(
         self, session: Session, messages: Sequence[Message], confirmed: "asyncio.Future[bool]"
     ) -> None:
-        """Publish messages that have arrived at the broker, and confirm them."""
+        """Publish and confirm messages on arrival at the broker."""
         if session.is_open:
             for message in messages:
                 self._broker.publish(message)

@@ -1,4 +1,4 @@
-"""Simulated TCP connections, and request-response calls over them, with the failures that HTTP clients see."""
+"""Simulated TCP connections and request-response calls, with the failures that HTTP clients see."""
 
 import asyncio
 from collections import defaultdict
@@ -130,7 +130,7 @@ class Listener(Protocol):
 
     @property
     def starts(self) -> int:
-        """Number of processes started so far. It identifies the process to which a connection belongs."""
+        """Number of processes started so far, which identifies the process to which a connection belongs."""
 
     def spawn(self, coroutine: Coroutine[Any, Any, T]) -> "asyncio.Task[T]":
         """Run a coroutine as part of the host's running process."""
@@ -170,8 +170,10 @@ class Connections:
         timeout_s: float,
         action: object = None,
     ) -> Answer:
-        """Run ``serve`` at the host and return its answer. A network that duplicates requests runs it more than
-        once. ``action`` decides its cost (``Cpu.request``).
+        """Run ``serve`` at the host and return the answer.
+
+        A network that duplicates requests runs ``serve`` more than once. ``action`` decides the CPU cost
+        (``Cpu.request``).
 
         Raises ``RefusedError`` or ``BrokenError``. Cancelling the call does not cancel the request, whose outcome is
         then unknown.

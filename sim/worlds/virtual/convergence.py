@@ -1,7 +1,7 @@
 """Measures how long the nodes' views take to agree with the owners, once there are no faults and no requests.
 
-Reads the nodes' memory, because requests would change what is measured. A view agrees at the first moment at which
-it has the owner's version and is not marked as stale. The audit later compares the contents of the views.
+Reads the nodes' memory, because requests would disturb the measurement. A view agrees as soon as the view has the
+owner's version and is not marked as stale. The audit later compares the contents of the views.
 """
 
 import asyncio

@@ -1,7 +1,7 @@
-"""CPU time in virtual time: a node's event loop is a single server, and its writer process another one.
+"""Simulated CPU time: a node's event loop and the node's writer process are each a queue with a single server.
 
-The loop works in turns, as a real one does. What arrives during a turn waits in its socket, where no deadline of the node
-runs. The next turn takes all that waits, so these requests meet in the mailboxes and share a batch::
+The loop works in turns, like a real event loop. Messages arriving during a turn wait in the socket, where no deadline of
+the node runs. The next turn takes all waiting messages, so these requests meet in the mailboxes and share a batch::
 
     arrivals     a    b  c d          e
     loop         [a     ][b c d          ][e    ]
@@ -10,7 +10,7 @@ runs. The next turn takes all that waits, so these requests meet in the mailboxe
 Node code runs at the beginning of its turn, in no time; responses and batches leave at the turn's end. That delay is added
 to the latency of the network or the disk, so an idle node needs no further event.
 
-The reader thread runs one query at a time. Its time counts for the loop too, because of the interpreter lock.
+The reader thread runs one query at a time. The reader's time counts for the loop too, because of the interpreter lock.
 """
 
 import asyncio

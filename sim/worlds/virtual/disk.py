@@ -73,10 +73,9 @@ class ClosedDatabase:
 
 
 def tear(database: WritableDatabase, batch: Batch, rng: Random) -> str:
-    """Write a batch as an interrupted commit may leave it, and close the database.
+    """Write a batch with the damage of an interrupted commit, and close the database.
 
-    Returns what happened to the unsynced part of the log: ``lost``, ``torn``, or ``unacknowledged`` (it is
-    complete).
+    Returns the fate of the unsynced part of the log: ``lost``, ``torn``, or ``unacknowledged`` (written completely).
     """
     path = database.path
     log = path.with_name(f"{path.name}-wal")
@@ -263,7 +262,9 @@ class VirtualDisk:
         self._backup.rename(self.database.path)
 
     def restore_current(self) -> None:
-        """Put back the database that was set aside, and discard the backup with its changes."""
+        """Undo ``install_backup``: put the original database back, and discard the backup and all changes to the
+        backup.
+        """
         self._current.rename(self.database.path)
 
     def _copy(self, path: Path) -> None:

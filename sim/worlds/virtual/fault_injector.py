@@ -61,7 +61,7 @@ class FaultInjector:
 
     @singledispatchmethod
     def begin(self, fault: Fault) -> Mend:
-        """Start a fault. Returns a coroutine function that ends it."""
+        """Start a fault. Returns a coroutine function for ending the fault."""
         raise AssertionError(f"no fault: {fault}")
 
     @begin.register

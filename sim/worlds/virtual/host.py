@@ -102,7 +102,7 @@ class Gauges:
 
 _READINGS_MAX = 128
 _SEGMENT_SLACK = 8
-"""Records by which one command may exceed a journal segment's limit: its events and its cached response."""
+"""Number of records by which a command may exceed a journal segment's limit: the events and the cached response."""
 
 
 _WARM_UP_BOOT_S = 5.0
@@ -151,7 +151,7 @@ class SharedServices:
 
 
 class Host:
-    """A machine that runs one node and restarts its process when it has ended, like a supervisor."""
+    """A simulated machine that runs a node and, like a supervisor, restarts the node's process after an exit."""
 
     def __init__(
         self,
@@ -419,7 +419,7 @@ class Host:
             self._shared.loop.call_exception_handler({"message": f"{self.id} did not start", "exception": error})
 
     def _stop_process(self, process: SimulatedProcess) -> None:
-        """Shut down a node, after a fatal error or a signal, and restart it, as the real process and its supervisor do."""
+        """Shut down and restart a node after a fatal error or a signal, like the real process and supervisor."""
         node = self.node
         if process is not self._process or process is self._stopping or node is None:
             return
@@ -456,7 +456,7 @@ class Host:
             self._shared.on_death(self, self._gauges.values())
 
     def _clean_up(self) -> None:
-        """Release what the kernel releases after a process has ended: sockets and timers."""
+        """Release the sockets and timers of an ended process, as the kernel does."""
         shared = self._shared
         self._process = self.node = self._adapter = self._gauges = None
         self._lock = self._store = self.lease = None

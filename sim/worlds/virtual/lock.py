@@ -48,7 +48,7 @@ class VirtualLock:
 
 
 class SupersededAdapter:
-    """Passes requests to a process that has lost its lock, and reports every request that the process still serves."""
+    """Passes requests to a process that has lost the lock, and reports every request still served."""
 
     def __init__(self, adapter: NodeAdapter, on_act: Callable[[str], None]) -> None:
         self._adapter = adapter

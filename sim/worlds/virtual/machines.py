@@ -173,7 +173,7 @@ class Machines:
                     rmtree(folder)
 
     def _add(self, node_id: str, number: int, folder: Path, url: str | None = None) -> Host:
-        """Create a node's next machine with its own clock and disk, at its own URL or the given one."""
+        """Create a node's next machine with a new clock and disk, at ``url`` or else at the machine's default URL."""
         scenario = self._scenario
         shared = self._shared
         virtual = scenario.virtual

@@ -95,9 +95,9 @@ _MIXING = 0x9E3779B97F4A7C15
 class Network:
     """Delivers messages between machines.
 
-    ``faults`` are the active faults of the scenario; they apply to every machine of the nodes that they name.
-    ``cuts`` are partitions between single machines. Messages are delivered in the network's own context, so that
-    they arrive even if their sender has died.
+    ``faults`` are the active faults of the scenario, and apply to every machine of the named nodes. ``cuts`` are
+    partitions between single machines. Messages are delivered in the network's own context, and so arrive even if the
+    sender has died.
     """
 
     def __init__(self, loop: VirtualLoop, virtual: Virtual, chance: Chance) -> None:
@@ -134,11 +134,11 @@ class Network:
         on_copy: Callable[[], None] | None = None,
         after_s: float = 0.0,
     ) -> None:
-        """Deliver a message: ``arrive`` is called with the arguments after the latency. ``label`` and time seed its
-        random numbers.
+        """Deliver a message: ``arrive`` is called with the arguments after the latency.
 
-        A ``reliable`` message is part of a TCP stream: it is delayed where others are lost, never duplicated, and
-        only stopped by partitions. ``on_copy`` is called if the message will arrive twice. It leaves after ``after_s``.
+        ``label`` and time seed the message's random numbers. A ``reliable`` message is part of a TCP stream: delayed
+        instead of lost, never duplicated, and only stopped by partitions. ``on_copy`` is called if the message will
+        arrive twice. The message leaves after ``after_s``.
         """
         self.messages += 1
         if sender == receiver:

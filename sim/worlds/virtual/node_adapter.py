@@ -1,4 +1,4 @@
-"""Adapters that pass requests to a simulated node: directly to its object, or through its HTTP API."""
+"""Adapters that pass requests to a simulated node: directly to the node object, or through the HTTP API."""
 
 import re
 from collections.abc import Callable, MutableMapping

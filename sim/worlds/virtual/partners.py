@@ -27,11 +27,11 @@ _DRAIN_S = 300
 class PartnerOperators:
     """The operators of all companies, who make and end agreements between nodes. Life cycle:
 
-    1. ``watch`` each process, for its contracts and for what stops it.
-    2. ``agree`` before the run begins, and ``end_agreements`` while it lasts.
+    1. ``watch`` each process, to record contracts and unexpected stops.
+    2. ``agree`` before the run begins, and ``end_agreements`` during the run.
     3. ``agree`` again after the last fault, which may have lost an operator's change.
     4. ``drain`` just before the nodes stop.
-    5. ``record`` has what the audit needs.
+    5. ``record`` returns the data for the audit.
     """
 
     def __init__(self, companies: Companies, hosts: Mapping[str, Host], proxy: Proxy) -> None:

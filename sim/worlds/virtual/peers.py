@@ -43,7 +43,7 @@ class VirtualPeers:
         ``proxy`` is given in a run with companies.
         """
         self.on_request: Callable[[str, Request], None] = lambda _node_id, _request: None
-        """Called with every request that is sent, and its receiver."""
+        """Called with the receiver's id and the request, for every request sent."""
         self.on_answer: Callable[[str, Request, Answer], None] | None = None
         """Called with this node's id, a request, and the response that has arrived."""
         self._node_id = node_id

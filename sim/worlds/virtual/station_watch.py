@@ -105,7 +105,7 @@ class StationWatch:
         return self._connection is not None and self._connections.working(self._station) is self._connection
 
     def _warning(self) -> _Warning:
-        """Return the warning that the node shows about the station, and its time."""
+        """Return the text and time of the node's last warning about the station."""
         node = self._hosts[self._place.node_id].node
         assert node is not None
         warnings = node.stations.actor(self._place.id).warnings

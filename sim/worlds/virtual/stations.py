@@ -1,4 +1,4 @@
-"""The charging stations of a simulated network: their registration at the nodes, their drivers, and their faults."""
+"""The charging stations of a simulated network, with registration at the nodes, drivers and faults."""
 
 import asyncio
 from collections.abc import Mapping
@@ -49,8 +49,8 @@ class VirtualStations(StationFleet):
     1. ``register``: the operators of the nodes accept the stations and their cards.
     2. ``start``: stations connect, drivers come, connections break, and so on.
     3. ``heal``: nothing breaks any more.
-    4. ``close``: drivers leave, and all stations deliver what they have stored.
-    5. ``record`` has what the stations really measured, for the audit.
+    4. ``close``: drivers leave, and all stations deliver the stored messages.
+    5. ``record`` returns the stations' true measurements, for the audit.
     """
 
     def __init__(self, scenario: Scenario, loop: VirtualLoop, network: Network, hosts: Mapping[str, Host]) -> None:
@@ -69,7 +69,10 @@ class VirtualStations(StationFleet):
     async def register(
         self, places: list[CityStation], companies: Companies | None = None, parties: OutsideParties | None = None
     ) -> None:
-        """Let the nodes accept all stations and the cards of their drivers. A company has only its own drivers' cards."""
+        """Register all stations and the drivers' cards at the nodes.
+
+        With companies, a card is registered at the driver's home.
+        """
         self._accounts = [account_of(place, self._settings) for place in places]
         if parties is not None:
             for number, account in enumerate(self._accounts):

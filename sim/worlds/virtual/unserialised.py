@@ -1,5 +1,6 @@
-"""The strategy ``none``: reservations without any concurrency control, to show the double bookings that follow and
-that the audit detects them.
+"""The strategy ``none``: reservations without any concurrency control.
+
+The strategy demonstrates the resulting double bookings, and their detection by the audit.
 """
 
 from collections.abc import Iterator, Sequence

@@ -210,7 +210,7 @@ class VirtualWorld:
         self.machines.collect_databases()
 
     def abort(self) -> None:
-        """End a run after an error. The databases hold what was durable."""
+        """End a run after an error. The databases hold only the durable data."""
         for host in self.machines.all.values():
             host.disk.drop()
             host.kill()

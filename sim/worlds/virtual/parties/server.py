@@ -128,7 +128,7 @@ class PartyServer:
         return "taken", _response(1000)
 
     def _take_location(self, ids: list[str], body: Json) -> tuple[str, WebResponse]:
-        """Store a whole location, or replace one of its EVSEs."""
+        """Store a whole location, or replace an EVSE of a known location."""
         location_id, *evse_uids = ids
         if evse_uids:
             if (known := self._locations.get(location_id)) is None:
