@@ -1,7 +1,7 @@
-"""A simulated MQTT broker, and the ``Bus`` port of the nodes that connect to it.
+"""A simulated MQTT broker, and the nodes' ``Bus`` port to this broker.
 
-The broker has retained messages, wills and keep-alive timeouts. It can crash, hang, lose messages and repeat old
-ones. Like Mosquitto it has one thread, in which each message that it receives or delivers takes time.
+The broker has retained messages, wills and keep-alive timeouts, and can crash, hang, lose messages and repeat old
+messages. Like Mosquitto, the broker has a single thread, in which each received or delivered message takes time.
 """
 
 import asyncio
@@ -30,12 +30,12 @@ as MQTT defines. A real node leaves a silent broker after one to two keep-alives
 _RECENT_MAX = 256
 """Recent messages that the fault ``gossip_repeat`` can publish again."""
 _BACKLOG_S = 0.01
-"""Work that the broker may be behind with before clients wait. A timer for each message would slow down every run."""
+"""Backlog of work that the broker may have before clients wait. A timer for each message would slow down every run."""
 
 
 @dataclass(eq=False, slots=True)
 class Session:
-    """An MQTT session, shared by both ends. ``client`` is the node's id, whatever machine it runs on."""
+    """An MQTT session, shared by both ends. ``client`` is the node's id, whatever machine the node runs on."""
 
     client: str
     machine: str
@@ -43,7 +43,7 @@ class Session:
     will: Message
     deliver: Callable[[Message], None]
     closed: Callable[[], None]
-    """Called at the client when it notices that the connection has ended."""
+    """Called at the client when the client notices the end of the connection."""
     to_client: Stream
     to_broker: Stream
     is_open: bool = field(default=False, init=False)
@@ -68,7 +68,7 @@ class VirtualBroker:
         self._network = network
         self._sessions: list[Session] = []
         self._subscribers: dict[str, dict[Session, None]] = {}
-        """By topic filter."""
+        """The subscribed sessions, by topic filter."""
         self._wildcards: dict[str, None] = {}
         """The filters with wildcards that were ever used."""
         self._filters: dict[str, list[str]] = {}
@@ -77,7 +77,7 @@ class VirtualBroker:
         self._recent: list[Message] = []
         self._deferred: deque[Callable[[], None]] = deque()
         self._free_s = float("-inf")
-        """When all work so far is done."""
+        """The time at which the broker will have finished all work received so far."""
         self._is_behind = False
         self._serial = 0
 
@@ -179,13 +179,14 @@ class VirtualBroker:
             self._after_keepalive(self._close_if_hung, session, self._hangs)
 
     def wake(self) -> None:
-        """End a hang and handle what has arrived meanwhile."""
+        """End a hang and handle the messages received meanwhile."""
         self._is_hung = False
         self._act_on_deferred()
 
     def cut(self) -> None:
-        """Report that a partition has begun. Sessions that it cuts off time out on both sides if it lasts long
-        enough.
+        """Report the beginning of a partition.
+
+        If the partition lasts long enough, cut-off sessions time out on both sides.
         """
         for session in self._sessions:
             if session.to_client.is_cut:
@@ -200,7 +201,7 @@ class VirtualBroker:
                 self._after_keepalive(self._drop_if_silent, session, is_silent)
 
     def uncut(self) -> None:
-        """Report that a partition has ended: TCP retransmits what it has buffered."""
+        """Report the end of a partition: TCP retransmits the buffered data."""
         for session in list(self._sessions):
             session.to_client.flush()
             session.to_broker.flush()
@@ -299,10 +300,10 @@ class VirtualBus:
         machine: str | None = None,
         cpu: Cpu | None = None,
     ) -> None:
-        """``call_in_process`` calls a function as part of the node's process, for messages that arrive from the
-        network.
+        """Create the bus.
 
-        ``machine`` is the machine's name, if it differs from the node's id. Without ``cpu``, messages cost no time.
+        ``call_in_process`` calls a function as part of the node's process, for messages that arrive from the network.
+        ``machine`` is the machine's name, if different from the node's id. Without ``cpu``, messages cost no time.
         """
         self.connects = 0
         self._node_id = node_id
@@ -318,7 +319,7 @@ class VirtualBus:
         self._attempt: Session | None = None
         """The session that is in use or being opened."""
         self._session: Session | None = None
-        """The session, once it is open."""
+        """The open session, or None while disconnected."""
         self._early_messages: list[Message] = []
         """Messages that arrived before ``on_connected`` was called."""
         self._task: asyncio.Task[None] | None = None
@@ -329,7 +330,7 @@ class VirtualBus:
         self._task = asyncio.create_task(self._run(listener))
 
     async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
-        """See ``Resubscribes.set_subscriptions``. It doesn't wait for the broker."""
+        """See ``Resubscribes.set_subscriptions``. Doesn't wait for the broker."""
         self._wanted = subscriptions
         if (session := self._attempt) is not None:
             session.to_broker.send("subscribe", self._broker.act, self._resubscribe, session, subscriptions)
@@ -358,7 +359,7 @@ class VirtualBus:
     def _receive_publish(
         self, session: Session, messages: Sequence[Message], confirmed: "asyncio.Future[bool]"
     ) -> None:
-        """Publish messages that have arrived at the broker, and confirm them."""
+        """Publish and confirm messages on arrival at the broker."""
         if session.is_open:
             for message in messages:
                 self._broker.publish(message)

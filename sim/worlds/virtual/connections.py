@@ -1,4 +1,4 @@
-"""Simulated TCP connections, and request-response calls over them, with the failures that HTTP clients see."""
+"""Simulated TCP connections and request-response calls, with the failures that HTTP clients see."""
 
 import asyncio
 from collections import defaultdict
@@ -58,7 +58,7 @@ class Stream:
             self._send_segment(label)
 
     def flush(self) -> None:
-        """Send what was held back, if the partition is over."""
+        """Send the data that was held back, if the partition is over."""
         if self._held_back and not self.is_cut:
             held_back = self._held_back
             self._held_back = []
@@ -130,7 +130,7 @@ class Listener(Protocol):
 
     @property
     def starts(self) -> int:
-        """Number of processes started so far. It identifies the process to which a connection belongs."""
+        """Number of processes started so far, which identifies the process to which a connection belongs."""
 
     def spawn(self, coroutine: Coroutine[Any, Any, T]) -> "asyncio.Task[T]":
         """Run a coroutine as part of the host's running process."""
@@ -146,8 +146,10 @@ class Connections:
         self.on_copy: Callable[[str], None] = lambda _: None
         """Called with the label of each request that is delivered more than once."""
         self.on_answer: Callable[[str], None] = lambda _: None
-        """Called with the machine's name after it has sent an answer. A crash from now on cannot take the answer
-        back."""
+        """Called with a machine's name after the machine has sent an answer.
+
+        A later crash cannot take the answer back.
+        """
         self.on_exit: Callable[[str], None] = lambda _: None
         """Called with the machine's name when its process has died."""
         self.cpus: dict[str, Cpu] = {}
@@ -168,8 +170,10 @@ class Connections:
         timeout_s: float,
         action: object = None,
     ) -> Answer:
-        """Run ``serve`` at the host and return its answer. A network that duplicates requests runs it more than
-        once. ``action`` decides its cost (``Cpu.request``).
+        """Run ``serve`` at the host and return the answer.
+
+        A network that duplicates requests runs ``serve`` more than once. ``action`` decides the CPU cost
+        (``Cpu.request``).
 
         Raises ``RefusedError`` or ``BrokenError``. Cancelling the call does not cancel the request, whose outcome is
         then unknown.
@@ -213,7 +217,7 @@ class Connections:
             call.reset()
 
     def drop(self, pair: tuple[str, str], process: int) -> None:
-        """Forget, at the caller, the connection to that process."""
+        """Forget the caller's connection to the given process."""
         if self._open.get(pair) == process:
             del self._open[pair]
 
@@ -264,7 +268,7 @@ class _Call:
         self.answer: asyncio.Future[Answer] = self._network.loop.create_future()
 
     def begin(self, process: int | None) -> None:
-        """Send the request over the open connection to that process; None: connect first."""
+        """Send the request over the open connection to ``process``, or connect first if ``process`` is None."""
         if process is not None:
             self._process = process
             self._send()

@@ -1,5 +1,6 @@
-"""The strategy ``none``: reservations without any concurrency control, to show the double bookings that follow and
-that the audit detects them.
+"""The strategy ``none``: reservations without any concurrency control.
+
+The strategy demonstrates the resulting double bookings, and their detection by the audit.
 """
 
 from collections.abc import Iterator, Sequence
@@ -25,7 +26,7 @@ class Unserialised:
         self._store = store
 
     async def take(self, actor: PointActor, envelope: Envelope) -> None:
-        """Decide by what is on disk now, and write the result whatever else was written meanwhile (lost updates)."""
+        """Decide by the state now on disk, and write the result regardless of concurrent writes (lost updates)."""
         point = actor.point
         if not isinstance(point.calendar, Overlapping):
             point.calendar = Overlapping(point.reservations)
