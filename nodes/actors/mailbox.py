@@ -27,7 +27,10 @@ class Envelope:
     stored: CachedResponse | None = None
     """The response that the store holds under the idempotency key."""
     evicted: int = 0
-    """``IdempotencyCache.evicted`` at the time when the store was read."""
+    """The number of responses that the idempotency cache had evicted when the store was read.
+
+    If the key's response has been evicted since then, ``stored`` may be outdated.
+    """
     ended: Reservation | Session | None = None
     """The reservation or session that the request is about, if it had ended before the request arrived."""
     read_ended: bool = False

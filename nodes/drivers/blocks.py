@@ -100,7 +100,7 @@ class Blocks:
         self._latest: dict[str, DriverNotice] = {}
         """The latest notice for each subject."""
         self._delivered: dict[str, tuple[int, set[str]]] = {}
-        """Delivered notices by node: the node's epoch, and the texts that the node has accepted in that epoch."""
+        """The block notices that each node has accepted, with that node's epoch: a restart begins a new set."""
         self._spreading: asyncio.Task[None] | None = None
         self._is_due = False
         self._is_running = False

@@ -161,7 +161,7 @@ class ReadJournal:
     after_ver: int
     limit: int
     area: Area | None = None
-    """The area that the asking node holds from now on; None: not stated, and the response is about all points."""
+    """The map area whose points the asking node keeps copies of. With None, the response covers all points."""
 
 
 @statically_frozen
@@ -198,7 +198,7 @@ class Ping:
 
 
 class BookingKind(StrEnum):
-    """The kinds of a driver's bookings."""
+    """The kinds of bookings that a driver can list: reservations, sessions and trips."""
 
     RESERVATIONS = "reservations"
     SESSIONS = "sessions"

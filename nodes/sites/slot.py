@@ -127,7 +127,7 @@ class Slot:
 
     @property
     def traits(self) -> Traits:
-        """The observed traits of the point's station."""
+        """The behaviour that has been observed of the point's station, such as the form of profile that it accepts."""
         return self.allotment.traits
 
     @property

@@ -29,7 +29,7 @@ If a station still exceeds its limit after getting its profiles again, a foreign
 """
 _REACTION_S = safety.REACTION_MS / 1000
 _SAMPLE_S = 5
-"""The pause between two requests for a station's power after a cut."""
+"""The pause between two requests for a station's measured power, after the node has lowered the station's limit."""
 _CHECK_SAMPLES = 40
 _BACKLOG_MS = 10_000
 """Time after a connection in which readings may be old, as may the readings that follow them at once.

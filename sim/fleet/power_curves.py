@@ -1,4 +1,4 @@
-"""Converts a scenario's curves and schedules to the weekly form that nodes accept."""
+"""Converts a scenario's power curves and schedules of limits to the weekly form that nodes accept."""
 
 from collections.abc import Mapping
 from datetime import UTC, datetime, tzinfo

@@ -181,7 +181,7 @@ class Challenge:
     """Kind of the events, such as ``race``."""
     count: int
     key: str
-    """The scenario key that adds such events, with a suggested value where only a few values work."""
+    """The scenario key that makes a run contain this kind of event, with a suggested value if few values work."""
 
     @property
     def words(self) -> str:

@@ -20,7 +20,7 @@ With ``STATION_CLOCK_ERROR_MS`` this adds up to the minute by which clocks may d
 
 
 class StationMeters:
-    """Follows the vehicles of one station from plugging in to unplugging."""
+    """Logs the power that each vehicle at one station really drew between plugging in and unplugging."""
 
     def __init__(self, station: Station, place: CityStation, client: FleetClient, skew_ms: float) -> None:
         self.has_wrong_clock = abs(skew_ms) > STATION_CLOCK_ERROR_MS

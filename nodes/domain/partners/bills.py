@@ -130,7 +130,7 @@ def cancelled_by(credit: PartnerBill, earlier: Sequence[PartnerBill]) -> Partner
 
 
 def with_credit(credit: PartnerBill, bill: PartnerBill | None) -> list[PartnerBill]:
-    """Return the copies to store for a credit: the credit, and the cancelled bill, whose dispute ends."""
+    """Return the records to store for a partner's credit note: the note, and the cancelled bill, whose dispute ends."""
     if bill is None:
         return [replace(credit, credits=None).refused(f"it doesn't cancel {credit.credits}")]
     credit = replace(credit, is_refused=bill.is_refused, cancels=bill.id, ended_dispute=bill.dispute)

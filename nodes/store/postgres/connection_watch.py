@@ -31,7 +31,7 @@ class SessionWatch:
         self._task: asyncio.Task[None] | None = None
 
     def start(self) -> None:
-        """Begin to watch."""
+        """Begin to watch the socket and to run health checks. ``on_lost`` is called if the connection fails."""
         self._listen()
         self._task = self._loop.create_task(self._watch())
 

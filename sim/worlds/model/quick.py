@@ -88,7 +88,7 @@ class _QuickPoint:
         self.windows[driver_id] = _Window(start_ms, end_ms)
 
     def begin(self, driver_id: str, now_ms: int) -> None:
-        """Begin a reserved window on time. Because of rounding, the start may be a millisecond early."""
+        """Check that a driver starts to charge when the reservation begins, or a millisecond earlier through rounding."""
         window = self.windows[driver_id]
         if not 0 <= window.start_ms - now_ms <= 1:
             raise NotQuick
