@@ -8,7 +8,7 @@ description: >-
   Each becomes a vehicle that reserves its station half an hour ahead for the recorded stay, arrives at the recorded time,
   charges the recorded energy, and then leaves.
 seed: 1
-# Another day: change start, from and to together.
+# To replay another day, change time.start, fleet.replay.from and fleet.replay.to together.
 time:
   start: 2019-06-14T05:00:00-07:00
   duration_s: 68400

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# A network with tiny cells and all faults, for exploring.
+# Searches across tiny map cells, with all faults.
 # Meant for many short runs: recarga explore cells_exploration --seeds 1..100
 name: cells_exploration
 description: >-
@@ -33,5 +33,5 @@ fleet:
 client: {timeout_ms: 3000, retries_max: 4, tab_share: 0.4}
 virtual:
   relocations_per_hour: 40
-  # Also with fewer nodes, as in --set network.nodes=6, the network has cells and a booking directory.
+  # Keeps the map cells and the booking directory in use even with fewer nodes, as in --set network.nodes=6.
   limits: {small_network_nodes: 2}

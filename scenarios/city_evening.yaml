@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# An evening with races and a killed node; 'make run' runs it.
+# Races for chargers and a killed node; 'make run' runs it.
 name: city_evening
 description: >-
   An evening in a city: three companies, 180 points, 1,000 drivers. Taxis watch the few fast chargers, and race for each one
@@ -8,7 +8,7 @@ seed: 1
 time:
   start: 2026-05-04T17:00:00-03:00
   duration_s: 5400
-  scale: 60 # for --mode local; lower it if the burst makes the load generator late
+  scale: 60 # speed-up of time with --mode local; lower it if the burst makes the load generator late
 network:
   nodes: 3
   points_per_node: 60
@@ -25,7 +25,7 @@ fleet:
   meter_every_s: 3600
   arrivals:
     - {from_s: 0, weight: 1}
-    - {from_s: 3600, weight: 340} # the final whistle
+    - {from_s: 3600, weight: 340} # the match ends: a burst of drivers
     - {from_s: 3605, weight: 1}
   classes:
     - name: resident
@@ -39,7 +39,7 @@ fleet:
     - name: taxi
       share: 1
       connectors: [CCS2]
-      insists_share: 1 # on the charger at their rank
+      insists_share: 1 # taxis accept only the charger at their rank
       watch_share: 1
       walk_up_share: 0
       lead_s: 0
@@ -51,7 +51,7 @@ fleet:
       battery: {max_power_w: {triangular: [60000, 90000, 150000]}, soc_at_arrival: {uniform: [0.1, 0.3]}}
 virtual:
   fsync_ms: {uniform: [2, 10]} # the network disk of a rented server
-  links: # phones
+  links: # the latency of the drivers' phones
     - {from: [vehicles], to: [server1, server2, server3], latency_ms: {lognormal: [25, 0.2]}}
     - {from: [server1, server2, server3], to: [vehicles], latency_ms: {lognormal: [25, 0.2]}}
 faults:
@@ -61,5 +61,5 @@ slo:
   - goodput >= 80 % * offered
   - served_share >= 60 %
   - staleness_ms_p99 < 1000
-  - max(staleness_ms) < 135000 # the others learn of the killed node's last commit when it is back
+  - max(staleness_ms) < 135000 # the other nodes learn of the killed node's last commit only after its restart
   - recovery_s < 30

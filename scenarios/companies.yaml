@@ -25,7 +25,7 @@ network:
   points_per_node: 5
   currency: BRL
   tariff: public
-  stations: {per_node: 1, connectors: 2}  # their drivers also use cards
+  stations: {per_node: 1, connectors: 2}  # drivers at these stations also use cards
 fleet:
   vehicles: 100
   meter_every_s: 600

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Partners' books under all faults, for recarga explore.
+# Bills between partners, all faults, for recarga explore.
 # Meant for many short runs: recarga explore companies_exploration --seeds 1..100
 # Each seed draws its faults, the stations' quirks, and operators who end agreements and correct bills (sim/faults/swarm.py).
 name: companies_exploration
@@ -34,7 +34,7 @@ network:
   keep_history_s: 600
   currency: EUR
   tariff: public
-  sites:  # their vehicles report over HTTP
+  sites:  # vehicles at these sites report over HTTP, not OCPP
     - {name: Airport, node: a, chargers: {count: 2, max_power_w: 22000}}
     - {name: Beach, node: b1, chargers: {count: 2, max_power_w: 22000}}
     - {name: Bridge, node: b2, chargers: {count: 1, max_power_w: 22000}}

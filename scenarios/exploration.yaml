@@ -17,7 +17,7 @@ network:
   points_per_node: 3
   kinds:
     - {share: 2, max_power_w: 22000, connector: IEC_62196_T2, price_per_kwh_minor: 139}
-    # At 250 per kWh every fourth bill ends in exactly half a cent, which shows rounding errors.
+    # At 250 cents per kWh every fourth bill ends in exactly half a cent, which shows rounding errors.
     - {share: 1, max_power_w: 120000, connector: IEC_62196_T2_COMBO, price_per_kwh_minor: 250}
   terms: {no_show_s: 180, early_start_s: 180, late_stop_s: 120, cancel_until_s: 0, min_window_s: 60, max_window_s: 3600}
   # A small area, so that a search finds most points.

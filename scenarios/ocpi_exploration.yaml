@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# OCPI parties under all faults, for recarga explore.
+# Roaming over OCPI under all faults, for recarga explore.
 # Meant for many short runs: recarga explore ocpi_exploration --seeds 1..100
 # Each seed draws the faults of nodes, stations and parties, and an operator who corrects bills (sim/faults/swarm.py).
 # Restores from a backup are drawn only with --set network.nodes=2 --set time.duration_s=3600.
@@ -9,7 +9,7 @@ description: >-
   reach its party as one CDR, and every charge needs that party's consent.
 seed: 1
 time:
-  start: 2026-05-31T23:45:00Z  # the statements of two months
+  start: 2026-05-31T23:45:00Z  # just before a month's end, so that the run has statements for two months
   duration_s: 1800
   drain_s: 60
 tariffs:

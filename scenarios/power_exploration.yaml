@@ -1,8 +1,8 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Shared power with quirky stations, for recarga explore.
+# Power sharing with faulty firmware, for recarga explore.
 # Meant for many short runs: recarga explore power_exploration --seeds 1..100
 # Each seed draws its faults and the stations' quirks, and whether there is a building's meter or a grid operator.
-# It may leave out the schedule and the reserved shares, and make the stations DC (sim/faults/swarm.py).
+# A seed may leave out the schedule and the reserved shares, and make the stations DC (sim/faults/swarm.py).
 name: power_exploration
 description: >-
   Six chargers of 16 A share a fuse of 50 A while their node crashes, stations are cut off, and firmware refuses, ignores or loses
@@ -17,7 +17,7 @@ network:
   kinds:
     - {share: 1, max_power_w: 11000, connector: IEC_62196_T2, price_per_kwh_minor: 139}
   terms: {no_show_s: 600, early_start_s: 300, late_stop_s: 300, cancel_until_s: 0, min_window_s: 300, max_window_s: 14400}
-  power:  # of each node's stations
+  power:  # the grid connection that each node's stations share
     per_node: true
     limit_a: 50
     circuits: [{name: wall, limit_a: 20, chargers: [1, 3]}]
@@ -40,7 +40,7 @@ network:
       ends-at-zero, starts-with-energy, no-register, still-register, wh-as-kwh, odd-samples, rare-readings, all-keys, choosy-cars,
       wipes-queue, restarts-on-setting, samples-nothing, rejects-phases]
   sites:
-    - name: Yard  # its vehicles get their limits over HTTP
+    - name: Yard  # vehicles at this site get their power limits over HTTP, not OCPP
       chargers: {count: 3, max_power_w: 11000, connector: IEC_62196_T2}
       vehicles_per_h: 5
       power: {limit_w: 15000}

@@ -7,7 +7,7 @@ description: >-
   --target http://localhost:9003
 seed: 1
 time:
-  # Has no start: remote runs begin at once.
+  # There is no time.start, because remote runs begin at once.
   duration_s: 120
   drain_s: 60
   scale: 1

@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Which scheduler makes most of a small connection? A sweep.
+# Which scheduler best shares a small grid connection?
 name: schedulers
 description: >-
   Which scheduler gets most out of a small connection? A week in an office's car park, whose 40 kW are less than staff and
@@ -35,13 +35,13 @@ fleet:
       wanted_wh: {uniform: [3000, 10000]}
       battery: {capacity_wh: 60000, soc_at_arrival: 0.3, max_power_w: 11000}
 
-# With 'strict: false' a limit is only shown.
+# The goals. With 'strict: false' a missed goal is shown, but doesn't fail the run.
 slo:
   - {limit: energy_share >= 95 %, strict: false}
   - {limit: vehicles_without_energy <= 0, strict: false}
 
-# All settings get the same drivers. Add your own scheduler as my_file.py:function. 'cheapest' needs power.prices, and
-# the extra optimize.
+# All settings get the same drivers. Add your own scheduler as my_file.py:function. The scheduler 'cheapest' needs
+# power.prices, and Recarga installed with the extra 'optimize'.
 sweep:
   set:
     network.sites.0.power.scheduler: [fair, first_come, equal_share, earliest_deadline, least_laxity]

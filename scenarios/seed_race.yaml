@@ -5,7 +5,7 @@ description: >-
   Crowds race for fresh points at any server with the seed API: POST /, GET / and POST /reservar
   (docs/tutorials/test_your_server.md). recarga run seed_race --target http://127.0.0.1:8000
 time:
-  # Races that are not over by then are left out.
+  # Races that are not over within this time are left out.
   duration_s: 40
 race:
   points: 80

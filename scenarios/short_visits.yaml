@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Whole visits within a second, for recarga capacity.
+# Charging visits of about a second, for recarga capacity.
 name: short_visits
 description: >-
   Load with every kind of request, in real time (docs/guides/measure_capacity.md). Some drivers search, reserve, plug in, send a meter reading
@@ -24,7 +24,7 @@ fleet:
       share: 2
       lead_s: 0
       stay_s: 300
-      # They leave when the battery is full. It has room for 10 Wh, which take 1.6 s at 22 kW.
+      # These drivers leave when the battery is full. The battery has room for 10 Wh, which take 1.6 s at 22 kW.
       battery: {capacity_wh: 1000, soc_at_arrival: 0.99, max_power_w: 50000, taper_from: 1}
       lateness_s: 0
       patience_s: 60
@@ -45,7 +45,7 @@ fleet:
       cancel_share: 1
     - name: planner
       share: 1
-      # From one to thirty days ahead. They cancel when the run ends.
+      # These drivers book one to thirty days ahead, and cancel when the run ends.
       lead_s: {uniform: [86400, 2592000]}
       stay_s: 300
       think_s: {exponential: 0.2}

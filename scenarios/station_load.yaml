@@ -15,7 +15,7 @@ network:
   stations:
     per_node: 200
     connectors: 2
-    ocpp201_share: 0  # 0.5: half of them speak OCPP 2.0.1
+    ocpp201_share: 0  # the share of stations that speak OCPP 2.0.1 instead of 1.6
     ramp_s: 30
     storms:
       - {at_s: 60, for_s: 5}
@@ -23,7 +23,7 @@ network:
     pause_s: {exponential: 15}
     energy_wh: {uniform: [1000, 2000]}
 fleet:
-  vehicles: null  # only stations
+  vehicles: null  # no vehicles: only the stations make load
   meter_every_s: 10
 slo:
   - p99(ocpp.latency_ms) < 1000

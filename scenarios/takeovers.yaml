@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# Takeovers and trimmed history, for recarga explore.
+# Standby takeovers and archiving, for recarga explore.
 # Meant for many short runs: recarga explore takeovers --seeds 1..100
 # Each seed draws its takeovers, its other faults, and the stations' quirks (sim/faults/swarm.py).
 name: takeovers
@@ -28,13 +28,13 @@ network:
   keep_history_s: 120
   currency: EUR
   tariff: public
-  sites:  # their vehicles report over HTTP
+  sites:  # vehicles at these sites report over HTTP, not OCPP
     - {name: North, node: server1, chargers: {count: 3, max_power_w: 11000, connector: IEC_62196_T2}}
     - {name: South, node: server2, chargers: {count: 3, max_power_w: 11000, connector: IEC_62196_T2}}
   kinds:
     - {share: 1, max_power_w: 11000, connector: IEC_62196_T2}
   terms: {no_show_s: 180, early_start_s: 180, late_stop_s: 120, cancel_until_s: 0, min_window_s: 60, max_window_s: 14400}
-  power: {per_node: true, limit_a: 25}  # of each node's stations: too little for all
+  power: {per_node: true, limit_a: 25}  # each node's stations share 25 A, too little for all cars
   stations:
     per_node: 2
     connectors: 2

@@ -16,7 +16,7 @@ network:
   sites:
     - {name: North, node: server1, chargers: {count: 60}}
     - {name: South, node: server2, chargers: {count: 60}}
-  power: {per_node: true, limit_a: 50, reserved_w: 4140}  # of each node's stations
+  power: {per_node: true, limit_a: 50, reserved_w: 4140}  # the grid connection that each node's stations share
   stations:
     per_node: 3
     connectors: 2
@@ -57,5 +57,5 @@ faults:
   - {at_s: 80, kind: takeover, node: server2, after: freeze, for_s: 15}
   - {at_s: 115, kind: failover, for_s: 2}
 client: {retries_max: 10, connections_max: 256}
-# Windows begin while their requests wait for a takeover.
+# Tolerances are wide, because a reservation's window may begin while the request waits for a takeover.
 generator: {late_ms_p99_max: 2000, begun_share_max: 0.5}

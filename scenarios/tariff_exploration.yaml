@@ -46,7 +46,7 @@ network:
   kinds:
     - {share: 1, max_power_w: 11000, connector: IEC_62196_T2}
   terms: {no_show_s: 300, early_start_s: 300, late_stop_s: 300, cancel_until_s: 0, min_window_s: 300, max_window_s: 14400}
-  power: {per_node: true, limit_a: 16}  # of each node's stations: too little for all, so cars are paused
+  power: {per_node: true, limit_a: 16}  # each node's stations share 16 A, too little for all cars, so some are paused
   stations:
     per_node: 1
     connectors: 3
@@ -62,7 +62,7 @@ network:
       rejects-reservation, broken-json, rejects-profiles, ignores-profiles, loses-profiles, ignores-after-pause, early-current,
       profile-times-out, stack-level-zero, only-amperes, only-watts, sleeping-cars, clock-set-late]
   sites:
-    - name: Yard  # its vehicles report over HTTP
+    - name: Yard  # vehicles at this site report over HTTP, not OCPP
       chargers: {count: 4, max_power_w: 22000, connector: IEC_62196_T2}
       vehicles_per_h: 16
       power: {limit_w: 45000}

@@ -17,7 +17,7 @@ network:
   points_per_node: 2
   kinds:
     - {share: 2, max_power_w: 22000, connector: IEC_62196_T2, price_per_kwh_minor: 139}
-    # At 250 per kWh every fourth bill ends in exactly half a cent, which shows rounding errors.
+    # At 250 cents per kWh every fourth bill ends in exactly half a cent, which shows rounding errors.
     - {share: 1, max_power_w: 120000, connector: IEC_62196_T2_COMBO, price_per_kwh_minor: 250}
   terms:
     {no_show_s: 180, early_start_s: 180, late_stop_s: 120, cancel_until_s: 0, min_window_s: 60, max_window_s: 3600,
@@ -68,7 +68,7 @@ fleet:
       cancel_share: 0.3
       no_show_share: 0.1
     - name: planner
-      # All stops are near a place, so the request has to name a coordinator.
+      # Every stop names a place instead of a point, so the request has to name the node that coordinates the trip.
       share: 1
       trip_share: 1
       trip_stops: {uniform: [1, 3]}

@@ -1,6 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
 # What a waiting list would gain at six points.
-# 'recarga sweep waiting_list' compares three ways to ask. In theory these are served:
+# 'recarga sweep waiting_list' compares three things that drivers can ask for. Queueing theory predicts these shares served:
 #   one random point   54.5 %   Erlang B with one server
 #   the site           80.8 %   Erlang B with six servers
 #   a place in line    91.6 %   M/M/6 with a fixed patience
@@ -24,12 +24,12 @@ network:
       vehicles_per_h: 2.5
 
 fleet:
-  popularity_zipf_s: 0             # all points are liked alike
+  popularity_zipf_s: 0             # all points are equally popular
   meter_every_s: 86400
   classes:
     - name: driver
-      asks_for: line               # or site, or point
-      insists_share: 1             # who asks for a point tries a random one, without a search
+      asks_for: line               # a place on the waiting list; or site (any point of the site), or point (one point)
+      insists_share: 1             # with asks_for: point, a driver tries one random point, without a search
       attempts_max: 1
       patience_s: 3600
       stay_s: {exponential: 7200}

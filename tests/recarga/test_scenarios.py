@@ -54,7 +54,7 @@ def test_every_problem_is_reported_at_once() -> None:
 
 
 def test_a_shipped_scenario_is_extended_by_its_name() -> None:
-    assert recarga.scenarios()["supermarket"].startswith("Do four chargers do on Saturdays?")
+    assert recarga.scenarios()["supermarket"].startswith("Are four chargers enough")
     with pytest.warns(UserWarning, match="these limits are not checked|have no effect: virtual"):
         run = recarga.run(recarga.scenario("smoke", fleet={"vehicles": 5}), mode="model")
     assert run.summary["vehicles"] == 5
