@@ -203,7 +203,7 @@ def _empty_application() -> typer.Typer:
         no_args_is_help=True,
         add_completion=False,
         pretty_exceptions_enable=False,
-        help="A network of EV-charging servers, and the laboratory that tests it under load. The laboratory also finds "
+        help="A network of EV-charging servers (nodes), and a simulator that tests them under load. The simulator also finds "
         "double bookings in a reservation server of your own: recarga init --from adapter.\n\n"
         "Try first: 'recarga run city_evening' simulates an evening in a city and writes a report. "
         "'recarga init my_site' writes a scenario of your own, and 'recarga up' starts a network to click through.",

@@ -13,9 +13,16 @@ _MISFIT_MAX = 0.15
 
 def calibrate(
     out: Annotated[
-        Path, typer.Option(help="The profile to write. The disk of its folder is the one that is measured.")
+        Path, typer.Option(help="File to write the CPU profile to. Disk speed is measured in this file's folder.")
     ] = Path("machine.yaml"),
-    seconds: Annotated[int, typer.Option(min=1, max=3_600, help="Seconds of load. Fewer are less exact.")] = 50,
+    seconds: Annotated[
+        int,
+        typer.Option(
+            min=1,
+            max=3_600,
+            help="Duration of the measured load, in seconds. A shorter load gives a less exact profile.",
+        ),
+    ] = 50,
     json: JsonOption = False,
 ) -> None:
     """Measure what a node's work costs on this machine, and write a CPU profile for virtual runs. Takes a minute."""

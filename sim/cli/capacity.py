@@ -19,43 +19,63 @@ _DEFAULT = Path("short_visits")
 
 def capacity(
     scenario: Annotated[
-        Path, typer.Argument(help="A scenario file or name: what vehicles do, and the limits (`slo`).")
+        Path,
+        typer.Argument(
+            help="A scenario file or name. The scenario gives the vehicles' behaviour and the limits to meet (`slo`)."
+        ),
     ] = _DEFAULT,
     mode: Annotated[
         Literal["virtual", "local", "remote"],
         typer.Option(
-            help="virtual: predict it in virtual time; local: node processes on this machine; "
-            "remote: nodes that already run (--target)."
+            help="Where the nodes run. virtual: simulated in virtual time, to predict the capacity; local: as "
+            "processes on this machine; remote: nodes that already run (--target)."
         ),
     ] = "virtual",
     target: Annotated[
         list[str] | None,
         typer.Option(
-            metavar="URL", help="A running node, or a server with the seed API; may be repeated. Implies --mode remote."
+            metavar="URL",
+            help="URL of a running node, or of a server with the API of the scenario seed_race; may be repeated. "
+            "Implies --mode remote.",
         ),
     ] = None,
     change: Annotated[
-        list[str] | None, typer.Option("--set", metavar="PATH=VALUE", help="Change the scenario; may be repeated.")
+        list[str] | None,
+        typer.Option(
+            "--set",
+            metavar="PATH=VALUE",
+            help="Override a key of the scenario, such as time.duration_s=600; may be repeated.",
+        ),
     ] = None,
     out: Annotated[
-        Path | None, typer.Option(help="The folder, new or empty. Default: runs/<name>-capacity-<utc>.")
+        Path | None, typer.Option(help="Folder for the results, new or empty. Default: runs/<name>-capacity-<utc>.")
     ] = None,
-    step_s: Annotated[float, typer.Option(help="Seconds for which each rate is measured.")] = 5.0,
+    step_s: Annotated[float, typer.Option(help="Seconds for which each arrival rate is measured.")] = 5.0,
     start_rate: Annotated[
-        float | None, typer.Option(help="Vehicles a second in the first step. Default: 25 per node.")
+        float | None, typer.Option(help="Arrival rate of the first step, in vehicles a second. Default: 25 per node.")
     ] = None,
-    max_rate: Annotated[float | None, typer.Option(help="Most vehicles a second. Default: 10,000 per node.")] = None,
+    max_rate: Annotated[
+        float | None, typer.Option(help="Highest arrival rate to try, in vehicles a second. Default: 10,000 per node.")
+    ] = None,
     precision: Annotated[
         float | None,
-        typer.Option(help="Share by which the rates that held and failed may differ. Default: 0.1, within 3 minutes."),
+        typer.Option(
+            help="Stop when the rate that failed is at most this share above the rate that passed. Default: 0.1, with "
+            "a time limit of 3 minutes on real nodes."
+        ),
     ] = None,
     token_file: Annotated[
-        Path | None, typer.Option(help="Targets: file with an operator's token. Default: the variable RECARGA_TOKEN.")
+        Path | None,
+        typer.Option(
+            help="With --target: file with an operator's token. Default: the environment variable RECARGA_TOKEN."
+        ),
     ] = None,
     auth_keys: Annotated[
-        Path | None, typer.Option(help="Targets: the nodes' key file, to create a token for each driver.")
+        Path | None, typer.Option(help="With --target: the nodes' key file, to create a token for each driver.")
     ] = None,
-    cluster: Annotated[str, typer.Option(help="Targets: name of the network, for these tokens.")] = CLUSTER,
+    cluster: Annotated[
+        str, typer.Option(help="With --target: name of the nodes' network, for the tokens created with --auth-keys.")
+    ] = CLUSTER,
     workers: WorkersOption = None,
     engine: EngineOption = LOCAL,
     json: JsonOption = False,

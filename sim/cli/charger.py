@@ -35,7 +35,9 @@ class Protocol(StrEnum):
 
 
 def charger(
-    url: Annotated[str, typer.Option(metavar="URL", help="The central system, such as ws://127.0.0.1:9001/ocpp.")],
+    url: Annotated[
+        str, typer.Option(metavar="URL", help="URL of the OCPP central system, such as ws://127.0.0.1:9001/ocpp.")
+    ],
     station_id: Annotated[str, typer.Option("--id", help="The station's id, which is added to the URL.")] = "CP1",
     protocol: Annotated[Protocol, typer.Option(help="OCPP version.")] = Protocol.V1_6,
     connectors: Annotated[int, typer.Option(min=1, max=100, help="Number of connectors.")] = 2,
@@ -44,7 +46,10 @@ def charger(
     ] = "",
     card: Annotated[
         list[str] | None,
-        typer.Option(metavar="TAG", help="A driver's card; one option per driver. Default: one driver with RECARGA1."),
+        typer.Option(
+            metavar="TAG",
+            help="Id of a driver's RFID card; repeat for each driver. Default: one driver with the card RECARGA1.",
+        ),
     ] = None,
     power: Annotated[int, typer.Option(min=1_000, max=1_000_000, help="Power of a connector in W.")] = 11_000,
     energy: Annotated[
@@ -52,13 +57,18 @@ def charger(
     ] = None,
     interval: Annotated[int, typer.Option(min=0, max=86_400, help="Seconds between two meter values.")] = 60,
     speed: Annotated[
-        float, typer.Option(min=0.1, max=10_000, help="How fast the station's time runs. Its timestamps run ahead.")
+        float,
+        typer.Option(
+            min=0.1,
+            max=10_000,
+            help="Speed of the station's clock, as a multiple of real time. Above 1, timestamps run ahead.",
+        ),
     ] = 1.0,
     once: Annotated[bool, typer.Option("--once", help="Charge once and exit when everything is reported.")] = False,
     tls_cert: Annotated[
         Path | None, typer.Option(help="File with the station's client certificate (PEM): security profile 3.")
     ] = None,
-    tls_key: Annotated[Path | None, typer.Option(help="File with the certificate's private key (PEM).")] = None,
+    tls_key: Annotated[Path | None, typer.Option(help="File with the client certificate's private key (PEM).")] = None,
     quirk: Annotated[
         list[str] | None,
         typer.Option(metavar="NAME", help=f"A fault of real firmware; may be repeated: {', '.join(Quirk)}."),

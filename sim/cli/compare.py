@@ -18,17 +18,19 @@ _PATHS_MAX = 5
 
 
 def compare(
-    before: Annotated[Path, typer.Argument(help="A run folder, or the folder of a sweep.")],
-    after: Annotated[Path, typer.Argument(help="Another folder of the same kind.")],
+    before: Annotated[Path, typer.Argument(help="The baseline: the folder of a run or of a sweep.")],
+    after: Annotated[
+        Path, typer.Argument(help="The folder to compare with the baseline, of the same kind (run or sweep).")
+    ],
     fail_on_regression: Annotated[
         bool, typer.Option("--fail-on-regression", help="Exit with code 99 if there is a regression.")
     ] = False,
     tolerance: Annotated[
-        float, typer.Option(min=0, max=10, help="Allowed worsening of a figure, as a share of its value before.")
+        float, typer.Option(min=0, max=10, help="Allowed worsening of a figure, as a share of its baseline value.")
     ] = 0.05,
     json: JsonOption = False,
     out: Annotated[
-        Path | None, typer.Option(help="The page to write. Default: runs/<before>-<after>-comparison-<hash>.html.")
+        Path | None, typer.Option(help="The HTML page to write. Default: runs/<before>-<after>-comparison-<hash>.html.")
     ] = None,
 ) -> None:
     """Compare two runs, or two sweeps setting by setting, find regressions, and write a page.

@@ -27,33 +27,58 @@ def explore(
         str | None,
         typer.Option(
             metavar="A..B",
-            help="Range of seeds, both ends included, or one seed. Default: 1..100; with --planted all, each bug's budget.",
+            help="Range of random seeds, both ends included, or one seed. Default: 1..100; with --planted all, the "
+            "number of seeds within which each bug must be found.",
         ),
     ] = None,
     workers: Annotated[
         int | None,
-        typer.Option(min=1, max=1_024, help="Parallel processes. Default: one per core; on a cluster, one per thread."),
+        typer.Option(
+            min=1,
+            max=1_024,
+            help="Number of parallel processes. Default: one per core; on a Dask cluster, one per thread.",
+        ),
     ] = None,
     keep_going: Annotated[bool, typer.Option("--keep-going", help="Continue after a seed that fails.")] = False,
     planted: Annotated[
         str | None,
-        typer.Option(metavar="all|NAME", help="Plant this bug in the nodes' code; all: search for each bug in turn."),
+        typer.Option(
+            metavar="all|NAME",
+            help="Name of a known bug to plant in the nodes' code, to test that the audit finds it; all: search for "
+            "each bug in turn.",
+        ),
     ] = None,
     through_api_share: Annotated[
-        float | None, typer.Option(min=0, max=1, help="Share of seeds whose requests go through the HTTP API.")
+        float | None,
+        typer.Option(
+            min=0, max=1, help="Share of seeds whose requests go through the nodes' HTTP API instead of direct calls."
+        ),
     ] = None,
     change: Annotated[
-        list[str] | None, typer.Option("--set", metavar="PATH=VALUE", help="Change the scenario; may be repeated.")
+        list[str] | None,
+        typer.Option(
+            "--set",
+            metavar="PATH=VALUE",
+            help="Override a key of the scenario, such as time.duration_s=600; may be repeated.",
+        ),
     ] = None,
     out: Annotated[
-        Path | None, typer.Option(help="Run folder of a failing seed. Default: runs/<name>-seed<seed>-<utc>.")
+        Path | None,
+        typer.Option(help="Folder in which the run of a failing seed is saved. Default: runs/<name>-seed<seed>-<utc>."),
     ] = None,
     shrink: Annotated[
-        bool, typer.Option("--shrink/--no-shrink", help="Minimize the scenario of a failing seed.")
+        bool,
+        typer.Option(
+            "--shrink/--no-shrink", help="Reduce a failing seed's scenario to a smaller scenario with the same failure."
+        ),
     ] = True,
     shrink_s: Annotated[float, typer.Option(min=1, help="Time limit for shrinking, in seconds.")] = 300,
     twice: Annotated[
-        bool, typer.Option("--twice", help="Run every seed twice, with different hash seeds of Python, and compare.")
+        bool,
+        typer.Option(
+            "--twice",
+            help="Check determinism: run every seed twice, with different hash seeds of Python, and compare the runs.",
+        ),
     ] = False,
     python: Annotated[
         str | None, typer.Option(metavar="PATH", help="With --twice: the Python interpreter for the second run.")
@@ -63,7 +88,10 @@ def explore(
     new_seeds: Annotated[
         int | None,
         typer.Option(
-            metavar="COUNT", min=1, max=1_000_000, help="Run this many seeds from a random range, and print it."
+            metavar="COUNT",
+            min=1,
+            max=1_000_000,
+            help="Number of seeds to run, from a range that is chosen at random and printed.",
         ),
     ] = None,
 ) -> None:

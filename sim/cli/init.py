@@ -15,14 +15,14 @@ _SUFFIX = re.compile(r"\.ya?ml$", re.IGNORECASE)
 _NAME_CHARS = 64
 _ADAPTER_SCENARIO = """\
 # yaml-language-server: $schema=scenario.schema.json
-# Finds double bookings in a server with routes of its own.
+# Finds double bookings in your own reservation server, which Recarga calls through the adapter.
 name: {name}
 time:
   duration_s: 40
 race:
   adapter: {name}_adapter.py
-  points: 80  # races, each for a free point
-  crowd: 8    # drivers in each
+  points: 80  # the number of races; in each race, drivers try to reserve the same free point at once
+  crowd: 8    # the number of drivers in each race
   # To test crashes, let Recarga start the servers:
   # servers:
   #   - {{url: "http://127.0.0.1:8000", start: "uvicorn server:app --port 8000"}}
@@ -36,14 +36,17 @@ def init(
         typer.Option(
             "--from",
             metavar="NAME",
-            help="The scenario to copy; `recarga scenarios` lists them. `adapter`: an adapter for a server with routes of its own.",
+            help="The scenario to copy; `recarga scenarios` lists the names. `adapter`: write a Python adapter for "
+            "testing your own reservation server.",
         ),
     ] = "supermarket",
     json: JsonOption = False,
     target: Annotated[
         str | None,
         typer.Option(
-            metavar="URL", help="With `--from adapter`: list the routes of this server's /openapi.json in it."
+            metavar="URL",
+            help="With `--from adapter`: URL of your server. The routes in its /openapi.json are listed in the "
+            "adapter.",
         ),
     ] = None,
 ) -> None:

@@ -12,30 +12,48 @@ from nodes.errors import ConfigError
 def price(
     tariff: Annotated[
         Path | None,
-        typer.Argument(help="JSON or YAML: OCPI 2.2.1, 2.3.0 or the short form. Default: those in the CDR."),
+        typer.Argument(
+            help="The tariff's file, JSON or YAML: OCPI 2.2.1, 2.3.0 or Recarga's short form. Default: the tariffs in "
+            "the CDR."
+        ),
     ] = None,
-    cdr: Annotated[Path | None, typer.Option(help="An OCPI CDR to check, or a list of them.")] = None,
-    time_zone: Annotated[str | None, typer.Option(help="The location's, such as Europe/Amsterdam.")] = None,
+    cdr: Annotated[
+        Path | None, typer.Option(help="File with an OCPI charge detail record (CDR) to check, or with a list of CDRs.")
+    ] = None,
+    time_zone: Annotated[
+        str | None, typer.Option(help="Time zone of the charging location, such as Europe/Amsterdam.")
+    ] = None,
     start: Annotated[
-        str | None, typer.Option(help="When a simple charge begins: 2026-03-02T19:00, or 19:00 today.")
+        str | None, typer.Option(help="Start of the charge to price: 2026-03-02T19:00, or 19:00 for today.")
     ] = None,
-    charge: Annotated[str | None, typer.Option(help="How long it charges, such as 90m or 1h30m.")] = None,
-    idle: Annotated[str | None, typer.Option(help="How long the vehicle stays after that.")] = None,
-    kwh: Annotated[str | None, typer.Option(help="Its energy.")] = None,
+    charge: Annotated[str | None, typer.Option(help="Duration of charging, such as 90m or 1h30m.")] = None,
+    idle: Annotated[str | None, typer.Option(help="How long the vehicle stays plugged in after charging.")] = None,
+    kwh: Annotated[str | None, typer.Option(help="Energy charged, in kWh.")] = None,
     reserved: Annotated[
-        str | None, typer.Option(help="How long the point was reserved before. Alone: a no-show.")
+        str | None,
+        typer.Option(
+            help="How long the point was reserved before the charge. Without --charge, --idle and --kwh, a no-show is "
+            "priced."
+        ),
     ] = None,
-    amperes: Annotated[int | None, typer.Option(min=0, help="Its current, summed over the phases.")] = None,
+    amperes: Annotated[
+        int | None, typer.Option(min=0, help="Charging current in amperes, summed over the phases.")
+    ] = None,
     strict: Annotated[
         bool | None,
         typer.Option(
             "--strict/--lenient",
-            help="Refuse unknown keys and impossible restrictions, as a node does, or only warn. Default: lenient with --cdr.",
+            help="Refuse a tariff with unknown keys or impossible restrictions, as a node does, or only warn. Default: "
+            "lenient with --cdr, otherwise strict.",
         ),
     ] = None,
-    ocpi: Annotated[str | None, typer.Option(help="Print the tariff as OCPI 2.2.1 or 2.3.0 instead.")] = None,
+    ocpi: Annotated[
+        str | None, typer.Option(help="Convert the tariff to this OCPI version, 2.2.1 or 2.3.0, and print the result.")
+    ] = None,
     json: Json = False,
-    party: Annotated[str | None, typer.Option(metavar="ID", help="With --ocpi: your party, such as BR-ABC.")] = None,
+    party: Annotated[
+        str | None, typer.Option(metavar="ID", help="With --ocpi: your OCPI country code and party id, such as BR-ABC.")
+    ] = None,
 ) -> None:
     """Calculate what a charge costs under a tariff, or check a bill, ours or another company's. Needs no node.
 

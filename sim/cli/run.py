@@ -109,38 +109,54 @@ def run(
     mode: Annotated[
         Mode,
         typer.Option(
-            help="virtual: in virtual time, in this process; local: node processes on this machine; "
-            "remote: nodes that already run (--target); model: without nodes, to plan many times faster."
+            help="How the nodes run. virtual: simulated in virtual time, in this process; local: as processes on this "
+            "machine; remote: nodes that already run (--target); model: without nodes, many times faster, for "
+            "planning."
         ),
     ] = Mode.VIRTUAL,
     target: Annotated[
         list[str] | None,
         typer.Option(
             metavar="URL",
-            help="A running node; one option per node of the scenario. Implies --mode remote. "
-            "ws://… or wss://…: any OCPP central system, for the scenario's stations.",
+            help="URL of a running node; repeat for each node of the scenario. Implies --mode remote. With ws://… or "
+            "wss://…: URL of any OCPP central system, to which the scenario's stations connect.",
         ),
     ] = None,
     token_file: Annotated[
         Path | None,
-        typer.Option(help="Remote runs: file with an operator's token. Default: the variable RECARGA_TOKEN."),
+        typer.Option(
+            help="Remote runs: file with an operator's token. Default: the environment variable RECARGA_TOKEN."
+        ),
     ] = None,
-    seed: Annotated[int | None, typer.Option(min=0, max=2**63 - 1, help="Replaces the scenario's seed.")] = None,
+    seed: Annotated[
+        int | None, typer.Option(min=0, max=2**63 - 1, help="Random seed to use instead of the scenario's seed.")
+    ] = None,
     change: Annotated[
-        list[str] | None, typer.Option("--set", metavar="PATH=VALUE", help="Change the scenario; may be repeated.")
+        list[str] | None,
+        typer.Option(
+            "--set",
+            metavar="PATH=VALUE",
+            help="Override a key of the scenario, such as time.duration_s=600; may be repeated.",
+        ),
     ] = None,
     through_api: Annotated[
         bool, typer.Option("--through-api", help="Virtual runs: send requests through the nodes' HTTP API (slower).")
     ] = False,
-    out: Annotated[Path | None, typer.Option(help="The run folder, new or empty. Default: runs/<name>-<utc>.")] = None,
+    out: Annotated[
+        Path | None,
+        typer.Option(help="Folder for the run's history and report, new or empty. Default: runs/<name>-<utc>."),
+    ] = None,
     auth_keys: Annotated[
         Path | None, typer.Option(help="Remote runs: the nodes' key file, to create a token for each driver.")
     ] = None,
-    cluster: Annotated[str, typer.Option(help="Remote runs: name of the network, for these tokens.")] = CLUSTER,
+    cluster: Annotated[
+        str, typer.Option(help="Remote runs: name of the nodes' network, for the tokens created with --auth-keys.")
+    ] = CLUSTER,
     broker: Annotated[
         BrokerKind,
         typer.Option(
-            help="Local runs: the embedded broker, mosquitto, or a cluster of three rabbitmq members. The last two must be installed."
+            help="Local runs: the MQTT broker to start. embedded, mosquitto, or rabbitmq (a cluster of three). "
+            "Mosquitto and RabbitMQ must be installed."
         ),
     ] = BrokerKind.EMBEDDED,
     json: JsonOption = False,
@@ -149,15 +165,16 @@ def run(
     stations: Annotated[
         Path | None,
         typer.Option(
-            help="With --target ws://…: a CSV file with the columns id, password and cards. "
-            "The variable RECARGA_CHARGER_PASSWORD is a password for all."
+            help="With --target ws://…: a CSV file of stations, with the columns id, password and cards. The "
+            "environment variable RECARGA_CHARGER_PASSWORD gives one password for all stations."
         ),
     ] = None,
     control: Annotated[
         bool,
         typer.Option(
             "--control",
-            help="Virtual runs: also run the same drivers without concurrency control, and count the double bookings.",
+            help="Virtual runs: add a control experiment, which runs the same drivers without concurrency control and "
+            "counts the double bookings.",
         ),
     ] = False,
     details: DetailsOption = False,

@@ -15,10 +15,10 @@ if TYPE_CHECKING:
 
 
 def audit(
-    run_dir: Annotated[Path, typer.Argument(help="A run folder.")],
+    run_dir: Annotated[Path, typer.Argument(help="The folder of a run, as `recarga run` writes it.")],
     export: Annotated[
         str | None,
-        typer.Option(help="Export the history for another checker, elle or porcupine, instead of the audit."),
+        typer.Option(help="Skip the audit, and export the run's history for this external checker: elle or porcupine."),
     ] = None,
     out: Annotated[Path | None, typer.Option(help="With --export: the output file. Default: standard output.")] = None,
     json: JsonOption = False,
@@ -86,7 +86,9 @@ def _ended(lines: Iterator[str]) -> Iterator[str]:
 
 
 def report(
-    run_dir: Annotated[Path, typer.Argument(help="A run folder: history.jsonl, scenario.yaml, nodes/*.db.")],
+    run_dir: Annotated[
+        Path, typer.Argument(help="The folder of a run, with history.jsonl, scenario.yaml and nodes/*.db.")
+    ],
     json: JsonOption = False,
     details: DetailsOption = False,
 ) -> None:
@@ -172,12 +174,14 @@ def show(
         typer.Option(
             "--set",
             metavar="PATH=VALUE",
-            help="Change the scenario, or how sessions (fleet.replay.time_zone=Europe/Lisbon) or a series (unit=kWh) are read; may be repeated.",
+            help="Override a key of the scenario, or set how a file of sessions (fleet.replay.time_zone=Europe/Lisbon) "
+            "or a time series (unit=kWh) is read; may be repeated.",
         ),
     ] = None,
     json: JsonOption = False,
     keys: Annotated[
-        bool, typer.Option("--keys", help="Show the keys of scenario files instead; after it, words to search for.")
+        bool,
+        typer.Option("--keys", help="List the keys that a scenario file can have. Words after --keys search the list."),
     ] = False,
 ) -> None:
     """Show what a file says: a scenario with all defaults, charging points, recorded sessions, a series, or the summary of a run."""

@@ -12,20 +12,23 @@ from sim.cli.terminal import BadOption, JsonOption, foreseen
 
 def sweep(
     scenario: Annotated[
-        Path, typer.Argument(help="A scenario file or name. The options override its section `sweep`.")
+        Path, typer.Argument(help="A scenario file or name. The options override the scenario's section `sweep`.")
     ],
     change: Annotated[
         list[str] | None,
         typer.Option(
             "--set",
             metavar="PATH=VALUES",
-            help="Values of a setting: a,b,c or from..to:step. Several options make a grid. One value changes all runs.",
+            help="A scenario key and the values to try: a,b,c or from..to:step. If repeated, all combinations are run. "
+            "A single value applies to all runs.",
         ),
     ] = None,
     replications: Annotated[
         int | None,
         typer.Option(
-            min=1, max=10_000, help="Replications per setting, with the same seeds for all settings. Default: 10."
+            min=1,
+            max=10_000,
+            help="Number of runs (replications) per setting. All settings get the same seeds. Default: 10.",
         ),
     ] = None,
     until_half_width: Annotated[
@@ -33,39 +36,56 @@ def sweep(
         typer.Option(
             min=0.0001,
             max=10,
-            help="Add replications until half the confidence interval is at most this share of the value.",
+            help="Add replications until the half-width of the confidence interval is at most this share of the "
+            "figure's value.",
         ),
     ] = None,
     replications_max: Annotated[
-        int | None, typer.Option(min=1, max=10_000, help="Most replications with --until-half-width. Default: 50.")
+        int | None,
+        typer.Option(min=1, max=10_000, help="Maximum number of replications with --until-half-width. Default: 50."),
     ] = None,
     measure: Annotated[
-        list[str] | None, typer.Option(help="Figure that --until-half-width applies to; may be repeated.")
+        list[str] | None,
+        typer.Option(help="Name of a reported figure that --until-half-width applies to; may be repeated."),
     ] = None,
     warm_up: Annotated[
         str | None,
         typer.Option(
             metavar="mser5|none|SECONDS",
-            help="Warm-up to discard. Default: mser5 for constant arrival rates without faults, else none.",
+            help="Warm-up period to discard from each run: in seconds, none, or detected by the MSER-5 rule. Default: "
+            "mser5 for constant arrival rates without faults, else none.",
         ),
     ] = None,
-    engine: Annotated[str, typer.Option(help="local, or dask://host:port of a running Dask scheduler.")] = "local",
+    engine: Annotated[
+        str,
+        typer.Option(
+            help="Where the runs are computed: local (this machine), or dask://host:port of a running Dask scheduler."
+        ),
+    ] = "local",
     workers: Annotated[
         int | None,
         typer.Option(
-            min=1, max=1_024, help="Processes of the local engine. Default: one per core; 1 with --mode local."
+            min=1,
+            max=1_024,
+            help="Number of parallel processes with --engine local. Default: one per core; 1 with --mode local.",
         ),
     ] = None,
     keep_reports: Annotated[
         Literal["first", "all", "none"],
-        typer.Option(help="Replications whose reports are saved. With nodes, those of failed runs always are."),
+        typer.Option(
+            help="Which replications of each setting keep their reports. Reports of failed runs are always kept, "
+            "except with --mode model."
+        ),
     ] = "first",
-    out: Annotated[Path | None, typer.Option(help="The sweep's folder. Default: runs/<name>-sweep-<hash>.")] = None,
+    out: Annotated[
+        Path | None, typer.Option(help="Folder for the sweep's results. Default: runs/<name>-sweep-<hash>.")
+    ] = None,
     json: JsonOption = False,
     mode: Annotated[
         Literal["virtual", "local", "model"],
         typer.Option(
-            help="virtual: with the nodes' own code; local: on node processes, in real time; model: without nodes, many times faster."
+            help="How the nodes run. virtual: the nodes' own code in virtual time; local: as processes on this "
+            "machine, in real time; model: without nodes, many times faster."
         ),
     ] = "virtual",
 ) -> None:

@@ -18,13 +18,21 @@ Perfetto needs several times a file's size, and gets a few GB from a browser.
 
 
 def trace(
-    run_dir: Annotated[Path, typer.Argument(help="A run folder.")],
+    run_dir: Annotated[Path, typer.Argument(help="The folder of a run, as `recarga run` writes it.")],
     out: Annotated[
         Path | None,
-        typer.Option(help="The file; compressed if it ends with .gz. Default: trace.json in the run folder."),
+        typer.Option(
+            help="The trace file to write; compressed if the name ends with .gz. Default: trace.json in the run folder."
+        ),
     ] = None,
-    from_s: Annotated[float, typer.Option(help="Only requests sent from this second of the run on.")] = 0.0,
-    to_s: Annotated[float | None, typer.Option(help="Only requests sent up to this second of the run.")] = None,
+    from_s: Annotated[
+        float,
+        typer.Option(help="Start of the traced period, in seconds of the run. Requests sent earlier are left out."),
+    ] = 0.0,
+    to_s: Annotated[
+        float | None,
+        typer.Option(help="End of the traced period, in seconds of the run. Requests sent later are left out."),
+    ] = None,
     json: JsonOption = False,
 ) -> None:
     """Write the requests of a run as a trace that Perfetto opens."""

@@ -20,34 +20,38 @@ the user's own data.
 
 def up(
     nodes: Annotated[
-        int | None, typer.Option(min=1, max=20, help="Number of nodes. Default: 3, or 1 if empty.")
+        int | None,
+        typer.Option(min=1, max=20, help="Number of nodes (servers). Default: 3, or 1 for an empty network (--empty)."),
     ] = None,
-    points_per_node: Annotated[int, typer.Option(min=1, max=1_000, help="Charging points of each node.")] = 20,
+    points_per_node: Annotated[int, typer.Option(min=1, max=1_000, help="Number of charging points per node.")] = 20,
     port: Annotated[
-        int, typer.Option(min=1, max=65_000, help="Port of the first node; the others use the next ones.")
+        int, typer.Option(min=1, max=65_000, help="Port of the first node; the other nodes use the following ports.")
     ] = 9001,
-    data: Annotated[Path, typer.Option(help="Folder of databases and logs; the next start uses them again.")] = Path(
-        "data"
-    ),
+    data: Annotated[
+        Path, typer.Option(help="Folder for the databases and logs. The next start continues with this data.")
+    ] = Path("data"),
     json: JsonOption = False,
     stations: Annotated[
         bool,
         typer.Option(
             "--stations/--no-stations",
-            help="Simulated charging stations at some of the points, where drivers charge in the background.",
+            help="Simulate charging stations at some of the points, with drivers who charge in the background.",
         ),
     ] = True,
     history: Annotated[
         bool | None,
         typer.Option(
             "--history/--no-history",
-            help="Begin a new data folder with a week of charges and bills. Default: unless --no-stations.",
+            help="Fill a new data folder with a week of past charges and bills. Default: on, but off with "
+            "--no-stations.",
         ),
     ] = None,
     empty: Annotated[
         bool,
         typer.Option(
-            "--empty", help="Begin a new data folder without sample points, drivers or charges. Later starts add none."
+            "--empty",
+            help="Begin a new data folder without sample points, drivers or charges. Later starts add no samples "
+            "either.",
         ),
     ] = False,
 ) -> None:

@@ -12,7 +12,12 @@ from sim.cli.terminal import JsonOption, foreseen, say, warn
 def validate(
     scenarios: Annotated[list[Path], typer.Argument(help="Scenario files or names.")],
     change: Annotated[
-        list[str] | None, typer.Option("--set", metavar="PATH=VALUE", help="Change the scenario; may be repeated.")
+        list[str] | None,
+        typer.Option(
+            "--set",
+            metavar="PATH=VALUE",
+            help="Override a key of the scenario, such as time.duration_s=600; may be repeated.",
+        ),
     ] = None,
     json: JsonOption = False,
 ) -> None:

@@ -19,13 +19,16 @@ WorkersOption = Annotated[
         "--workers",
         min=1,
         max=WORKERS_MAX,
-        help="Local and remote runs: processes that share the vehicles. Default: 1; on a cluster, one per worker.",
+        help="Local and remote runs: number of processes that simulate the vehicles. Default: 1; on a Dask "
+        "cluster, one per Dask worker.",
     ),
 ]
 EngineOption = Annotated[
     str,
     typer.Option(
-        "--engine", metavar="local|dask://HOST:PORT", help="Where the workers run: here, or on a Dask cluster."
+        "--engine",
+        metavar="local|dask://HOST:PORT",
+        help="Where the worker processes run: on this machine (local), or on a Dask cluster.",
     ),
 ]
 
