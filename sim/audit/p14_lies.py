@@ -12,7 +12,10 @@ from sim.audit.companies import Companies
 from sim.audit.verdicts import Findings
 
 _FEE_WH = 100
-"""Largest energy of a bill that counts as a fee. An authorization covers one charge and one fee."""
+"""Maximum energy on a bill that still counts as a fee instead of a charge.
+
+An authorization covers one charge and one fee.
+"""
 _CLOCK_ERROR_MS = 3_600_000
 """Time after an authorization's end in which a charge may still seem to begin."""
 

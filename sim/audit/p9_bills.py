@@ -139,8 +139,9 @@ class _Node:
             )
 
     def _wrong_in_sequence(self, bill: BillRow, before: BillRow | None) -> Problems:
-        """Check that numbers have no gap, that a credit mirrors a bill, and that the next number replaces the credited
-        bill.
+        """Check the numbering of bills and their credits.
+
+        Numbers have no gap, a credit mirrors a bill, and the bill with the next number replaces the credited bill.
         """
         number = 1 if before is None else before.number + 1
         if (bill.number, bill.id) != (number, f"{self._database.node.id}.b{number}"):

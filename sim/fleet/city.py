@@ -90,7 +90,7 @@ class City:
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""
     first_alike: dict[str, str] = field(init=False)
-    """For each point, the id of the first point with the same power and connector."""
+    """Map from each point's id to the id of the first point with the same power and connector."""
     weights: dict[str, float] = field(init=False)
     _cumulative: list[float] = field(init=False)
     _groups: dict[Hashable, PointGroup] = field(init=False, default_factory=dict, compare=False, repr=False)
@@ -109,7 +109,7 @@ class City:
 
     @property
     def station_points(self) -> list[CityPoint]:
-        """The points of the stations that have drivers of their own."""
+        """The points of the stations that simulate their own drivers, apart from the fleet."""
         return [point for station in self.stations if station.ocpp is None for point in station.points]
 
     @property

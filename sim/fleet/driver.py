@@ -198,7 +198,7 @@ class Driver:
         return self._read_search(outcome, elsewhere=elsewhere)
 
     def search_points(self, start_s: float | None, *, elsewhere: bool = False) -> Generator[Event, Any, RequestOutcome]:
-        """Search as ``find_points`` does; return the outcome, with these points as its ``items``."""
+        """Search as ``find_points`` does; return the request's outcome, with only the usable points in ``items``."""
         outcome: RequestOutcome = yield self._send_search(start_s, elsewhere=elsewhere)
         usable = set(self._read_search(outcome, elsewhere=elsewhere))
         if outcome.kind == "ok":

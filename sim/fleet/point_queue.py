@@ -54,7 +54,7 @@ class PointQueue:
         """The lanes that accept each point."""
         self._numbers = count()
         self._vacated: dict[str, None] = {}
-        """Points that were left while no waiting driver accepted them, oldest first, and that are still free."""
+        """Free points that no waiting driver accepted when their last vehicle left, oldest first."""
         self._watched: dict[str, Event] = {}
         """See ``watch``."""
 

@@ -309,7 +309,9 @@ class SharedPower:
                 self._watch(plug, now_s)
 
     def _watch(self, plug: Plug, now_s: float) -> None:
-        """Set a timer for a vehicle that has its energy before the next decision."""
+        """Set a timer for the moment when a vehicle is full, if that moment comes before the next scheduling
+        decision.
+        """
         full_s = plug.intake.full_s
         if full_s <= self._due_s and full_s != plug.watched_s and full_s < inf:
             plug.watched_s = full_s

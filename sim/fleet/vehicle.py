@@ -55,7 +55,10 @@ class Mover:
         return (yield from self._ask(reservation["point_id"], reservation["id"], window)) or reservation
 
     def extend(self, session: Json, end_ms: int) -> Generator[Event, Any, int]:
-        """Perhaps extend the window of a session that has just started. Return its end."""
+        """Ask, with a fixed probability, to extend the window of a session that has just started.
+
+        Return the window's end.
+        """
         if self._rng.random() >= _AGAIN_SHARE:
             return end_ms
         window = {"end_ms": end_ms + self._rng.randint(1, max(1, end_ms - session["started_ms"]))}
