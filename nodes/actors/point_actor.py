@@ -130,7 +130,7 @@ class PointActor:
     def wake(self) -> None:
         """Queue a tick, which applies the changes that are due.
 
-        If the mailbox is full, its next command applies them.
+        If the mailbox is full, the next command in the mailbox applies these changes.
         """
         self.mailbox.offer(_TICK)
 

@@ -63,7 +63,7 @@ DOUBTS = (AlertKind.DOUBTFUL_BILL, AlertKind.STOP_MISSING)
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class AlertDetails:
-    """What is known about an alert. Members that don't apply to its kind are null."""
+    """The details of an alert. Members that don't apply to the alert's kind are null."""
 
     station_id: str | None = None
     point_name: str | None = None

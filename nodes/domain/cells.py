@@ -35,7 +35,7 @@ class Sample(NamedTuple):
     points: int
     """Number of the node's points that have a location."""
     cells: tuple[int, ...]
-    """The smallest cells that contain some of these points."""
+    """A sample of the points' locations, as map cells of the smallest size."""
 
     @property
     def hash(self) -> int:

@@ -1,4 +1,4 @@
-"""Invitations, the devices that they sign in, and the notices that block a driver or a device, or erase a driver."""
+"""Drivers' invitations and signed-in devices, and the notices that block a driver or a device, or erase a driver."""
 
 from dataclasses import dataclass
 from typing import Annotated

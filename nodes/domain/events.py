@@ -279,7 +279,7 @@ class SessionClockNoted:
     lag_ms: int | None
     is_lag_steady: bool = False
     moved_ms: int = 0
-    """By how much the session's start, curve and states move, because the clock was set forward."""
+    """Time by which the session's start, curve and states are shifted, because the clock was set forward."""
     until_ms: int = 0
     """The time that the clock would show had it not been set.
 
@@ -310,14 +310,14 @@ class SessionStopped:
     stop_reason: str | None = None
     """The station's reason for the stop, if the station has reported the end."""
     stopped_ms: int | None = None
-    """When the session ended, if that was before ``end_ms``: the station reported it later."""
+    """The session's real end, if the station reported the end late, so that ``end_ms`` is later."""
     curve: tuple[tuple[int, int], ...] = ()
     tariff_id: str | None = None
 
 
 @statically_frozen
 class SessionSettled:
-    """The closing reading of a session came after its end, and completed its bill."""
+    """A session's closing meter reading arrived after the session had ended, and completed the session's bill."""
 
     type: ClassVar[str] = "session.settled"
     session_id: str

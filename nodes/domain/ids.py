@@ -96,12 +96,12 @@ def session_id(point: str, epoch: int, seq: int) -> str:
 
 
 def trip_id(node: str, epoch: int, count: int) -> str:
-    """Return the id of the ``count``-th trip that the node begins in that epoch."""
+    """Return the id of the ``count``-th trip that the node begins in ``epoch``."""
     return f"{node}.trip.t{epoch}-{count}"
 
 
 def entry_id(node: str, epoch: int, count: int) -> str:
-    """Return the id of the ``count``-th waiting entry that the node makes in that epoch."""
+    """Return the id of the ``count``-th waiting entry that the node makes in ``epoch``."""
     return f"{node}.waiting.w{epoch}-{count}"
 
 

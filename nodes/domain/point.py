@@ -57,7 +57,10 @@ class Terms:
     early_start_s: Annotated[int, Value("seconds", maximum=_DAY_S)] = 900
     """A session may start this long before its window if the point is free until then."""
     no_show_s: Annotated[int, Value("seconds", maximum=7 * _DAY_S)] = 900
-    """Without a session, a window is released this long after its start, or at its end if that is earlier."""
+    """Time after a window's start at which the window is released if no session has started.
+
+    A shorter window is released at its end.
+    """
     late_stop_s: Annotated[int, Value("seconds", maximum=_DAY_S)] = 600
     """A session may outlast its window by this much, as long as the time isn't reserved."""
     min_window_s: Annotated[int, Value("seconds", minimum=1, maximum=7 * _DAY_S)] = 300

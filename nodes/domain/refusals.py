@@ -44,9 +44,9 @@ def _minute(minutes: int) -> str:
 
 
 def _date(days: int) -> str:
-    """Return a date, given in days since 1970.
+    """Format a date that is given in days since 1970.
 
-    It is computed in years that begin in March, so that a leap day is the last one:
+    The algorithm uses years that begin in March, so that a leap day is the year's last day:
     https://howardhinnant.github.io/date_algorithms.html#civil_from_days
     """
     era, day_of_era = divmod(days + 719_468, 146_097)  # an era has 400 years; the first one began on 0000-03-01

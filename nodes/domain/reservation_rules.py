@@ -49,7 +49,7 @@ Such a window starts now. Its length is checked as requested.
 
 
 def reserve(point: Point, command: Reserve, now_ms: int) -> ReservationReserved | Refusal:
-    """Reserve a window if the point's terms allow it and it overlaps no other."""
+    """Reserve a window, if the point's terms allow the reservation and the window is free."""
     if (unavailable := out_of_service(point)) is not None:
         return unavailable
     if point.spec.is_restricted and not point.tariffs.admits(point.id, command.driver_id):

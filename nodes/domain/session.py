@@ -100,7 +100,7 @@ class Session:
     The reason is ``not-reserved`` if a station charged although the point wasn't free for this driver.
     """
     epoch: Counter
-    """With ``seq``: the version of the point at the last change of this session."""
+    """Epoch of the session's last change. ``epoch`` and ``seq`` together are the point's version at that change."""
     seq: Counter
     implausible_wh: Annotated[
         int | None,

@@ -135,7 +135,7 @@ def _write_draft(copy: BinaryIO, draft: Path) -> None:
 
 
 def _checked_copy(draft: Path, node_id: str) -> int:
-    """Return the ``ver`` of a copy after checking that it is undamaged and that node's."""
+    """Check that a database copy is undamaged and belongs to the node ``node_id``; return the copy's ``ver``."""
     name = "the copy"
     try:
         with _opened(draft, "mode=ro&immutable=1") as connection:

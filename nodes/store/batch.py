@@ -160,7 +160,7 @@ def _save(record: type, model: type[Row]) -> Statement:
 
 
 _SAVE = {model.record: _save(model.record, model) for model in Row.__subclasses__() if model.record is not None}
-"""The statement that writes a record, by its class."""
+"""Map from each record class to the statement that writes such a record."""
 _ADD_EVENT = _insert(JournalRow.__table__, ("ver", "node", "epoch", "point_id", "point_seq", "type", "at_ms", "data"))
 _SET_POINT_VERSION = _update(PointRow.__table__, "epoch", "seq", "updated_ms")
 _INDEXED = {"stop_reason", *(column.name for index in SessionRow.__table__.indexes for column in index.columns)}
@@ -326,7 +326,7 @@ def _add_rewrite(rows: Rows, step: Rewrite) -> None:
 
 
 def _trims(records: Iterable[object]) -> Iterator[tuple[Statement, Sequence[Any]]]:
-    """Yield the statements that trim the histories that these records add to, or delete a deleted station's history."""
+    """Yield the statements that trim each history to which ``records`` add, or delete a deleted station's history."""
     for record in records:
         if isinstance(record, StationEvent):
             yield _TRIM_EVENTS, (record.station_id, record.kind.value, EVENTS_KEPT)

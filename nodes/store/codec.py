@@ -35,7 +35,7 @@ def json_text(value: object) -> str:
 
 @cache
 def decoder(kind: Any) -> Callable[[Any], Any]:
-    """Return the function that makes a value of that type from JSON data.
+    """Return the function that converts JSON data to a value of the type ``kind``.
 
     Missing fields of a record get their defaults.
     """

@@ -58,7 +58,7 @@ def schema_statements(dialect: Dialect) -> tuple[str, ...]:
 
 
 def migrate(connection: Connection, schema_version: int) -> None:
-    """Run the migrations that a database of that schema needs, in the caller's transaction."""
+    """Upgrade a database from ``schema_version`` by running the missing migrations, in the caller's transaction."""
     if schema_version >= SCHEMA_VERSION:
         return
     name = connection.engine.url.database

@@ -1,1 +1,1 @@
-"""Bills, and the usage that they price."""
+"""Bills, and the measured usage from which bills are priced."""

@@ -28,7 +28,7 @@ SHORTEST_IDLE_MS = 60_000
 Stations report a car as idle for some seconds at the start, and before unplugging.
 """
 _REACTION_MS = 60_000
-"""For how long a car may go on charging under a lower limit."""
+"""Time that a car may take to follow a lowered power limit."""
 _CHARGED_WH = 100
 """Energy that proves that a car is awake and can use the offered power."""
 _STANDBY_W = 100

@@ -13,7 +13,10 @@ from nodes.domain.stations.station import CardStatus
 CONTRACT_PATTERN = r"^C[A-Z2-7]{19}@" + NODE_ID_PATTERN[1:]
 _CONTRACT = re.compile(CONTRACT_PATTERN)
 CLOCK_ERROR_MS = 3_600_000
-"""By how much the clocks of an owner and its stations may move or lengthen a charge without an objection."""
+"""Tolerance for the clocks of a point's owner and the owner's stations.
+
+A charge that is shifted or lengthened by at most this time raises no objection.
+"""
 
 
 def contract_id(random: bytes, home: str) -> str:
@@ -33,7 +36,10 @@ def parent_of(driver_id: str) -> str | None:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Contract:
-    """A driver at one partner. The id is random, so two partners can't tell that they serve the same driver."""
+    """The pseudonym of a driver at one partner.
+
+    The id is random, so two partners can't tell that they serve the same driver.
+    """
 
     id: str
     partner: str
@@ -132,4 +138,4 @@ class GuestCard:
     vouched_ms: Millis
     """When the card's home node last vouched for the card. 0: the home has refused the card since."""
     charge: Annotated[str | None, Layout(since=15)] = None
-    """A random name of the one charge that this check covers. None: that charge has begun."""
+    """A random id for the single charge that this check covers, or None once the charge has begun."""

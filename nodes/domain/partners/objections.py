@@ -15,9 +15,9 @@ from nodes.domain.tariffs.pricing.periods import RESERVED_STATES, TIME_DIMENSION
 _UNTIMED_MS = 8 * 3_600_000
 """Assumed duration of a charge whose energy an operator has assigned: a night."""
 _STATION_BEHIND_MS = 86_400_000
-"""By how much a station's clock may be behind without an objection: more than by a wrong time zone."""
+"""Maximum lag of a station's clock that raises no objection. Larger than the error from a wrong time zone."""
 _ROUNDING_MS = 60_000
-"""By how much periods, which have whole seconds, may be longer than their charge."""
+"""Tolerance for rounding: a bill's periods have whole seconds, and may exceed the charge's duration by this time."""
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)

@@ -28,9 +28,9 @@ _POWER_W = 50_000
 A point's power may be entered too low, and the delivered energy must still be billed.
 """
 _JITTER_WH = 20
-"""By how much samples in Wh or hundredths of a kWh may differ from a register that stands still."""
+"""Tolerated difference between a meter register that stands still and samples in Wh or hundredths of a kWh."""
 _CLOCK_MS = 60_000
-"""How much longer a step may have taken than its times say: stations round them."""
+"""Tolerance for stations' rounded timestamps: a step between readings may have taken this much longer than reported."""
 _FROM_ZERO_MS = 86_400_000
 """Maximum time that counts for a step from a register of 0.
 

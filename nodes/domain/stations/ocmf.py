@@ -14,7 +14,7 @@ from enum import StrEnum
 from typing import NamedTuple
 
 SIGNED_TOLERANCE_WH = 10
-"""By how much signed and billed energy may differ: many meters sign hundredths of a kWh."""
+"""Tolerated difference between signed and billed energy: many meters sign hundredths of a kWh."""
 _HEAD = "OCMF|"
 _WH = {"Wh": 1, "kWh": 1000}
 _MOST_WH = 10**15
@@ -90,7 +90,10 @@ def registers_in(record: str) -> Iterator[Register]:
 
 
 def sent_key(value: SignedValue) -> str | None:
-    """Return the public key that came with a value, in hexadecimal: beside it, or as a fourth part of its record."""
+    """Return the public key sent with a signed value, in hexadecimal.
+
+    The key comes beside the value, or as a fourth part of the value's OCMF record.
+    """
     fourth = "".join((ocmf_text(value.data) or "").split("|")[3:4])
     return key_in_hex(value.station_key or _member(value.data, "publicKey") or fourth)
 

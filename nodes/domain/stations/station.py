@@ -193,7 +193,7 @@ class CardDeletion:
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Card:
-    """An identifier with which a driver charges: an RFID card, or one that the node made for its app."""
+    """An identifier with which a driver charges: an RFID card, or a virtual card that the node made for the app."""
 
     id_tag: Annotated[IdTag, Layout(column="id")]
     """The card's identifier, in upper case."""

@@ -37,7 +37,7 @@ _UNPLUG_GRACE_MS = 60_000
 
 
 class Due(NamedTuple):
-    """A reservation that has to leave its point at a time, unless the point recovers."""
+    """A reservation that must be moved off its point at ``at_ms``, unless the point recovers first."""
 
     at_ms: int
     reservation: Reservation

@@ -33,7 +33,7 @@ DRIVER_RETRY_MS = 4_000
 Retries are needed because those bookings end at other points.
 """
 TAKEN = (WindowTaken, PointOccupied)
-"""The refusals of a point that could serve a request if it were free."""
+"""The refusals which mean only that the point is taken: a free point would have served the request."""
 
 
 class LookAgain(NamedTuple):

@@ -1,4 +1,4 @@
-"""Columns for the facts that a home knew when it vouched, and for the one charge that a card's check covers."""
+"""Add columns for the facts known to a home node when vouching, and for the single charge covered by a card check."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Boolean, Column, text

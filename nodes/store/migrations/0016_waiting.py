@@ -1,4 +1,4 @@
-"""Waiting entries, the sites that points show, and points that are kept for groups."""
+"""Add waiting entries, each point's site, and the restriction of points to groups of drivers."""
 
 from alembic.operations import Operations
 from sqlalchemy import BigInteger, Boolean, Column, Integer, text

@@ -22,7 +22,7 @@ class AlertRow(Row, table=True):
 
 
 class WebhookMessageRow(Row, table=True):
-    """A message that its receiver hasn't confirmed."""
+    """A webhook message that the receiver hasn't confirmed yet."""
 
     record = WebhookMessage
     __tablename__ = "webhook_message"

@@ -29,7 +29,7 @@ class Row(SQLModel):
     metadata: ClassVar[MetaData] = MetaData()  # not SQLModel's, in which a program may have a ``session`` of its own
     __table__: ClassVar[Table]
     record: ClassVar[type | None] = None
-    """The record that a row stores. The store writes it whenever an event has changed it."""
+    """The class of the records stored in this table. The store writes a record whenever an event has changed it."""
 
     @classmethod
     def __table_cls__(cls, name: str, metadata: MetaData, *parts: Any, **options: Any) -> Table:

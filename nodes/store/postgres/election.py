@@ -180,7 +180,7 @@ class LockSession:
             raise psycopg.OperationalError("somebody cancelled a commit's wait for the synchronous standby")
 
     def named(self, state: str) -> str:
-        """Return an expression that gives this session the title of that state."""
+        """Return an SQL expression that sets this session's ``application_name`` to the title for ``state``."""
         return f"set_config('application_name', '{self.title(state)}', false)"
 
     def _on_notice(self, notice: "psycopg.errors.Diagnostic") -> None:
@@ -232,7 +232,7 @@ class Election:
                 task.cancel()  # not awaited: psycopg waits for a server that hangs
 
     async def _watch(self, host: _Host) -> LockSession:
-        """Compete at one host, and connect again whenever that is needed."""
+        """Compete for the lock at one database host, reconnecting whenever necessary."""
         while True:
             try:
                 session = await self._connect(host)

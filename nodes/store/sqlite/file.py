@@ -141,7 +141,7 @@ class SqliteFile:
 
 
 def open_engine(path: Path, settings: tuple[str, ...] = DURABLE) -> Engine:
-    """Return an engine on that file, with these pragmas on every connection."""
+    """Return an engine for the SQLite file at ``path``. Every connection gets the pragmas in ``settings``."""
     if sqlite3.sqlite_version_info < _VERSION_MIN:
         needed = ".".join(map(str, _VERSION_MIN))
         raise StoreFailed(str(path), f"this Python has SQLite {sqlite3.sqlite_version}; {needed} or newer is needed")

@@ -122,7 +122,7 @@ class WriterProcess:
             self._read()
 
     def _read(self) -> None:
-        """Read answers, and complete the commits that they are for."""
+        """Read the writer process's answers, and complete the corresponding commits."""
         assert self._socket is not None
         try:
             received = self._socket.recv(65_536)

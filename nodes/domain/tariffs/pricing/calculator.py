@@ -68,7 +68,7 @@ class Priced:
 
 @dataclass(slots=True)
 class Item:
-    """The volume that one component prices, accumulated over periods."""
+    """The volume priced by one price component, accumulated over periods."""
 
     kind: str
     tariff: Tariff

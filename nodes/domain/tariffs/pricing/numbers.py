@@ -27,7 +27,7 @@ def apportioned(total: int, shares: Sequence[Number]) -> list[int]:
 
 
 def decimal_text(value: Number, least_digits: int = 0, most_digits: int = 6) -> str:
-    """Return a number with as many decimals as it needs, within these bounds."""
+    """Format a number with as many decimals as needed, from ``least_digits`` to ``most_digits``."""
     scaled = rounded(value * 10**most_digits)
     whole, rest = divmod(abs(scaled), 10**most_digits)
     decimals = str(rest).zfill(most_digits).rstrip("0").ljust(least_digits, "0")
