@@ -78,7 +78,9 @@ def check(
     broker_key: BrokerKey = None,
     broker_client_id: Annotated[
         str | None,
-        typer.Option(help="MQTT client id, by default a random one. The broker disconnects a node that has the same."),
+        typer.Option(
+            help="MQTT client id, by default a random one. The broker disconnects a node that uses the same id."
+        ),
     ] = None,
     json: Json = False,
 ) -> None:

@@ -34,7 +34,10 @@ WebTiles = Annotated[
     ),
 ]
 WebTilesCredit = Annotated[
-    str | None, typer.Option(envvar="RECARGA_WEB_TILES_CREDIT", help="Attribution that the map shows for these tiles.")
+    str | None,
+    typer.Option(
+        envvar="RECARGA_WEB_TILES_CREDIT", help="Attribution that the map shows for the tiles of --web-tiles."
+    ),
 ]
 BrokerPasswordFile = Annotated[
     Path | None,
@@ -46,7 +49,10 @@ BrokerCert = Annotated[
 ]
 BrokerKey = Annotated[
     Path | None,
-    typer.Option(envvar="RECARGA_BROKER_KEY", help="File with its private key, unless --broker-cert contains the key."),
+    typer.Option(
+        envvar="RECARGA_BROKER_KEY",
+        help="File with the client certificate's private key, unless --broker-cert contains the key.",
+    ),
 ]
 BrokerClientId = Annotated[
     str | None,
@@ -79,15 +85,18 @@ TrustedProxy = Annotated[
 CONNECTIONS_MAX = Limits().connections_max
 MaxConnections = Annotated[
     int,
-    typer.Option(envvar="RECARGA_MAX_CONNECTIONS", min=1, help="Most open connections, with those of stations."),
+    typer.Option(
+        envvar="RECARGA_MAX_CONNECTIONS", min=1, help="Maximum number of open connections, including those of stations."
+    ),
 ]
 MaxConnectionsPerAddress = Annotated[
     int | None,
     typer.Option(
         envvar="RECARGA_MAX_CONNECTIONS_PER_ADDRESS",
         min=1,
-        help="Most open connections from one address, without those of accepted stations. "
-        f"By default {Limits().connections_per_address_max}, or half of --max-connections if that is less.",
+        help="Maximum number of open connections from one address, not counting accepted stations. By "
+        f"default {Limits().connections_per_address_max}, or half of --max-connections if that is "
+        "less.",
     ),
 ]
 Orphan = Annotated[bool, typer.Option("--stop-with-parent", hidden=True, help="Stop when standard input closes.")]

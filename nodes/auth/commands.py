@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 keys = typer.Typer(no_args_is_help=True, add_completion=False, help="The keys that tokens are signed with.")
 
-KeyFilePath = Annotated[Path, typer.Argument(metavar="FILE", help="A JWK Set.")]
+KeyFilePath = Annotated[Path, typer.Argument(metavar="FILE", help="The key file (a JWK Set).")]
 Roles = Annotated[
     list[Role] | None,
     typer.Option(
@@ -28,7 +28,7 @@ Roles = Annotated[
     ),
 ]
 Bearer = Annotated[
-    str | None, typer.Option("--sub", help="Limit the key to tokens of this principal, such as a node's id.")
+    str | None, typer.Option("--sub", help="Limit the key to tokens of this subject, such as a node's id.")
 ]
 Nodes = Annotated[
     list[str] | None,
@@ -39,7 +39,8 @@ Nodes = Annotated[
     ),
 ]
 Kind = Annotated[
-    Algorithm, typer.Option("--algorithm", help="EdDSA: a key pair. HS256: a secret that all nodes share.")
+    Algorithm,
+    typer.Option("--algorithm", help="Signing algorithm. EdDSA: a key pair. HS256: a secret that all nodes share."),
 ]
 
 _TOKEN_CHARS_MAX = 8_192
@@ -91,10 +92,15 @@ def public(file: KeyFilePath) -> None:
 @keys.command()
 def trust(
     file: KeyFilePath,
-    other: Annotated[Path, typer.Argument(metavar="OTHER", help="Another JWK Set, without secrets.")],
+    other: Annotated[
+        Path, typer.Argument(metavar="OTHER", help="The key file (JWK Set) to trust; it must not contain secrets.")
+    ],
     node: Annotated[
         list[str] | None,
-        typer.Option(help="Refuse OTHER if a key signs for more than this node; may be repeated. Use it for partners."),
+        typer.Option(
+            help="Refuse OTHER if one of its keys can sign for a node not named here; may be repeated. Use it "
+            "for partners."
+        ),
     ] = None,
 ) -> None:
     """Add the public halves of OTHER's keys to FILE: nodes then accept OTHER's tokens, within the keys' limits."""
@@ -121,7 +127,9 @@ def revoke(
         Path | None, typer.Option(help="Revoke the token in this file; - for standard input.", allow_dash=True)
     ] = None,
     jti: Annotated[str | None, typer.Option(help="Revoke the token with this id (claim jti).")] = None,
-    sub: Annotated[str | None, typer.Option(help="Revoke all tokens issued to this principal until now.")] = None,
+    sub: Annotated[
+        str | None, typer.Option(help="Revoke all tokens issued so far to this subject, such as a driver's id.")
+    ] = None,
     role: Annotated[Role | None, typer.Option(help="With --sub: only tokens of this role.")] = None,
 ) -> None:
     """Revoke tokens before they expire. Nodes reject them within a second, and end their event streams."""
@@ -136,12 +144,14 @@ def revoke(
 
 
 def token(
-    key_file: Annotated[Path, typer.Option("--keys", envvar="RECARGA_AUTH_KEYS", help="The nodes' keys.")],
-    role: Annotated[Role, typer.Option(help=", ".join(SIGNED_IN))],
-    sub: Annotated[
-        str, typer.Option(help="The token's principal: the id of a driver, operator, node, reader or charger.")
+    key_file: Annotated[
+        Path, typer.Option("--keys", envvar="RECARGA_AUTH_KEYS", help="The nodes' key file (a JWK Set).")
     ],
-    expires: Annotated[str, typer.Option(help="Lifetime: a number and s, m, h or d.")] = "12h",
+    role: Annotated[Role, typer.Option(help=f"The token's role: {', '.join(SIGNED_IN)}.")],
+    sub: Annotated[
+        str, typer.Option(help="The token's subject: the id of a driver, operator, node, reader or charger.")
+    ],
+    expires: Annotated[str, typer.Option(help="The token's lifetime: a number followed by s, m, h or d.")] = "12h",
     cluster: Annotated[str, typer.Option(envvar="RECARGA_CLUSTER", help="The network's name.")] = "recarga",
     node: Annotated[
         list[str] | None,
@@ -165,15 +175,20 @@ def token(
 
 
 def invite(
-    key_file: Annotated[Path, typer.Option("--keys", envvar="RECARGA_AUTH_KEYS", help="The nodes' keys.")],
+    key_file: Annotated[
+        Path, typer.Option("--keys", envvar="RECARGA_AUTH_KEYS", help="The nodes' key file (a JWK Set).")
+    ],
     sub: Annotated[str, typer.Option(help="The operator's name, which bills and tariffs record.")],
     url: Annotated[
         str,
         typer.Option(
-            envvar="RECARGA_INVITE_URL", help="The web client's address in the browser. At a node it ends in /ui/."
+            envvar="RECARGA_INVITE_URL",
+            help="The web client's address, as opened in the browser. At a node, the address ends in /ui/.",
         ),
     ],
-    at: Annotated[str, typer.Option(envvar="RECARGA_INVITE_AT", help="The id of the node that takes the link.")],
+    at: Annotated[
+        str, typer.Option(envvar="RECARGA_INVITE_AT", help="Id of the node at which the link can be redeemed.")
+    ],
     cluster: Annotated[str, typer.Option(envvar="RECARGA_CLUSTER", help="The network's name.")] = "recarga",
     node: Annotated[
         list[str] | None,

@@ -23,11 +23,21 @@ _BEFORE = timedelta(minutes=5)
 
 def dev_ca(
     folder: Annotated[
-        Path, typer.Argument(help="Holds ca/ and a folder with cert.pem, key.pem and ca.pem for each name.")
+        Path,
+        typer.Argument(
+            help="Output folder. It gets ca/, and for each name a folder with cert.pem, key.pem and ca.pem."
+        ),
     ],
-    names: Annotated[list[str], typer.Argument(help="Host names or addresses; each is also certified as localhost.")],
+    names: Annotated[
+        list[str],
+        typer.Argument(help="Host names or addresses to certify. Each certificate is also valid for localhost."),
+    ],
     stations: Annotated[
-        bool, typer.Option("--stations", help="Create client certificates: the names are those of charging stations.")
+        bool,
+        typer.Option(
+            "--stations",
+            help="Create client certificates for charging stations; the names are then the stations' names.",
+        ),
     ] = False,
 ) -> None:
     """Create a certificate authority if there is none, and a certificate for each name without one. Not for

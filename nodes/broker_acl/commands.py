@@ -12,12 +12,17 @@ from nodes.errors import ConfigError
 
 def access(
     folder: Annotated[
-        Path, typer.Argument(help="Holds broker/acl, broker/passwords, <node>/password and <node>/keys.json.")
+        Path,
+        typer.Argument(help="Output folder for broker/acl, broker/passwords, <node>/password and <node>/keys.json."),
     ],
-    node: Annotated[list[str], typer.Option(help="id=http://host:port of a node; repeat it for every node.")],
+    node: Annotated[
+        list[str], typer.Option(help="A node and its address, as id=http://host:port; repeat it for every node.")
+    ],
     points: Annotated[
         list[str] | None,
-        typer.Option(help="id=FILE: the points file of a node. Its points are listed before the node runs."),
+        typer.Option(
+            help="A node's points file, as id=FILE. Its points are then in the access list before the node runs."
+        ),
     ] = None,
     keys: Annotated[
         Path | None,

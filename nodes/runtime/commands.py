@@ -60,7 +60,7 @@ def node(
         str | None,
         typer.Option(
             envvar="RECARGA_DATABASE_URL",
-            help="PostgreSQL instead of SQLite: postgresql+psycopg://user:password@host:port/database.",
+            help="Use PostgreSQL instead of SQLite: postgresql+psycopg://user:password@host:port/database.",
         ),
     ] = None,
     broker: Annotated[
@@ -92,10 +92,15 @@ def node(
     tls_cert: TlsCert = None,
     tls_key: TlsKey = None,
     cluster: Annotated[
-        str, typer.Option(envvar="RECARGA_CLUSTER", help="Name of the cluster: nodes exchange gossip only within it.")
+        str,
+        typer.Option(
+            envvar="RECARGA_CLUSTER",
+            help="Name of the cluster. Nodes exchange gossip only with nodes of the same cluster.",
+        ),
     ] = "recarga",
     log_level: Annotated[
-        str, typer.Option(envvar="RECARGA_LOG_LEVEL", help="debug, info, warning or error.")
+        str,
+        typer.Option(envvar="RECARGA_LOG_LEVEL", help="Lowest level that is logged: debug, info, warning or error."),
     ] = "warning",
     traces: Annotated[
         bool,
@@ -107,7 +112,10 @@ def node(
     ] = False,
     log_format: Annotated[
         LogFormat,
-        typer.Option(envvar="RECARGA_LOG_FORMAT", help="json: one JSON object per line, and a line for every request."),
+        typer.Option(
+            envvar="RECARGA_LOG_FORMAT",
+            help="Format of the log. json writes one JSON object per line, and a line for every request.",
+        ),
     ] = LogFormat.TEXT,
     strategy: Annotated[
         Strategy,
@@ -141,7 +149,7 @@ def node(
         Metering,
         typer.Option(
             envvar="RECARGA_METERING",
-            help="With --auth-keys: who reports energy. chargers: chargers and operators. drivers: drivers as well.",
+            help="With --auth-keys: who may report energy. chargers: chargers and operators. drivers: drivers as well.",
         ),
     ] = Metering.CHARGERS,
     station_ca: Annotated[
@@ -189,7 +197,7 @@ def node(
         Path | None,
         typer.Option(
             envvar="RECARGA_WEBHOOK_SECRET_FILE",
-            help="File with the secret that signs them, unless RECARGA_WEBHOOK_SECRET has it.",
+            help="File with the secret that signs webhooks, unless the secret is in RECARGA_WEBHOOK_SECRET.",
         ),
     ] = None,
     offline_alert: Annotated[
@@ -208,7 +216,8 @@ def node(
         typer.Option(
             "--standby",
             envvar="RECARGA_STANDBY",
-            help="With PostgreSQL: be one of several processes of this node, of which one serves (docs/guides/run_a_standby.md).",
+            help="With PostgreSQL: run as one of several processes of this node, of which one serves and the "
+            "others stand by (docs/guides/run_a_standby.md).",
         ),
     ] = False,
     keep_history: Annotated[
@@ -216,14 +225,16 @@ def node(
         typer.Option(
             envvar="RECARGA_KEEP_HISTORY",
             metavar="TIME",
-            help="Move events and readings that are older, such as 400d, to the archive (docs/guides/archive_history.md). By default all stay.",
+            help="Move events and readings older than this, such as 400d, to the archive "
+            "(docs/guides/archive_history.md). By default nothing is moved.",
         ),
     ] = None,
     archive: Annotated[
         Path | None,
         typer.Option(
             envvar="RECARGA_ARCHIVE",
-            help="Folder for that archive; unused without --keep-history. With SQLite by default archive in --data.",
+            help="Folder for the archive of --keep-history; unused without that option. Default with SQLite: "
+            "the folder archive in --data.",
         ),
     ] = None,
     trusted_proxy: TrustedProxy = None,
@@ -239,7 +250,8 @@ def node(
         ),
     ] = None,
     mail_from: Annotated[
-        str | None, typer.Option(envvar="RECARGA_MAIL_FROM", metavar="ADDRESS", help="Sender of that mail.")
+        str | None,
+        typer.Option(envvar="RECARGA_MAIL_FROM", metavar="ADDRESS", help="Sender address of mail to drivers."),
     ] = None,
     public_url: Annotated[
         str | None,

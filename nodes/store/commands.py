@@ -18,7 +18,7 @@ Data = Annotated[Path, typer.Option(envvar="RECARGA_DATA", help="Folder of the d
 
 
 def backup(
-    file: Annotated[Path, typer.Argument(help="The copy; there must be no such file yet.")],
+    file: Annotated[Path, typer.Argument(help="The backup file to write; it must not exist yet.")],
     node_id: NodeId,
     data: Data = Path("data"),
     json: Json = False,
@@ -32,13 +32,14 @@ def backup(
 
 
 def restore(
-    file: Annotated[Path, typer.Argument(help="The copy; - for standard input.", allow_dash=True)],
+    file: Annotated[Path, typer.Argument(help="The backup file to restore; - for standard input.", allow_dash=True)],
     node_id: NodeId,
     data: Data = Path("data"),
     discard_newer: Annotated[
         bool,
         typer.Option(
-            "--discard-newer", help="Also replace a database that has more events than the copy; these are lost."
+            "--discard-newer",
+            help="Replace the database even if it has more events than the backup. These events are lost.",
         ),
     ] = False,
     json: Json = False,
@@ -68,11 +69,17 @@ def restore(
 
 
 def check(
-    file: Annotated[Path | None, typer.Argument(help="A backup; without it, the database of --id.")] = None,
+    file: Annotated[
+        Path | None, typer.Argument(help="A backup file to check. Without it, the database of --id is checked.")
+    ] = None,
     node_id: Annotated[str | None, typer.Option("--id", envvar="RECARGA_ID", help="The node's id.")] = None,
     data: Data = Path("data"),
     database_url: Annotated[
-        str | None, typer.Option(envvar="RECARGA_DATABASE_URL", help="PostgreSQL instead of SQLite, as for a node.")
+        str | None,
+        typer.Option(
+            envvar="RECARGA_DATABASE_URL",
+            help="Check this PostgreSQL database instead of SQLite; the URL is as for 'recarga node'.",
+        ),
     ] = None,
     json: Json = False,
 ) -> None:

@@ -37,7 +37,8 @@ def web(
         str,
         typer.Option(
             envvar="RECARGA_HOST",
-            help="Address to listen on. Unless it is loopback, only nodes with --auth-keys are used.",
+            help="Address to listen on. Unless it is a loopback address, only nodes that run with --auth-keys "
+            "are used.",
         ),
     ] = "127.0.0.1",
     port: Annotated[
@@ -47,7 +48,8 @@ def web(
     tls_key: TlsKey = None,
     web_broker: WebBroker = None,
     log_level: Annotated[
-        str, typer.Option(envvar="RECARGA_LOG_LEVEL", help="debug, info, warning or error.")
+        str,
+        typer.Option(envvar="RECARGA_LOG_LEVEL", help="Lowest level that is logged: debug, info, warning or error."),
     ] = "warning",
     json: Json = False,
     stop_with_parent: Orphan = False,

@@ -29,7 +29,11 @@ async def _list(context: CommandContext) -> None:
 async def _dismiss(
     context: CommandContext,
     subject: Annotated[
-        str, typer.Argument(metavar="SUBJECT", help="A session or a bill; or a station, for all of its.")
+        str,
+        typer.Argument(
+            metavar="SUBJECT",
+            help="Id of a session or a bill; or of a station, to close all such alerts of that station.",
+        ),
     ],
 ) -> None:
     """Close alerts about doubtful bills, and leave the bills unchanged."""

@@ -27,24 +27,38 @@ if TYPE_CHECKING:
     from nodes.clients.bill_api import Bill, BillPage, Bills, Review
 
 _Bill = Annotated[str, typer.Argument(metavar="BILL", help="The bill's id, such as server1.b17.")]
-_Reason = Annotated[str, typer.Option(help="Why. It is kept with the bill, and the driver can read it.")]
+_Reason = Annotated[
+    str, typer.Option(help="The reason for the change. It is kept with the bill, and the driver can read it.")
+]
 _Kwh = Annotated[str | None, typer.Option("--kwh", metavar="KWH", help="The energy to bill.")]
 _To = Annotated[str | None, typer.Option("--to", metavar="DRIVER", help="The driver who is to pay.")]
 _From = Annotated[
-    str | None, typer.Option("--from", metavar="DAY", help="2026-11-02, 2026-11, today, yesterday, or RFC 3339.")
+    str | None,
+    typer.Option(
+        "--from", metavar="DAY", help="Start of the period: 2026-11-02, 2026-11, today, yesterday, or RFC 3339."
+    ),
 ]
-_Until = Annotated[str | None, typer.Option(metavar="DAY", help="The last day or month, which is included.")]
-_ByEnd = Annotated[bool, typer.Option("--by-end", help="Days are those of the charge's end, not of the bill's issue.")]
-_Card = Annotated[str | None, typer.Option(metavar="TAG", help="Only of this card, at all nodes.")]
-_Point = Annotated[str | None, typer.Option(metavar="ID", help="Only of this point.")]
-_Site = Annotated[str | None, typer.Option(metavar="ID", help="Only of this site.")]
-_Server = Annotated[str | None, typer.Option(metavar="ID", help="Only of this node. Default: the one that answers.")]
-_All = Annotated[bool, typer.Option("--all-servers", help="Of all nodes of the network.")]
+_Until = Annotated[str | None, typer.Option(metavar="DAY", help="Last day or month of the period, inclusive.")]
+_ByEnd = Annotated[
+    bool, typer.Option("--by-end", help="Select bills by when the charge ended, not by when the bill was issued.")
+]
+_Card = Annotated[str | None, typer.Option(metavar="TAG", help="Only bills of this card, from all nodes.")]
+_Point = Annotated[str | None, typer.Option(metavar="ID", help="Only bills of this point.")]
+_Site = Annotated[str | None, typer.Option(metavar="ID", help="Only bills of this site.")]
+_Server = Annotated[
+    str | None, typer.Option(metavar="ID", help="Only bills of this node. Default: the node that answers.")
+]
+_All = Annotated[bool, typer.Option("--all-servers", help="Include the bills of all nodes of the network.")]
 _Name = Annotated[
-    str | None, typer.Option(metavar="TEXT", help="Only of drivers with this in their name, at all nodes.")
+    str | None,
+    typer.Option(metavar="TEXT", help="Only bills of drivers whose name contains this text, from all nodes."),
 ]
-_Current = Annotated[bool, typer.Option("--current", help="One bill per charge: no credits, nor what they cancel.")]
-_Zone = Annotated[str | None, typer.Option(metavar="ZONE", help="Of days and times. Default: this machine's.")]
+_Current = Annotated[
+    bool, typer.Option("--current", help="One bill per charge: leave out credits, and the bills that they cancel.")
+]
+_Zone = Annotated[
+    str | None, typer.Option(metavar="ZONE", help="Time zone of the days and times. Default: this machine's.")
+]
 _BILL_ID = re.compile(r"[a-z0-9-]+\.b[1-9][0-9]*")
 _DAY = re.compile(r"(\d{4})-(\d\d)(?:-(\d\d))?", re.ASCII)
 _DAYS_AGO = {"today": 0, "hoje": 0, "yesterday": 1, "ontem": 1}
@@ -67,7 +81,9 @@ async def _list(
     point: _Point = None,
     site: _Site = None,
     server: _Server = None,
-    limit: Annotated[int, typer.Option(min=1, max=1_000, help="How many to show; the totals count all.")] = 20,
+    limit: Annotated[
+        int, typer.Option(min=1, max=1_000, help="Maximum number of bills to show; the totals still cover all bills.")
+    ] = 20,
     all_servers: _All = False,
     name: _Name = None,
     current: _Current = False,
@@ -146,7 +162,10 @@ async def _show(
 async def _export(
     context: CommandContext,
     file: Annotated[
-        Path, typer.Argument(metavar="FILE", help="bills.csv; bills.json for OCPI CDRs; - for the output.")
+        Path,
+        typer.Argument(
+            metavar="FILE", help="File to write, such as bills.csv, or bills.json for OCPI CDRs; - for standard output."
+        ),
     ],
     start: _From = None,
     until: _Until = None,
@@ -157,11 +176,14 @@ async def _export(
     server: _Server = None,
     time_zone: _Zone = None,
     locale: Annotated[
-        str | None, typer.Option(metavar="TAG", help="The spreadsheet's language, such as de-DE. Default: yours.")
+        str | None,
+        typer.Option(metavar="TAG", help="The spreadsheet's language, such as de-DE. Default: your own language."),
     ] = None,
-    ocpi: Annotated[Literal["2.2.1", "2.3.0"] | None, typer.Option(help="Write CDRs of this version.")] = None,
-    party: Annotated[str | None, typer.Option(metavar="ID", help="Your OCPI party in CDRs, such as BR-ABC.")] = None,
-    country: Annotated[str | None, typer.Option(metavar="CODE", help="The points' country in CDRs: BRA.")] = None,
+    ocpi: Annotated[Literal["2.2.1", "2.3.0"] | None, typer.Option(help="Write CDRs of this OCPI version.")] = None,
+    party: Annotated[str | None, typer.Option(metavar="ID", help="Your OCPI party id in CDRs, such as BR-ABC.")] = None,
+    country: Annotated[
+        str | None, typer.Option(metavar="CODE", help="The points' country in CDRs, such as BRA.")
+    ] = None,
     all_servers: _All = False,
     name: _Name = None,
     current: _Current = False,
@@ -219,7 +241,9 @@ async def _correct(
 async def _refund(
     context: CommandContext,
     bill: _Bill,
-    amount: Annotated[str, typer.Argument(metavar="AMOUNT", help="With taxes, such as 2.50; or: all.")],
+    amount: Annotated[
+        str, typer.Argument(metavar="AMOUNT", help="The amount to refund, including taxes, such as 2.50; or all.")
+    ],
     reason: _Reason,
 ) -> None:
     """Credit a bill, and issue a new bill that is lower by an amount. No money is moved."""
@@ -233,12 +257,19 @@ async def _refund(
 async def _assign(
     context: CommandContext,
     station: StationArgument,
-    number: Annotated[int, typer.Argument(metavar="NUMBER", help="As 'recarga station show' lists it.")],
+    number: Annotated[
+        int, typer.Argument(metavar="NUMBER", help="The report's number, as listed by 'recarga station show'.")
+    ],
     reason: _Reason,
     to: _To = None,
-    charge: Annotated[str | None, typer.Option(metavar="ID", help="Add it to this charge, instead of --to.")] = None,
+    charge: Annotated[
+        str | None,
+        typer.Option(metavar="ID", help="Add the energy to this charge, instead of billing a driver with --to."),
+    ] = None,
     kwh: _Kwh = None,
-    point: Annotated[str | None, typer.Option(metavar="ID", help="The point, if the report doesn't tell.")] = None,
+    point: Annotated[
+        str | None, typer.Option(metavar="ID", help="The point to put on the bill, if the report doesn't identify it.")
+    ] = None,
     yes: Yes = False,
 ) -> None:
     """Bill a station's report of energy that fitted no charge."""

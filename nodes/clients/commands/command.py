@@ -233,7 +233,7 @@ def open_network(settings: Settings) -> "Network":
     return Network(HttpClient(settings.nodes or DEFAULT_NODES, token=token, retry_policy=retry_policy))
 
 
-Yes = Annotated[bool, typer.Option("--yes", help="Don't ask.")]
+Yes = Annotated[bool, typer.Option("--yes", help="Don't ask for confirmation.")]
 
 
 def is_asked(yes: bool) -> bool:

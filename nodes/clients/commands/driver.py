@@ -36,11 +36,11 @@ _ENDED_MAX = 50
 SessionArgument = Annotated[
     str, typer.Argument(metavar="SESSION|POINT", help="Id of a charging session, or of the point where it is running.")
 ]
-PastOption = Annotated[bool, typer.Option("--past", help="Include past ones.")]
+PastOption = Annotated[bool, typer.Option("--past", help="Include past items as well.")]
 _LeaveOption = Annotated[
-    str | None, typer.Option(metavar="TIME", help="When you mean to leave, so that a site shares its power better.")
+    str | None, typer.Option(metavar="TIME", help="Your planned departure time, which helps a site to share its power.")
 ]
-_WantOption = Annotated[str | None, typer.Option(metavar="KWH", help="The energy that you want in all.")]
+_WantOption = Annotated[str | None, typer.Option(metavar="KWH", help="The total energy that you want.")]
 
 
 def _parse_needs(leave: str | None, want_kwh: str | None, from_ms: int) -> dict[str, Any]:
@@ -59,7 +59,7 @@ async def reserve(
     start: Annotated[
         str | None, typer.Option("--from", metavar="TIME", help="Start: 18:00, +20m or RFC 3339. Default: now.")
     ] = None,
-    duration: Annotated[str, typer.Option("--for", metavar="DURATION", help="30m, 1h30m.")] = "30m",
+    duration: Annotated[str, typer.Option("--for", metavar="DURATION", help="Duration, such as 30m or 1h30m.")] = "30m",
     end: Annotated[str | None, typer.Option("--until", metavar="TIME", help="End, instead of --for.")] = None,
     or_next: Annotated[
         bool,
@@ -110,7 +110,8 @@ async def move(
         str, typer.Argument(metavar="RESERVATION|SESSION", help="Id of a reservation or a running session.")
     ],
     start: Annotated[
-        str | None, typer.Option("--from", metavar="TIME", help="New start. Alone, it keeps the length.")
+        str | None,
+        typer.Option("--from", metavar="TIME", help="New start. Without --for or --until, the length stays the same."),
     ] = None,
     duration: Annotated[str | None, typer.Option("--for", metavar="DURATION", help="New length.")] = None,
     end: Annotated[str | None, typer.Option("--until", metavar="TIME", help="New end, instead of --for.")] = None,
@@ -201,7 +202,8 @@ async def start(
     what: Annotated[
         str,
         typer.Argument(
-            metavar="RESERVATION|POINT", help="Id of a reservation, or of a point: uses your reservation there, if any."
+            metavar="RESERVATION|POINT",
+            help="Id of a reservation or a point. At a point, your reservation there is used if you have one.",
         ),
     ],
     end: Annotated[
@@ -262,7 +264,10 @@ async def meter(
     key: KeyOption = None,
     state: Annotated[
         Literal["charging", "idle", "paused"] | None,
-        typer.Option(help="From now on. idle: the vehicle asks for nothing; paused: the charger gives nothing."),
+        typer.Option(
+            help="The session's state from now on. idle: the vehicle asks for no power; paused: the charger "
+            "supplies none."
+        ),
     ] = None,
 ) -> None:
     """Report a meter reading, as a charger does: for tests without a charger."""
@@ -352,7 +357,9 @@ async def trip(
     stops: Annotated[list[str], typer.Argument(metavar="PLACE@TIME/DURATION", help="Stops in order of time.")],
     coordinator: Annotated[
         str | None,
-        typer.Option(metavar="NODE", help="Node that coordinates the reservation. Default: the first stop's."),
+        typer.Option(
+            metavar="NODE", help="Node that coordinates the reservation. Default: the node of the first stop."
+        ),
     ] = None,
     key: KeyOption = None,
 ) -> None:

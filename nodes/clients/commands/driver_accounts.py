@@ -25,12 +25,16 @@ if TYPE_CHECKING:
 _SILENCE_S = 30.0
 """Read timeout of an export. An exporting node sends data every few seconds."""
 _Name = Annotated[str, typer.Argument(metavar="DRIVER", help="The driver's name.")]
-_New = Annotated[bool, typer.Option("--new", help="Also if the name differs from a known one only in case or accents.")]
+_New = Annotated[
+    bool, typer.Option("--new", help="Accept the name even if it differs from a known name only in case or accents.")
+]
 
 
 async def _list(
     context: CommandContext,
-    part: Annotated[str | None, typer.Argument(metavar="[TEXT]", help="A part of the name.")] = None,
+    part: Annotated[
+        str | None, typer.Argument(metavar="[TEXT]", help="Only drivers whose name contains this text.")
+    ] = None,
 ) -> None:
     """List the drivers of all nodes."""
     context.print_list(*await _drivers(context, q=part), _drivers_table, "no_drivers")
@@ -66,11 +70,13 @@ async def _invite(
 async def _contact(
     context: CommandContext,
     name: _Name,
-    email: Annotated[str | None, typer.Option(metavar="ADDRESS", help="Where mail goes; '' for none.")] = None,
+    email: Annotated[
+        str | None, typer.Option(metavar="ADDRESS", help="The driver's mail address; '' for none.")
+    ] = None,
     mail_language: Annotated[str | None, typer.Option(metavar="en|pt", help="Language of the mail.")] = None,
     mute: Annotated[
         str | None,
-        typer.Option(metavar="KINDS", help="Kinds that aren't sent, such as full,no-show; '' for none."),
+        typer.Option(metavar="KINDS", help="Kinds of mail not to send, such as full,no-show; '' to send all."),
     ] = None,
     new: _New = False,
     staff_number: Annotated[str | None, typer.Option(help="The employer's number for the driver; '' for none.")] = None,
@@ -121,7 +127,10 @@ async def _devices(context: CommandContext, name: _Name) -> None:
 
 
 async def _sign_out(
-    context: CommandContext, device: Annotated[str, typer.Argument(metavar="DEVICE", help="Its id, from 'devices'.")]
+    context: CommandContext,
+    device: Annotated[
+        str, typer.Argument(metavar="DEVICE", help="The device's id, as listed by 'recarga driver devices'.")
+    ],
 ) -> None:
     """Sign a device out, or withdraw its invitation."""
     await _notify(context, "device_signed_out", "DELETE", f"/v1/devices/{quote(device, safe='')}")
@@ -143,7 +152,9 @@ async def _unblock(context: CommandContext, name: _Name) -> None:
 
 async def _export(
     context: CommandContext,
-    name: Annotated[str | None, typer.Argument(metavar="[DRIVER]", help="Default: yourself.")] = None,
+    name: Annotated[
+        str | None, typer.Argument(metavar="[DRIVER]", help="The driver's name. Default: yourself.")
+    ] = None,
 ) -> None:
     """Print all data that the nodes hold about a driver, as JSON. The exit code is 6 if a node is missing."""
     import aiohttp

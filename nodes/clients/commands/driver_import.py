@@ -52,8 +52,10 @@ async def import_drivers(
     ],
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only check the file.")] = False,
     invite: Annotated[bool, typer.Option("--invite", help="Print a link for each driver without a device.")] = False,
-    url: Annotated[str | None, typer.Option(help="The web client's address in those links.")] = None,
-    new: Annotated[bool, typer.Option("--new", help="Also names that differ only in case or accents.")] = False,
+    url: Annotated[str | None, typer.Option(help="The web client's address in the invitation links.")] = None,
+    new: Annotated[
+        bool, typer.Option("--new", help="Accept names that differ from known names only in case or accents.")
+    ] = False,
     mail: Annotated[bool, typer.Option("--mail", help="Like --invite, but mail the links where possible.")] = False,
 ) -> None:
     """Add the addresses, cards and groups of a table to all nodes. If any row has an error, nothing is written."""

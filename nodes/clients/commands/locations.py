@@ -25,16 +25,24 @@ async def _list(context: CommandContext, server: _Server = None) -> None:
 
 async def _set(
     context: CommandContext,
-    location_id: Annotated[str, typer.Argument(metavar="ID", help="Its id in OCPI, of up to 36 characters.")],
+    location_id: Annotated[
+        str, typer.Argument(metavar="ID", help="The location's id in OCPI, of up to 36 characters.")
+    ],
     point: Annotated[
-        list[str] | None, typer.Option(metavar="ID", help="Repeat it for all points; the others become REMOVED.")
+        list[str] | None,
+        typer.Option(
+            metavar="ID",
+            help="A point of the location; repeat it for each point. Points that are left out become REMOVED.",
+        ),
     ] = None,
     address: Annotated[str | None, typer.Option(help="Street and number.")] = None,
     city: Annotated[str | None, typer.Option(help="City or town.")] = None,
-    country: Annotated[str | None, typer.Option(metavar="NLD", help="Three letters, of ISO 3166-1.")] = None,
-    postal_code: Annotated[str | None, typer.Option(help="'' for none.")] = None,
-    name: Annotated[str | None, typer.Option(help="What drivers see; '' for none.")] = None,
-    time_zone: Annotated[str | None, typer.Option(metavar="ZONE", help="Default: that of the points.")] = None,
+    country: Annotated[str | None, typer.Option(metavar="NLD", help="Three-letter country code (ISO 3166-1).")] = None,
+    postal_code: Annotated[str | None, typer.Option(help="Postal code; '' for none.")] = None,
+    name: Annotated[str | None, typer.Option(help="Name that drivers see; '' for none.")] = None,
+    time_zone: Annotated[
+        str | None, typer.Option(metavar="ZONE", help="The location's time zone. Default: the points' time zone.")
+    ] = None,
     server: _Server = None,
 ) -> None:
     """Publish points at an address. For an existing location, omitted options stay unchanged.
@@ -64,7 +72,7 @@ async def _set(
 
 async def _import(
     context: CommandContext,
-    file: Annotated[Path, typer.Argument(help="OCPI Locations, such as the node's points file.")],
+    file: Annotated[Path, typer.Argument(help="File with OCPI Locations, such as the node's points file.")],
     dry_run: Annotated[bool, typer.Option("--dry-run", help="Only check the file.")] = False,
     server: _Server = None,
 ) -> None:

@@ -23,20 +23,29 @@ _RADIUS_LIMIT_M = 20_000_000
 
 async def points(
     context: CommandContext,
-    available: Annotated[bool | None, typer.Option("--available/--taken", help="Free or taken now.")] = None,
+    available: Annotated[
+        bool | None,
+        typer.Option("--available/--taken", help="Only points that are free now, or only points that are taken."),
+    ] = None,
     maintenance: Annotated[
-        bool | None, typer.Option("--maintenance/--no-maintenance", help="Under maintenance or not.")
+        bool | None,
+        typer.Option("--maintenance/--no-maintenance", help="Only points under maintenance, or only the other points."),
     ] = None,
     connector: Annotated[str | None, typer.Option(help="Connector type, such as IEC_62196_T2 or CHADEMO.")] = None,
     min_kw: Annotated[str | None, typer.Option(metavar="KW", help="Minimum power.")] = None,
     owner: Annotated[str | None, typer.Option(help="Only points of this node.", metavar="NODE")] = None,
-    name: Annotated[str | None, typer.Option(help="Exact name.")] = None,
-    near: Annotated[str | None, typer.Option(metavar="LAT,LON", help="Near a position, nearest first.")] = None,
+    name: Annotated[str | None, typer.Option(help="Only points with exactly this name.")] = None,
+    near: Annotated[
+        str | None, typer.Option(metavar="LAT,LON", help="Only points near this position, nearest first.")
+    ] = None,
     radius_km: Annotated[
         str | None, typer.Option(metavar="KM", help="Radius for --near, up to 20000. Default: 5.")
     ] = None,
     start: Annotated[
-        str | None, typer.Option("--from", metavar="TIME", help="Free from this time on, for the duration of --for.")
+        str | None,
+        typer.Option(
+            "--from", metavar="TIME", help="Only points that are free from this time on, for the duration of --for."
+        ),
     ] = None,
     duration: Annotated[
         str | None, typer.Option("--for", metavar="DURATION", help="Duration for --from, such as 30m.")
@@ -44,7 +53,10 @@ async def points(
     limit: Annotated[int, typer.Option(min=1, max=100_000, help="Maximum number of points.")] = 1_000,
     with_retired: Annotated[bool, typer.Option("--with-retired", help="List retired points, too.")] = False,
     search: Annotated[
-        str | None, typer.Option(metavar="WORDS", help="Words of the name, address, id, company or connector.")
+        str | None,
+        typer.Option(
+            metavar="WORDS", help="Search words, which must all occur in the name, address, id, company or connector."
+        ),
     ] = None,
 ) -> None:
     """List the charging points of all nodes."""

@@ -34,7 +34,8 @@ TermsOption = Annotated[
     typer.Option(
         "--term",
         metavar="NAME=DURATION",
-        help=f"A term, such as no_show=10m or max_reservations=3; may be repeated. Names: {', '.join(_TERMS)}.",
+        help="One of the point's rules for reservations, such as no_show=10m or max_reservations=3; may be "
+        f"repeated. Names: {', '.join(_TERMS)}.",
     ),
 ]
 
@@ -157,7 +158,11 @@ async def _company(
     server: Annotated[str, typer.Argument(metavar="NODE", help="The company's node, such as server1.")],
     name: Annotated[str | None, typer.Argument(metavar="NAME", help="The new name; '' for none.")] = None,
     party: Annotated[
-        str | None, typer.Option(metavar="NL-REC", help="Its id in OCPI. It is fixed once a party is connected.")
+        str | None,
+        typer.Option(
+            metavar="NL-REC",
+            help="The company's OCPI party id. It can't be changed once an outside party is connected.",
+        ),
     ] = None,
 ) -> None:
     """Show or change the name under which drivers see a node's company, and the company's id in OCPI."""

@@ -24,20 +24,31 @@ if TYPE_CHECKING:
 _Partner = Annotated[
     str, typer.Argument(metavar="PARTNER", help="The other company's node, such as server2, or an outside party.")
 ]
-_Month = Annotated[str | None, typer.Option(metavar="2026-12", help="Default: the running month.")]
-_Server = Annotated[str | None, typer.Option(metavar="ID", help="Your node. Default: the one that answers.")]
+_Month = Annotated[
+    str | None, typer.Option(metavar="2026-12", help="The statement's month. Default: the current month.")
+]
+_Server = Annotated[str | None, typer.Option(metavar="ID", help="Your node. Default: the node that answers.")]
 _Servers = Annotated[
-    str | None, typer.Option("--server", metavar="ID", help="Your node. Default: all that your token is limited to.")
+    str | None,
+    typer.Option("--server", metavar="ID", help="Your node. Default: all nodes that your token is limited to."),
 ]
 _Side = Annotated[
-    Literal["receivable", "payable"], typer.Option(help="Your bills to the partner, or its bills to you.")
+    Literal["receivable", "payable"],
+    typer.Option(help="receivable: your bills to the partner; payable: the partner's bills to you."),
 ]
 _IssuedMs = Annotated[
-    int | None, typer.Option(metavar="MS", help="Which bill, if a restored partner has used its id again.")
+    int | None,
+    typer.Option(
+        metavar="MS",
+        help="The bill's time of issue. Needed only if the partner has reused the bill's id after a restore.",
+    ),
 ]
 _HubClients = Annotated[
     list[str] | None,
-    typer.Option(metavar="ID", help="A provider that it may bring as a hub, such as DE-NOR; '*' for any. Repeatable."),
+    typer.Option(
+        metavar="ID",
+        help="A provider that the party may act for as a hub, such as DE-NOR; '*' for any. May be repeated.",
+    ),
 ]
 _STATES = ("none", "sends"), ("accepts", "both")
 """Names of an agreement's states, indexed by whether the partner's drivers are accepted, and whether our drivers
@@ -86,18 +97,26 @@ def _month_before(month: str) -> str:
 async def _agree(
     context: CommandContext,
     partner: _Partner,
-    accept: Annotated[bool | None, typer.Option(help="Let its drivers use your points.")] = None,
-    send: Annotated[bool | None, typer.Option(help="Let your drivers use its points, at your expense.")] = None,
+    accept: Annotated[bool | None, typer.Option(help="Let the partner's drivers use your points.")] = None,
+    send: Annotated[
+        bool | None, typer.Option(help="Let your drivers use the partner's points, at your expense.")
+    ] = None,
     group: Annotated[
-        str | None, typer.Option(metavar="NAME", help="The group whose tariff its drivers get; '' for the public one.")
+        str | None,
+        typer.Option(
+            metavar="NAME", help="The group whose tariff the partner's drivers get; '' for the public tariff."
+        ),
     ] = None,
     offline_cards: Annotated[
         str | None,
         typer.Option(
-            metavar="DURATION", help="Accept a card for that long after its last check if its company is down."
+            metavar="DURATION",
+            help="While a card's company is unreachable, accept the card for this long after its last check.",
         ),
     ] = None,
-    time_zone: Annotated[str | None, typer.Option(metavar="ZONE", help="Of the months of your bills.")] = None,
+    time_zone: Annotated[
+        str | None, typer.Option(metavar="ZONE", help="Time zone in which your bills are divided into months.")
+    ] = None,
     server: _Servers = None,
 ) -> None:
     """State your terms for a partner. Drivers can charge there once the partner's operator has done the same.
@@ -125,23 +144,45 @@ async def _end(context: CommandContext, partner: _Partner, server: _Servers = No
 
 async def _connect(
     context: CommandContext,
-    name: Annotated[str, typer.Argument(metavar="NAME", help="Your name for the party, of a-z, 0-9 and dashes.")],
+    name: Annotated[
+        str, typer.Argument(metavar="NAME", help="A name of your choice for the party, made of a-z, 0-9 and dashes.")
+    ],
     origin: Annotated[
         list[str],
-        typer.Option(metavar="URL", help="Where the node may call it, such as https://ocpi.example. Repeatable."),
+        typer.Option(
+            metavar="URL",
+            help="An origin at which the node may call the party, such as https://ocpi.example. May be repeated.",
+        ),
     ],
-    no_drivers: Annotated[bool, typer.Option("--no-drivers", help="It only gets locations and tariffs.")] = False,
+    no_drivers: Annotated[
+        bool,
+        typer.Option(
+            "--no-drivers", help="Don't accept the party's drivers; the party only gets locations and tariffs."
+        ),
+    ] = False,
     group: Annotated[
-        str | None, typer.Option(metavar="NAME", help="The group whose tariff it gets; '' for the public one.")
+        str | None,
+        typer.Option(metavar="NAME", help="The group whose tariff the party gets; '' for the public tariff."),
     ] = None,
-    versions_url: Annotated[str | None, typer.Option(metavar="URL", help="Register there, with its token A.")] = None,
+    versions_url: Annotated[
+        str | None,
+        typer.Option(metavar="URL", help="Register at this versions URL of the party, using the party's token A."),
+    ] = None,
     locations_url: Annotated[
-        str | None, typer.Option(metavar="URL", help="No handshake: push locations there, with its token.")
+        str | None,
+        typer.Option(
+            metavar="URL", help="Skip the handshake, and push locations to this URL, using the party's token."
+        ),
     ] = None,
-    tariffs_url: Annotated[str | None, typer.Option(metavar="URL", help="No handshake: push tariffs there.")] = None,
-    pull_only: Annotated[bool, typer.Option("--pull-only", help="No handshake, and nothing is pushed.")] = False,
+    tariffs_url: Annotated[
+        str | None, typer.Option(metavar="URL", help="Skip the handshake, and push tariffs to this URL.")
+    ] = None,
+    pull_only: Annotated[
+        bool, typer.Option("--pull-only", help="Skip the handshake, and push nothing; the party pulls the data.")
+    ] = False,
     ocpi_version: Annotated[
-        Literal["2.2.1", "2.3.0"] | None, typer.Option(help="Without a handshake. Default: 2.2.1.")
+        Literal["2.2.1", "2.3.0"] | None,
+        typer.Option(help="The OCPI version to use if there is no handshake. Default: 2.2.1."),
     ] = None,
     party_token_file: Annotated[
         Path | None, typer.Option(help="File with the party's token. Default: RECARGA_PARTY_TOKEN, or a prompt.")
@@ -149,7 +190,9 @@ async def _connect(
     replace: Annotated[
         bool,
         typer.Option(
-            "--replace", help="Also if it is connected. Its drivers can't charge until it has registered again."
+            "--replace",
+            help="Replace an existing connection. The party's drivers can't charge until the party has "
+            "registered again.",
         ),
     ] = False,
     server: _Server = None,
@@ -294,7 +337,9 @@ async def _statement(
 
 async def _show(
     context: CommandContext,
-    partner: Annotated[str | None, typer.Argument(metavar="PARTNER", help="A driver leaves it out.")] = None,
+    partner: Annotated[
+        str | None, typer.Argument(metavar="PARTNER", help="The partner's node, or an outside party. Drivers omit it.")
+    ] = None,
     month: _Month = None,
     server: _Servers = None,
 ) -> None:
@@ -369,15 +414,20 @@ async def _export(
     context: CommandContext,
     partner: _Partner,
     file: Annotated[
-        Path, typer.Argument(metavar="FILE", help="bills.csv; bills.json for OCPI CDRs; - for the output.")
+        Path,
+        typer.Argument(
+            metavar="FILE", help="File to write, such as bills.csv, or bills.json for OCPI CDRs; - for standard output."
+        ),
     ],
     side: _Side = "payable",
     month: _Month = None,
     server: _Server = None,
     party: Annotated[
-        str | None, typer.Option(metavar="ID", help="In CDRs: the points' company, such as BR-ABC.")
+        str | None, typer.Option(metavar="ID", help="For CDRs: OCPI party id of the points' company, such as BR-ABC.")
     ] = None,
-    driver_party: Annotated[str | None, typer.Option(metavar="ID", help="In CDRs: the drivers' company.")] = None,
+    driver_party: Annotated[
+        str | None, typer.Option(metavar="ID", help="For CDRs: OCPI party id of the drivers' company.")
+    ] = None,
 ) -> None:
     """Write the bills that are owed as CSV for a spreadsheet, or as OCPI CDRs."""
     check_export_name(file)
@@ -391,7 +441,9 @@ async def _export(
 async def _dispute(
     context: CommandContext,
     bill: _Bill,
-    reason: Annotated[str, typer.Option(help="Why. The partner reads it, so name no driver.")],
+    reason: Annotated[
+        str, typer.Option(help="The reason for the dispute. The partner reads it, so don't name a driver.")
+    ],
     server: _Server = None,
     issued_ms: _IssuedMs = None,
 ) -> None:

@@ -24,12 +24,18 @@ _MONTH = re.compile(r"\d{4}-\d\d", re.ASCII)
 async def figures(
     context: CommandContext,
     when: Annotated[
-        str, typer.Argument(metavar="DAY", help="By hour: today, yesterday, 2026-11-02. By day: month, 2026-11.")
+        str,
+        typer.Argument(
+            metavar="DAY",
+            help="A day, shown by hour: today, yesterday, 2026-11-02. Or a month, shown by day: month, 2026-11.",
+        ),
     ] = "today",
     time_zone: Annotated[
-        str | None, typer.Option(metavar="ZONE", help="Of days and hours. Default: this machine's.")
+        str | None, typer.Option(metavar="ZONE", help="Time zone of the days and hours. Default: this machine's.")
     ] = None,
-    server: Annotated[str | None, typer.Option(metavar="ID", help="Only of this node. Default: of all.")] = None,
+    server: Annotated[
+        str | None, typer.Option(metavar="ID", help="Only the figures of this node. Default: all nodes.")
+    ] = None,
 ) -> None:
     """Show revenue, energy and utilisation of a day or month, and of the previous day or month. For operators."""
     from nodes.clients.bill_api import Comparison

@@ -56,16 +56,19 @@ async def _set(
     context: CommandContext,
     site: _Site,
     file: Annotated[
-        Path | None, typer.Argument(metavar="[FILE]", help="The whole definition, in YAML or JSON.")
+        Path | None, typer.Argument(metavar="[FILE]", help="File with the site's whole definition, in YAML or JSON.")
     ] = None,
     kw: _Kw = None,
     amperes: _Amperes = None,
     points: Annotated[
         list[str] | None, typer.Option("--point", metavar="POINT", help="Add a three-phase point; may be repeated.")
     ] = None,
-    scheduler: Annotated[str | None, typer.Option(metavar="NAME", help="Such as fair or equal_share.")] = None,
+    scheduler: Annotated[
+        str | None,
+        typer.Option(metavar="NAME", help="The scheduler that shares the site's power, such as fair or equal_share."),
+    ] = None,
     without: Annotated[
-        list[str] | None, typer.Option(metavar="POINT", help="Take a point out; may be repeated.")
+        list[str] | None, typer.Option(metavar="POINT", help="Remove this point from the site; may be repeated.")
     ] = None,
 ) -> None:
     """Create or change a site. A file replaces the definition; without a file, omitted options stay unchanged.
@@ -120,9 +123,12 @@ async def _limit(
     kw: _Kw = None,
     amperes: _Amperes = None,
     start: Annotated[
-        str | None, typer.Option("--from", metavar="TIME", help="18:00, +20m or RFC 3339. Default: now.")
+        str | None,
+        typer.Option("--from", metavar="TIME", help="Start of the limit: 18:00, +20m or RFC 3339. Default: now."),
     ] = None,
-    duration: Annotated[str | None, typer.Option("--for", metavar="DURATION", help="30m, 1h30m.")] = None,
+    duration: Annotated[
+        str | None, typer.Option("--for", metavar="DURATION", help="Duration of the limit, such as 30m or 1h30m.")
+    ] = None,
     end: Annotated[str | None, typer.Option("--until", metavar="TIME", help="End, instead of --for.")] = None,
 ) -> None:
     """Lower the limit of the grid connection for some time. Replaces a grid limit of the same name."""
@@ -148,9 +154,10 @@ async def _lift(context: CommandContext, site: _Site, name: _Name) -> None:
 async def _meter(
     context: CommandContext,
     site: _Site,
-    kw: Annotated[str | None, typer.Option(metavar="KW", help="The power; negative: a surplus.")] = None,
+    kw: Annotated[str | None, typer.Option(metavar="KW", help="The load in kW; a negative value is a surplus.")] = None,
     amperes: Annotated[
-        list[str] | None, typer.Option(metavar="A", help="The current; three times, for L1, L2 and L3.")
+        list[str] | None,
+        typer.Option(metavar="A", help="The current in amperes; give it three times, for L1, L2 and L3."),
     ] = None,
 ) -> None:
     """Report the present load on the grid connection from everything but the site's points."""

@@ -30,7 +30,9 @@ StationArgument = Annotated[str, typer.Argument(metavar="STATION", help="The sta
 TagArgument = Annotated[str, typer.Argument(metavar="TAG", help="The card's identifier, as stations read it.")]
 ConnectorArgument = Annotated[
     int,
-    typer.Argument(metavar="CONNECTOR", min=1, max=_CONNECTOR_MAX, help="Its number; in OCPP 2.0.1 the EVSE's."),
+    typer.Argument(
+        metavar="CONNECTOR", min=1, max=_CONNECTOR_MAX, help="The connector's number; in OCPP 2.0.1 the EVSE's number."
+    ),
 ]
 
 
@@ -77,14 +79,16 @@ async def accept(
         str | None,
         typer.Option(
             metavar="NAME",
-            help="Demand a client certificate with this common name, usually the serial number. '' ends the demand.",
+            help="Require a client certificate with this common name, usually the serial number. '' removes "
+            "the requirement.",
         ),
     ] = None,
     lenient: Annotated[
         bool | None,
         typer.Option(
             "--lenient/--strict",
-            help="Accept all readable messages that violate OCPP, or only harmless deviations (a new station's default).",
+            help="--lenient accepts all readable messages that violate OCPP. --strict, the default for a new "
+            "station, accepts only harmless deviations.",
         ),
     ] = None,
     meter_keys: Annotated[
@@ -92,7 +96,8 @@ async def accept(
         typer.Option(
             "--meter-key",
             metavar="KEY",
-            help="A meter's public key, to verify its signed values; one option for each. They replace all. '' sets none.",
+            help="A meter's public key, to verify its signed values; one option per meter. Replaces all "
+            "earlier keys; '' removes them.",
         ),
     ] = None,
 ) -> None:
@@ -130,7 +135,10 @@ async def delete(
     context: CommandContext,
     station: StationArgument,
     is_forced: Annotated[
-        bool, typer.Option("--force", help="Even if it is offline. Energy that it hasn't reported is not billed.")
+        bool,
+        typer.Option(
+            "--force", help="Delete the station even if it is offline. Energy that it hasn't reported is not billed."
+        ),
     ] = False,
 ) -> None:
     """Delete a station. The sessions stay, and the points become free for another station."""
@@ -142,7 +150,9 @@ async def delete(
 async def _dismiss(
     context: CommandContext,
     station: StationArgument,
-    number: Annotated[int, typer.Argument(metavar="NUMBER", help="As 'recarga station show' lists it.")],
+    number: Annotated[
+        int, typer.Argument(metavar="NUMBER", help="The report's number, as listed by 'recarga station show'.")
+    ],
 ) -> None:
     """Remove a report that fits no charge from a station's list, once you have dealt with it. Nothing is billed."""
     api = stations(context)
@@ -155,7 +165,7 @@ async def _dismiss(
 async def restart(
     context: CommandContext,
     station: StationArgument,
-    is_hard: Annotated[bool, typer.Option("--hard", help="At once, even while it charges.")] = False,
+    is_hard: Annotated[bool, typer.Option("--hard", help="Restart at once, even during a charge.")] = False,
 ) -> None:
     """Restart a station."""
     from nodes.clients.station_api import restart_call
@@ -185,9 +195,14 @@ async def start(
 async def command(
     context: CommandContext,
     station: StationArgument,
-    action: Annotated[str, typer.Argument(metavar="ACTION", help="Such as GetConfiguration or TriggerMessage.")],
+    action: Annotated[
+        str, typer.Argument(metavar="ACTION", help="The OCPP action, such as GetConfiguration or TriggerMessage.")
+    ],
     payload: Annotated[
-        str, typer.Argument(metavar="PAYLOAD", help="JSON object, as the station's OCPP version writes it.")
+        str,
+        typer.Argument(
+            metavar="PAYLOAD", help="The call's payload: a JSON object in the format of the station's OCPP version."
+        ),
     ] = "{}",
 ) -> None:
     """Send any OCPP call to a station, and print the response. --json includes the command's status."""
@@ -242,15 +257,25 @@ async def list_cards(context: CommandContext) -> None:
 async def set_card(
     context: CommandContext,
     tag: TagArgument,
-    status: Annotated[str, typer.Option(metavar="STATUS", help=f"One of {', '.join(_CARD_STATUSES)}.")] = "accepted",
+    status: Annotated[
+        str, typer.Option(metavar="STATUS", help=f"The card's status: one of {', '.join(_CARD_STATUSES)}.")
+    ] = "accepted",
     expires: Annotated[
-        str | None, typer.Option(metavar="TIME", help="When it expires, such as 2027-12-31T23:59. Default: never.")
+        str | None,
+        typer.Option(metavar="TIME", help="When the card expires, such as 2027-12-31T23:59. Default: never."),
     ] = None,
     parent: Annotated[
-        str | None, typer.Option(metavar="TAG", help="Its group: cards of a group use one another's reservations.")
+        str | None,
+        typer.Option(
+            metavar="TAG", help="Id of the card's group. Cards of a group can use one another's reservations."
+        ),
     ] = None,
-    concurrent: Annotated[bool, typer.Option("--concurrent", help="Let it charge at several points at once.")] = False,
-    if_new: Annotated[bool, typer.Option("--if-new", help="Refuse if that would change a registered card.")] = False,
+    concurrent: Annotated[
+        bool, typer.Option("--concurrent", help="Let the card charge at several points at once.")
+    ] = False,
+    if_new: Annotated[
+        bool, typer.Option("--if-new", help="Only add a new card; refuse to change a registered card.")
+    ] = False,
 ) -> None:
     """Add or change a card on all nodes. --driver names the driver who pays; omitted options are reset."""
     if context.settings.driver is None:

@@ -22,7 +22,9 @@ async def history(
     kinds: Annotated[
         list[str] | None,
         typer.Option(
-            "--kind", metavar="KIND", help="Only connection, boot, fault, security, firmware, card, command or message."
+            "--kind",
+            metavar="KIND",
+            help="Only events of this kind: connection, boot, fault, security, firmware, card, command or message.",
         ),
     ] = None,
 ) -> None:
@@ -73,8 +75,10 @@ async def uptime(context: CommandContext, station: _Station) -> None:
 async def config(
     context: CommandContext,
     station: _Station,
-    key: Annotated[str | None, typer.Argument(metavar="[KEY]", help="In OCPP 2.0.1: Component/Variable.")] = None,
-    value: Annotated[str | None, typer.Argument(metavar="[VALUE]", help="Its new value.")] = None,
+    key: Annotated[
+        str | None, typer.Argument(metavar="[KEY]", help="The configuration key; in OCPP 2.0.1, Component/Variable.")
+    ] = None,
+    value: Annotated[str | None, typer.Argument(metavar="[VALUE]", help="The key's new value.")] = None,
 ) -> None:
     """Show a station's configuration or a single key, or set a key."""
     words = context.localizer

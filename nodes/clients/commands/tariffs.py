@@ -50,10 +50,17 @@ async def _list(context: CommandContext) -> None:
 async def _show(
     context: CommandContext,
     tariff: Annotated[
-        str, typer.Argument(metavar="TARIFF", help="server1.standard, or a version: server1.standard.v3.")
+        str,
+        typer.Argument(
+            metavar="TARIFF", help="A tariff, such as server1.standard, or a version, such as server1.standard.v3."
+        ),
     ],
-    ocpi: Annotated[str | None, typer.Option(metavar="VERSION", help="Print it as OCPI 2.2.1 or 2.3.0.")] = None,
-    party: Annotated[str | None, typer.Option(metavar="ID", help="With --ocpi: your party, such as BR-ABC.")] = None,
+    ocpi: Annotated[
+        str | None, typer.Option(metavar="VERSION", help="Print the tariff in this OCPI version: 2.2.1 or 2.3.0.")
+    ] = None,
+    party: Annotated[
+        str | None, typer.Option(metavar="ID", help="With --ocpi: your OCPI party id, such as BR-ABC.")
+    ] = None,
 ) -> None:
     """Show a tariff, or a version of a tariff."""
     found = await _api(context, ".".join(tariff.split(".")[:2])).get(tariff, ocpi)
@@ -75,7 +82,10 @@ async def _versions(context: CommandContext, tariff: _Tariff) -> None:
 async def _set(
     context: CommandContext,
     tariff: _Tariff,
-    file: Annotated[Path, typer.Argument(metavar="FILE", help="The tariff in YAML or JSON: OCPI, or the short form.")],
+    file: Annotated[
+        Path,
+        typer.Argument(metavar="FILE", help="File with the tariff in YAML or JSON, in OCPI's form or the short form."),
+    ],
 ) -> None:
     """Create a tariff, or the next version of a tariff. Existing reservations and sessions keep their version."""
     api = _api(context, tariff)
@@ -103,13 +113,23 @@ async def _assign(
     tariff: Annotated[
         str,
         typer.Argument(
-            metavar="TARIFF", help="server1.standard; none: a point's own price; inherit: its site's tariff."
+            metavar="TARIFF",
+            help="A tariff, such as server1.standard; none for the point's own price; inherit for its site's tariff.",
         ),
     ],
     points: Annotated[
-        list[str] | None, typer.Argument(metavar="[POINT]...", help="Points of the tariff's node.")
+        list[str] | None,
+        typer.Argument(
+            metavar="[POINT]...", help="The points that get the tariff. They must belong to the tariff's node."
+        ),
     ] = None,
-    site: Annotated[str | None, typer.Option(metavar="ID", help="A site, for its points without a tariff.")] = None,
+    site: Annotated[
+        str | None,
+        typer.Option(
+            metavar="ID",
+            help="A site that gets the tariff. It applies to the site's points that have no tariff of their own.",
+        ),
+    ] = None,
 ) -> None:
     """Give points or a site a tariff."""
     from nodes.clients.operator_api import Operator, PointChange
@@ -138,12 +158,16 @@ async def _delete(context: CommandContext, tariff: _Tariff) -> None:
 
 async def _quote(
     context: CommandContext,
-    point: Annotated[str, typer.Argument(metavar="POINT", help="Such as server1.centro-01.")],
+    point: Annotated[str, typer.Argument(metavar="POINT", help="Id of a point, such as server1.centro-01.")],
     start: Annotated[
-        str | None, typer.Option("--from", metavar="TIME", help="18:00, +20m or RFC 3339. Default: now.")
+        str | None,
+        typer.Option("--from", metavar="TIME", help="Start of the charge: 18:00, +20m or RFC 3339. Default: now."),
     ] = None,
-    duration: Annotated[str | None, typer.Option("--for", metavar="DURATION", help="The window: 30m, 1h30m.")] = None,
-    kwh: Annotated[str, typer.Option(metavar="KWH", help="The most that the car takes.")] = "40",
+    duration: Annotated[
+        str | None,
+        typer.Option("--for", metavar="DURATION", help="Length of the reserved window, such as 30m or 1h30m."),
+    ] = None,
+    kwh: Annotated[str, typer.Option(metavar="KWH", help="The most energy that the car takes.")] = "40",
 ) -> None:
     """Show your tariff at a point, and the cost of a charge. Operators name the driver with --driver."""
     quote = await _api(context).quote(

@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from nodes.clients.waiting_api import Waiting
 
 PointArgument = Annotated[str, typer.Argument(help="Id of a point, such as server1.centro-01.")]
-AnyOption = Annotated[bool, typer.Option("--any", help="Take any point of its site that has the same connector.")]
+AnyOption = Annotated[bool, typer.Option("--any", help="Take any point of the same site that has the same connector.")]
 WaitOption = Annotated[bool, typer.Option("--wait", help="If nothing is free, wait in line.")]
 
 
@@ -41,9 +41,13 @@ async def repeat(
     context: CommandContext,
     point: PointArgument,
     start: Annotated[str, typer.Option("--from", metavar="HH:MM", help="Start, in the point's time zone.")],
-    end: Annotated[str, typer.Option("--until", metavar="HH:MM", help="End. An earlier one is on the next day.")],
-    last_day: Annotated[str, typer.Option(metavar="DAY", help="Such as 2027-04-30.")],
-    first_day: Annotated[str, typer.Option(metavar="DAY", help="A date, today or tomorrow.")] = "tomorrow",
+    end: Annotated[
+        str, typer.Option("--until", metavar="HH:MM", help="End. A time before the start means the next day.")
+    ],
+    last_day: Annotated[str, typer.Option(metavar="DAY", help="Last day of the series, such as 2027-04-30.")],
+    first_day: Annotated[
+        str, typer.Option(metavar="DAY", help="First day of the series: a date, today or tomorrow.")
+    ] = "tomorrow",
     days: Annotated[str, typer.Option(help="Weekdays, separated by commas.")] = "mon,tue,wed,thu,fri",
     is_any: AnyOption = False,
     wait: WaitOption = False,
@@ -74,8 +78,8 @@ async def waiting(context: CommandContext) -> None:
 
 async def cancel_days(
     context: CommandContext,
-    first_day: Annotated[str, typer.Argument(metavar="FIRST", help="Such as 2027-04-05.")],
-    last_day: Annotated[str, typer.Argument(metavar="LAST", help="The last day that is cancelled.")],
+    first_day: Annotated[str, typer.Argument(metavar="FIRST", help="First day to cancel, such as 2027-04-05.")],
+    last_day: Annotated[str, typer.Argument(metavar="LAST", help="Last day to cancel, inclusive.")],
     yes: Yes = False,
 ) -> None:
     """Cancel the reservations and places in line that begin on a range of local days. Trips stay.
