@@ -20,8 +20,8 @@ _OPTIONS = {
         "The default is {:,}, or half of `--max-connections` if that is less."
     ),
     ("--trusted-proxy", "trusted_proxies"): (
-        "A request from one of these proxies counts for the address in its `X-Forwarded-For`, in every limit per "
-        "address. By default no proxy is trusted."
+        "For a request from one of these proxies, every limit per address applies to the address in the "
+        "request's `X-Forwarded-For`. By default no proxy is trusted."
     ),
     ("--bill-wait", "bill_wait_s"): (
         "If a station doesn't report the end of a charge, the node bills it this many seconds after the last report. "
@@ -54,7 +54,7 @@ _FIXED = {
     },
     "What a node stores": {
         "points_max": "A node owns at most {} charging points.",
-        "nodes.domain.waiting.line:MAX_ENTRIES": "At most {} entries wait at a node.",
+        "nodes.domain.waiting.line:MAX_ENTRIES": "A node's waiting lines have at most {} entries in all.",
         "nodes.domain.waiting.line:MAX_DRIVER_ENTRIES": "A driver has at most {} waiting entries at a node.",
         "nodes.stations.registry:STATIONS_MAX": "A node stores at most {} stations.",
         "nodes.stations.registry:CARDS_MAX": "A node stores at most {} cards.",
@@ -69,33 +69,35 @@ _FIXED = {
     "Stations and sites": {
         "nodes.ocpp.connection:CALL_TIMEOUT_S": "A station has {} to respond to a command.",
         "nodes.domain.stations.readings:READINGS_MAX": (
-            "A node keeps the first {} meter readings of a session. It thins out later ones, and always keeps the stop's."
+            "A node keeps the first {} meter readings of a session. It thins out later readings, and always keeps "
+            "the final reading."
         ),
         "nodes.sites.decision:TIME_LIMIT_S": (
             "A scheduler of your own has {} for one decision. If it takes longer, a built-in one decides instead."
         ),
-        "nodes.sites.routes:_GRID_LIMITS_MAX": "A site has at most {} grid limits that aren't over.",
+        "nodes.sites.routes:_GRID_LIMITS_MAX": "A site has at most {} current or future grid limits.",
         "nodes.series.sources:_BYTES_MAX": "A file of prices, load or solar power may have {} when it is unpacked.",
         "nodes.series.sources:_ROWS_MAX": (
             "A file of prices, load or solar power may have {} rows, which is more than a year in minutes."
         ),
     },
     "Alerts": {
-        "alert_disk_bytes": "A disk's alert opens only if less than {} is free.",
-        "alert_disk_share": "A disk's alert opens only if less than {} of it is free.",
+        "alert_disk_bytes": "The alert about a filling disk opens only if less than {} is free.",
+        "alert_disk_share": "The alert about a filling disk opens only if less than {} of the disk is free.",
         "alert_no_standby_s": "An alert opens when no standby has been able to take over for {}.",
         "webhook_timeout_s": "The receiver of a webhook has {} to respond.",
-        "webhook_keep_s": "A node repeats an undelivered webhook for {}, to outlast a weekend.",
+        "webhook_keep_s": "A node retries an undelivered webhook for {}, to outlast a weekend.",
     },
     "Gossip": {
         "gossip_flush_ms": "A node publishes its changed points at most every {}.",
-        "point_gossip_ms": "The public feed has at most one message about a point in {}.",
+        "point_gossip_ms": "A node publishes a point's state to all subscribers at most once in {}.",
         "validity_ms": (
             "Subscribers may rely on a node's published states for {} without hearing from it. "
             "The node renews them three times as often, so two messages may be lost."
         ),
         "anti_entropy_ms": (
-            "A node that has missed gossip asks the owner after about {}. Messages that were only late have arrived by then."
+            "A node that has missed gossip asks the points' owner for the missing changes after about {}. "
+            "Messages that were only late have arrived by then."
         ),
         "probe_interval_ms": "A node pings one peer every {}. Pings are also how it notices that a peer is down.",
     },
@@ -104,16 +106,20 @@ _FIXED = {
         "view_points_max": "A node holds at most {} points of other nodes, and ignores further ones.",
         "small_network_nodes": "In a network of up to {} nodes, every node holds all points. A larger one forwards searches.",
         "home_marks_max": (
-            "In a large network, a node keeps at most {} marks of where drivers have bookings. "
-            "An owner with more than its share of them is asked for every driver's list."
+            "In a large network, a node keeps at most {} records of the nodes at which drivers have bookings. A "
+            "node that needs more than its share of these records is asked whenever any driver's bookings are "
+            "listed."
         ),
-        "list_ms": "Other nodes have {} to return their part of a driver's list. Slower ones are named in `missing`.",
+        "list_ms": (
+            "When a driver's bookings are listed, other nodes have {} to return their part. Slower nodes are "
+            "named in `missing`."
+        ),
         "takeover_silence_s": "A standby replaces a serving process that has been silent for {}.",
     },
     "Simulations": {
-        "sim.experiments.grid:CELLS_MAX": "A sweep has at most {} cells.",
+        "sim.experiments.grid:CELLS_MAX": "A sweep has at most {} cells, which are combinations of settings.",
         "sim.scenario.sites:CHARGERS_MAX": "A scenario's site has at most {} chargers of one kind.",
-        "sim.faults.plan:FAULTS_MAX": "A run has at most {} faults. If a rate gives more, the rest is dropped.",
+        "sim.faults.plan:FAULTS_MAX": "A run has at most {} faults. If a fault rate yields more, the rest are dropped.",
         "sim.explore.task:SEED_CPU_S_MAX": "One seed of an exploration may take {} of CPU time.",
     },
 }

@@ -89,10 +89,11 @@ CHANNELS: tuple[Channel, ...] = (
         "recarga.point.availability",
         True,
         "State of a point",
-        "The point's present state and its reserved windows. Its owner sends it after changes, at most once a second, and for "
-        "all points after every connection to the broker. Of two messages about a point, the one with the higher "
-        "(epoch, pointseq) is the newer one. Ignore older ones: messages may arrive late or repeatedly. An owner that stops sends "
-        "the status `UNKNOWN`; one that dies can't, see `validade`.",
+        "The point's present state and its reserved windows. The node that owns the point sends this message "
+        "after changes, at most once a second, and for all its points after every connection to the broker. "
+        "Of two messages about a point, the message with the higher (epoch, pointseq) is newer. Ignore older "
+        "messages, which may arrive late or repeatedly. A node that shuts down sends the status `UNKNOWN`. A "
+        "node that crashes can't do so; the topic `validade` covers that case.",
         _availability(),
     ),
     Channel(
@@ -119,8 +120,9 @@ CHANNELS: tuple[Channel, ...] = (
         "recarga.node.birth",
         True,
         "A node has connected",
-        "Sent after every connection to the broker, and again with a new `sample` of where its points are. `life` numbers "
-        "the connections of an epoch.",
+        "Sent after every connection to the broker, and again when the node has a new `sample` of its points' "
+        "locations. `life` numbers the node's connections within an epoch, which is one run of the node's "
+        "process.",
         {"url": "http://127.0.0.1:9001", "points": 20, "life": 1},
     ),
     Channel(
@@ -129,9 +131,9 @@ CHANNELS: tuple[Channel, ...] = (
         "recarga.node.death",
         True,
         "A node has left or lost its connection",
-        "Sent by a node that shuts down, and by the broker as the node's last will. Ignore it if its (epoch, life) is lower "
-        "than that of the latest birth. It is only a hint: the node may still be running, and the broker notices a hung node "
-        "only after many seconds.",
+        "Sent by a node that shuts down, and by the broker as the node's last will. Ignore the message if its "
+        "(epoch, life) is lower than that of the latest `birth` message. The message is only a hint: the node "
+        "may still be running, and the broker notices a hung node only after many seconds.",
         {"life": 1, "reason": "left"},
     ),
     Channel(
@@ -150,9 +152,10 @@ CHANNELS: tuple[Channel, ...] = (
         "recarga.node.points",
         False,
         "Points of a node that change often (only in a small network)",
-        "For other nodes: the state of points that have changed again within a second of their last `disponibilidade` message, "
-        "at most four times a second. Other subscribers don't need it, because the next such message follows. Nodes of earlier "
-        "versions don't send it. `points_hash` is as in `digest`.",
+        "For other nodes: the state of points that have changed again within a second of their last "
+        "`disponibilidade` message. Sent at most four times a second. Other subscribers don't need this "
+        "topic, because the next `disponibilidade` message follows. Nodes of earlier versions don't send it. "
+        "`points_hash` is as in `digest`.",
         {"points": [_availability()], "points_hash": "5f2c1a9b7e3d4c60"},
     ),
     Channel(
@@ -161,8 +164,10 @@ CHANNELS: tuple[Channel, ...] = (
         "recarga.node.feed",
         False,
         "Changed points of a node in the area that another node holds",
-        "Only in a large network, and only for that holder. A point outside the area has left it. `points_hash` covers the "
-        "node's points in the area.",
+        "Sent only in a large network, where each node holds the points of one area of the map. The message "
+        "is only for the node `holder`, and has the sender's changed points in the holder's area. A listed "
+        "point that lies outside the area has moved out of it. `points_hash` covers the sender's points in "
+        "the area.",
         {"points": [_availability()], "points_hash": "5f2c1a9b7e3d4c60"},
     ),
     Channel(
@@ -170,10 +175,10 @@ CHANNELS: tuple[Channel, ...] = (
         Event[Validity],
         "recarga.node.validity",
         True,
-        "Until when the states of a node's points hold",
-        "After `valid_until_ms`, take the states of the node's points for unknown: it has stopped, died or lost the broker. "
-        "While it runs, it sends a new time every 20 s, a minute ahead; allow for differences between clocks. Nodes of earlier "
-        "versions don't send it.",
+        "How long the states of a node's points are valid",
+        "After `valid_until_ms`, treat the states of the node's points as unknown: the node has stopped, "
+        "crashed or lost the broker. A running node sends a new time every 20 s, which is a minute ahead; "
+        "allow for differences between clocks. Nodes of earlier versions don't send this message.",
         {"valid_until_ms": EXAMPLE_MS + 60_000},
     ),
 )
@@ -183,13 +188,14 @@ CHANNELS: tuple[Channel, ...] = (
 _MQTT_BINDING = "0.2.0"
 _DESCRIPTION = """\
 Messages that nodes publish about themselves and their charging points. Other nodes and any other client may subscribe:
-`pontos/+/disponibilidade` has the state of all points, and `pontos/+/validade` says until when it holds.
+`pontos/+/disponibilidade` has the state of all points, and `pontos/+/validade` says until when these states are valid.
 
-RabbitMQ takes the dot in a point's id for a slash, and gives a wildcard no retained messages. There, subscribe to
-`pontos/+/+/disponibilidade`, take the id from the payload's `subject`, and read the present states from `GET /v1/points`.
+RabbitMQ treats the dot in a point's id as a slash, and sends no retained messages to a subscription with a wildcard.
+With RabbitMQ, subscribe to `pontos/+/+/disponibilidade`, take the id from the payload's `subject`, and read the present
+states from `GET /v1/points`.
 
-Messages only inform. One that is lost, late, repeated or forged makes a subscriber's data outdated, never a booking wrong.
-To reserve a point, use the HTTP API (`openapi.json`).
+The messages are only informational. A lost, late, repeated or forged message can make a subscriber's data outdated,
+but never makes a booking wrong. To reserve a point, use the HTTP API (`openapi.json`).
 
 Payloads are CloudEvents 1.0 in JSON. Ignore members that are not described here: newer nodes may add some.
 """

@@ -14,7 +14,7 @@ def _page() -> str:
         "people; `outcome` says whether the request may still have taken effect:",
         "",
         "* `none`: nothing was done, and nothing will be;",
-        "* `unknown`: ask again with the same `Idempotency-Key` and you learn it.",
+        "* `unknown`: the request may have taken effect; repeat it with the same `Idempotency-Key` to learn the result.",
         "",
         "The fields of a refusal (`next_free_start_ms`, `cancel_until_ms`, …) stand beside the five standard members, and",
         "`witness` is the version of the point that refused.",
