@@ -122,7 +122,7 @@ EPOCH_HEADER: dict[str, Any] = {
     "name": "Recarga-Epoch",
     "in": "header",
     "required": False,
-    "description": "the epoch of that node; requests from an earlier one are refused",
+    "description": "the sending node's epoch, which rises with each start; requests from an earlier epoch are refused",
     "schema": {"type": "integer", "minimum": 0},
 }
 _ETAG = {"ETag": {"description": "the point's version", "schema": {"type": "string"}}}

@@ -12,13 +12,23 @@ from nodes.domain.ids import POINT_ID_PATTERN, RESERVATION_ID_PATTERN, SESSION_I
 from nodes.errors import RecordChanged
 
 AskedNode = Annotated[
-    NodeId | None, Query(alias="node", description="the node to ask; default: the one that receives the request")
+    NodeId | None, Query(alias="node", description="the node to ask; default: the node that receives the request")
 ]
 OnlyThisNode = Annotated[
-    NodeId | None, Query(alias="node", description="must be the node that receives the request, which isn't forwarded")
+    NodeId | None,
+    Query(
+        alias="node",
+        description="if given, must be the id of the node that receives the request, because this request isn't "
+        "forwarded",
+    ),
 ]
 IfVersion = Annotated[
-    int | None, Query(ge=0, description="refuse unless the record's `version` is still this; 0: unless it is new")
+    int | None,
+    Query(
+        ge=0,
+        description="make the change only if the record still has this `version`; 0: only if the record doesn't "
+        "exist yet",
+    ),
 ]
 """Query parameter against lost updates: the version of the record that the sender has seen and wants to replace."""
 WhoseQuery = Annotated[
@@ -30,7 +40,8 @@ WhoseQuery = Annotated[
 ByQuery = Annotated[
     Literal["operator"] | None,
     Query(
-        description="`operator`: an operator cancels, at any time and free of charge, and the driver is told by mail"
+        description="`operator`: cancel as an operator, which is possible at any time and free of charge. The "
+        "driver is notified by mail"
     ),
 ]
 PointPath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.centro-01"])]

@@ -19,17 +19,24 @@ class HeldPointsAnswer(AnswerModel):
 
     items: list[PointAnswer]
     next_cursor: str | None
-    lacks: list[str] | None = Field(description="owners whose points in the cells it lacks; null: it doesn't hold them")
+    lacks: list[str] | None = Field(
+        description="nodes whose points in the searched cells haven't all reached the responding node; null: the "
+        "responding node doesn't hold these cells"
+    )
 
 
 class PointSummaryAnswer(AnswerModel):
     """A summary of the locations, connectors and companies of points. Retired points don't count."""
 
-    groups: list[PointGroup] = Field(description="each point with a location is in one of them")
-    without_location: int = Field(description="number of the other points")
+    groups: list[PointGroup] = Field(
+        description="the points grouped by location; each point with a location is in one group"
+    )
+    without_location: int = Field(description="number of points without a location")
     connectors: list[str]
-    companies: dict[str, str | None] = Field(description="the nodes that have points, with their company's name")
-    missing: list[MissingAnswer] = Field(description="nodes that are down or too old; their points don't count")
+    companies: dict[str, str | None] = Field(description="the company's name for each node that has points, by node id")
+    missing: list[MissingAnswer] = Field(
+        description="nodes that are down, or whose version is too old; their points are not counted"
+    )
 
 
 def cells_router(handler: RequestHandler, summaries: Summaries) -> APIRouter:

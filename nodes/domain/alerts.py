@@ -68,11 +68,17 @@ class AlertDetails:
     station_id: str | None = None
     point_name: str | None = None
     site_id: str | None = None
-    last_seen_ms: Annotated[int | None, Value("of a station that is offline; null: it has never connected")] = None
-    fault: Annotated[str | None, Value("without the station's own words, which may quote a card")] = None
-    reports: Annotated[int | None, Value("the station's reports that fit no charge")] = None
+    last_seen_ms: Annotated[
+        int | None, Value("when the offline station was last seen; null: the station has never connected")
+    ] = None
+    fault: Annotated[str | None, Value("what is wrong, without the station's own words, which may quote a card")] = None
+    reports: Annotated[int | None, Value("number of the station's reports that fit no charge")] = None
     energy_wh: Annotated[
-        int | None, Value("of those reports, as far as it is known; or without a price in that bill")
+        int | None,
+        Value(
+            "the known energy of the reports that fit no charge, or the energy without a price in the "
+            "bill `bill_id`, in Wh"
+        ),
     ] = None
     free_bytes: int | None = None
     total_bytes: int | None = None

@@ -104,7 +104,7 @@ Millis = Annotated[
 ]
 EnergyWh = Annotated[int, Value("watt-hours", 7_200, maximum=ENERGY_WH_MAX)]
 PowerW = Annotated[int, Value("watts", 22_000, minimum=1, maximum=MAX_POWER_W, unit=" W")]
-PriceMinor = Annotated[int, Value("per kWh, in the currency's minor unit", 189, maximum=MAX_PRICE_MINOR)]
+PriceMinor = Annotated[int, Value("price per kWh, in the currency's minor unit", 189, maximum=MAX_PRICE_MINOR)]
 Counter = Annotated[int, INTERNAL]
 """The epoch or sequence number of a version; JSON shows both as ``witness``."""
 TIME_ZONE_PATTERN = r"^[A-Z][A-Za-z0-9_+-]{0,31}(/[A-Za-z0-9_+-]{1,31}){0,2}$"
@@ -114,14 +114,14 @@ TimeZone = Annotated[str, Value("IANA time zone", "America/Recife", pattern=TIME
 Whether this machine knows the zone is checked on input (``nodes.util.time_zones``), not in records: a database must
 open on machines with another version of the time zone database.
 """
-Currency = Annotated[str, Value("ISO 4217", "BRL", pattern=CURRENCY_PATTERN)]
+Currency = Annotated[str, Value("currency code (ISO 4217)", "BRL", pattern=CURRENCY_PATTERN)]
 Name = Annotated[str, Value(min_chars=1, max_chars=MAX_NAME_CHARS)]
 NodeId = Annotated[str, Value(example="server1", pattern=NODE_ID_PATTERN)]
 PointId = Annotated[str, Value(example="server1.centro-01", pattern=POINT_ID_PATTERN)]
 ReservationId = Annotated[str, Value(example="server1.centro-01.r2-17", pattern=RESERVATION_ID_PATTERN)]
 SessionId = Annotated[str, Value(example="server1.centro-01.s2-18", pattern=SESSION_ID_PATTERN)]
 TariffName = Annotated[str, Value("a tariff's name", "standard", pattern=SLUG_PATTERN)]
-TariffId = Annotated[str, Value("a version of a tariff", "server1.standard.v3")]
+TariffId = Annotated[str, Value("id of a version of a tariff", "server1.standard.v3")]
 TripId = Annotated[str, Value(example="server1.trip.t2-5", pattern=TRIP_ID_PATTERN)]
 
 

@@ -51,24 +51,63 @@ class Terms:
     Raises ``ValueError`` naming the field whose value is out of range.
     """
 
-    cancel_until_s: Annotated[int, Value("seconds", maximum=30 * _DAY_S)] = 0
+    cancel_until_s: Annotated[
+        int,
+        Value(
+            "seconds before its start until which a reservation may be cancelled; it may also be "
+            "cancelled for five minutes after it was made. 0: until the car is plugged in",
+            maximum=30 * _DAY_S,
+        ),
+    ] = 0
     """A reservation may be cancelled until this long before its start, and for five minutes after it was made. 0: until
     the car is plugged in."""
-    early_start_s: Annotated[int, Value("seconds", maximum=_DAY_S)] = 900
+    early_start_s: Annotated[
+        int,
+        Value(
+            "seconds by which a session may start before its window, if the point is free until then", maximum=_DAY_S
+        ),
+    ] = 900
     """A session may start this long before its window if the point is free until then."""
-    no_show_s: Annotated[int, Value("seconds", maximum=7 * _DAY_S)] = 900
+    no_show_s: Annotated[
+        int,
+        Value(
+            "seconds after its start at which a window without a session is released, at the latest at its end",
+            maximum=7 * _DAY_S,
+        ),
+    ] = 900
     """Without a session, a window is released this long after its start, or at its end if that is earlier."""
-    late_stop_s: Annotated[int, Value("seconds", maximum=_DAY_S)] = 600
+    late_stop_s: Annotated[
+        int,
+        Value("seconds by which a session may outlast its window, as long as that time isn't reserved", maximum=_DAY_S),
+    ] = 600
     """A session may outlast its window by this much, as long as the time isn't reserved."""
-    min_window_s: Annotated[int, Value("seconds", minimum=1, maximum=7 * _DAY_S)] = 300
+    min_window_s: Annotated[
+        int, Value("the shortest window that can be reserved, in seconds", minimum=1, maximum=7 * _DAY_S)
+    ] = 300
     """The shortest window. With the horizon it bounds how many reservations a point can hold."""
-    max_window_s: Annotated[int, Value("seconds", minimum=1, maximum=30 * _DAY_S)] = 86_400
+    max_window_s: Annotated[
+        int, Value("the longest window that can be reserved, in seconds", minimum=1, maximum=30 * _DAY_S)
+    ] = 86_400
     """The longest window: a day, which clients of the legacy API expect."""
-    horizon_s: Annotated[int, Value("seconds", maximum=366 * _DAY_S)] = 7_776_000
+    horizon_s: Annotated[int, Value("how far ahead a window may start, in seconds", maximum=366 * _DAY_S)] = 7_776_000
     """How far ahead a window may start; 90 days."""
-    max_reservations: Annotated[int, Value("reservations", maximum=10_000), _LIMIT] = 0
+    max_reservations: Annotated[
+        int,
+        Value(
+            "maximum number of reservations that one driver may hold at all points of the node together; 0: no limit",
+            maximum=10_000,
+        ),
+        _LIMIT,
+    ] = 0
     """How many reservations one driver may hold, at all points of the node together. 0: no limit."""
-    max_reserved_s: Annotated[int, Value("seconds", maximum=366 * _DAY_S), _LIMIT] = 0
+    max_reserved_s: Annotated[
+        int,
+        Value(
+            "maximum seconds of future time that one driver's reservations may cover in total; 0: no limit",
+            maximum=366 * _DAY_S,
+        ),
+        _LIMIT,
+    ] = 0
     """Maximum total time, from now on, that one driver's reservations may cover. 0: no limit."""
 
     def __post_init__(self) -> None:

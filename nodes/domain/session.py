@@ -86,7 +86,7 @@ class Session:
     started_ms: Millis
     ended_ms: Millis | None = None
     energy_wh: EnergyWh = 0
-    cost_minor: Annotated[int, Value("in the currency's minor unit; while charging, the cost so far")] = 0
+    cost_minor: Annotated[int, Value("the cost in the currency's minor unit; while charging, the cost so far")] = 0
     price_per_kwh_minor: PriceMinor
     currency: Currency
     max_power_w: PowerW
@@ -108,16 +108,26 @@ class Session:
         Layout(since=3, after="energy_wh"),
     ] = None
     station_id: Annotated[str | None, Value("the OCPP station that charges", "CP1"), Layout(since=4)] = None
-    transaction_id: Annotated[str | None, Value("the station's transaction", "1804289383"), Layout(since=4)] = None
-    id_tag: Annotated[str | None, Value("the card or app that was shown", "04A1B2C3"), Layout(since=4)] = None
+    transaction_id: Annotated[
+        str | None, Value("the station's id for the OCPP transaction", "1804289383"), Layout(since=4)
+    ] = None
+    id_tag: Annotated[
+        str | None, Value("identifier of the card or app that was presented", "04A1B2C3"), Layout(since=4)
+    ] = None
     stop_reason: Annotated[
-        str | None, Value("why the station stopped, in OCPP's word", "EVDisconnected"), Layout(since=4)
+        str | None, Value("why the station stopped the charge, as OCPP names it", "EVDisconnected"), Layout(since=4)
     ] = None
     """The station's reason for the stop. None: the station hasn't reported the end yet, so the bill may still grow."""
-    meter_start_wh: Annotated[int | None, Value("the station's register at the start", 1_204_300), Layout(since=4)] = (
-        None
-    )
-    meter_stop_wh: Annotated[int | None, Value("its last reading", 1_211_500), Layout(since=4)] = None
+    meter_start_wh: Annotated[
+        int | None,
+        Value("the running total of the station's meter at the session's start, in Wh", 1_204_300),
+        Layout(since=4),
+    ] = None
+    meter_stop_wh: Annotated[
+        int | None,
+        Value("the running total of the station's meter at the session's last reading, in Wh", 1_211_500),
+        Layout(since=4),
+    ] = None
     meter_peak_wh: Annotated[int | None, Layout(is_public=False, since=4)] = None
     """The reading before the register went back, in case that was an error (``nodes.domain.stations.meter``)."""
     start_key: Annotated[str | None, Layout(is_public=False, since=7)] = None
@@ -130,9 +140,9 @@ class Session:
     """The tariff version that prices the session. None: only ``price_per_kwh_minor`` applies."""
     time_zone: Annotated[TimeZone | None, Layout(since=9)] = None
     """The time zone of the tariff's local times."""
-    idle_since_ms: Annotated[int | None, Value("since when the vehicle asks for nothing"), Layout(since=9)] = None
+    idle_since_ms: Annotated[int | None, Value("since when the vehicle has asked for no power"), Layout(since=9)] = None
     idle_fee_from_ms: Annotated[
-        int | None, Value("from when that costs money; it may be still to come"), Layout(since=9)
+        int | None, Value("from when idle time costs money; may be in the future"), Layout(since=9)
     ] = None
     reserved_ms: Annotated[int | None, Layout(is_public=False, since=9)] = None
     """Time from which the point was held for the session.

@@ -66,7 +66,7 @@ def page_of_driver_or_point(limits: Limits, id_pattern: str) -> Callable[..., Aw
         asked: Annotated[RequestedPage, Depends(page_of_driver(limits, id_pattern))],
         point_id: PointId | None = None,
         active: Annotated[
-            bool | None, Query(description="true: only items that are in force; false: only those that have ended")
+            bool | None, Query(description="true: only items that are in force; false: only items that have ended")
         ] = None,
     ) -> RequestedPage:
         return replace(asked, point_id=point_id, is_active=active)

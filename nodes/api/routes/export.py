@@ -43,10 +43,12 @@ def export_router(handler: RequestHandler) -> APIRouter:
     )
     async def export_table(
         http: HttpRequest,
-        table: Annotated[ExportedTable, Path(description="one table, or `all` of them at the same moment")],
+        table: Annotated[
+            ExportedTable, Path(description="the table to export, or `all` for all tables from the same snapshot")
+        ],
         asked: OnlyThisNode = None,
         cursor: Annotated[
-            str | None, Query(max_length=4096, pattern=r"^[!-~]+$", description="`next_cursor` of the part before")
+            str | None, Query(max_length=4096, pattern=r"^[!-~]+$", description="`next_cursor` of the previous part")
         ] = None,
     ) -> Response:
         """Returns JSON lines: the moment of the snapshot (`ver`: the last event included; `at_ms`: the time by this

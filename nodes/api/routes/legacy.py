@@ -99,7 +99,8 @@ class PontoBody(BaseModel):
     nome: Name
     localizacao: Address
     potencia_maxima: Annotated[
-        float, Field(gt=0, le=MAX_POWER_W / 1000, allow_inf_nan=False, description="kW", examples=[22.0])
+        float,
+        Field(gt=0, le=MAX_POWER_W / 1000, allow_inf_nan=False, description="potência máxima, em kW", examples=[22.0]),
     ]
     tipo_conector: Annotated[Text, Field(min_length=1, max_length=100, examples=["CCS2"])]
     preco_kwh: Annotated[float, Field(ge=0, le=MAX_PRICE_MINOR / 100, allow_inf_nan=False, examples=[1.89])]
@@ -174,7 +175,7 @@ def legacy_router(handler: RequestHandler) -> APIRouter:
         http: HttpRequest,
         nome: Annotated[str | None, Query(description="envie todos os dados como parâmetros ou todos no corpo")] = None,
         localizacao: str | None = None,
-        potencia_maxima: Annotated[str | None, Query(description="kW")] = None,
+        potencia_maxima: Annotated[str | None, Query(description="potência máxima, em kW")] = None,
         tipo_conector: str | None = None,
         preco_kwh: str | None = None,
         corpo: PontoBody | None = None,

@@ -120,12 +120,15 @@ def network_router(handler: RequestHandler) -> APIRouter:
             str | None,
             Query(
                 pattern=_POINT_IDS,
-                description=f"up to {_POINTS_MAX} ids, with commas: only these points' events, and the nodes' states",
+                description=f"up to {_POINTS_MAX} point ids, separated by commas: stream only these points' events, and "
+                "the nodes' states",
             ),
         ] = None,
         driver_id: Annotated[
             DriverId | None,
-            Query(description="adds `bookings.changed` when this node makes or forwards a booking of theirs"),
+            Query(
+                description="also send the event `bookings.changed` when this node makes or forwards a booking of this driver"
+            ),
         ] = None,
     ) -> Interest:
         point_ids = None if points is None else frozenset(filter(None, points.split(",")))

@@ -49,23 +49,35 @@ def points_router(handler: RequestHandler) -> APIRouter:
         maintenance: bool | None = None,
         with_retired: Annotated[bool, Query(description="whether retired points are listed, too")] = False,
         connector: Connector | None = None,
-        min_power_w: Annotated[int | None, Query(ge=0, description="watts")] = None,
+        min_power_w: Annotated[
+            int | None, Query(ge=0, description="only points whose maximum power is at least this, in watts")
+        ] = None,
         node_id: Annotated[NodeId | None, Query(alias="node", description="only this node's points")] = None,
         name: Name | None = None,
         q: Annotated[
             str,
             Query(
                 max_length=TEXT_CHARS_MAX,
-                description="words that are all in the name, address, id, company or connector; case and accents don't count",
+                description="search words, which must all occur in the point's name, address, id, company or connector; "
+                "case and accents are ignored",
             ),
         ] = "",
         near: Annotated[
             str | None,
-            Query(pattern=_NEAR_PATTERN, description="`lat,lon` in WGS 84 degrees", examples=["-8.063,-34.871"]),
+            Query(
+                pattern=_NEAR_PATTERN,
+                description="the position to search around, as `lat,lon` in WGS 84 degrees",
+                examples=["-8.063,-34.871"],
+            ),
         ] = None,
-        radius_m: Annotated[float, Query(gt=0, le=20_100_000, allow_inf_nan=False, description="metres")] = 5_000.0,
+        radius_m: Annotated[
+            float, Query(gt=0, le=20_100_000, allow_inf_nan=False, description="search radius around `near`, in metres")
+        ] = 5_000.0,
         free_from: Annotated[
-            Moment | None, Query(description="with `free_until`: only points without a reservation in this window")
+            Moment | None,
+            Query(
+                description="start of a window that ends at `free_until`: only points without a reservation in this window"
+            ),
         ] = None,
         free_until: Moment | None = None,
         cursor: Annotated[PointId | None, Query(description="`next_cursor` of the previous page")] = None,
@@ -149,8 +161,10 @@ def points_router(handler: RequestHandler) -> APIRouter:
     async def get_calendar(
         identifier: PointPath,
         http: HttpRequest,
-        from_ms: Annotated[Moment | None, Query(description="default: now")] = None,
-        until_ms: Annotated[Moment | None, Query(description="default: a week after `from_ms`")] = None,
+        from_ms: Annotated[Moment | None, Query(description="start of the period; default: now")] = None,
+        until_ms: Annotated[
+            Moment | None, Query(description="end of the period; default: a week after `from_ms`")
+        ] = None,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size_max,
         fresh: bool = False,
     ) -> Response:

@@ -19,7 +19,8 @@ _Cells = Annotated[
     str | None,
     Query(
         pattern=rf"^([1-9][0-9]{{0,11}}(,[1-9][0-9]{{0,11}}){{0,{AREA_CELLS_MAX - 1}}})?$",
-        description="the cells that the asking node holds, which it is fed from now on",
+        description="the map cells that the asking node holds, separated by commas. From now on, that node is "
+        "sent the changes in these cells",
     ),
 ]
 
@@ -72,7 +73,7 @@ def replication_router(handler: RequestHandler) -> APIRouter:
     @api.get(
         "/attested",
         "getAttested",
-        "Get the last position that a node has confirmed (between nodes)",
+        "Get the last journal position that a node has confirmed (between nodes)",
         NODES,
         AttestedAnswer,
         docs=query_docs(),

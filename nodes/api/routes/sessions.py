@@ -75,7 +75,7 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
     @api.put(
         "/{id}/needs",
         "stateNeeds",
-        "State departure and energy",
+        "Set a session's planned departure and wanted energy",
         DRIVERS,
         success(SessionAnswer),
         "unknown-point",
@@ -97,7 +97,7 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
     @api.post(
         "/{id}/power",
         "followPower",
-        "Get a session's power limit, and acknowledge one",
+        "Get a session's power limit, and acknowledge the last limit applied",
         AT_CHARGER,
         FollowAnswer,
         "unknown-point",

@@ -94,16 +94,22 @@ DateTime = Annotated[
     AwareDatetime,
     BeforeValidator(_rfc_3339),
     AfterValidator(_after_1970),
-    Field(description="RFC 3339, with a time zone", examples=["2026-11-02T09:00:00-03:00"]),
+    Field(description="a time in RFC 3339, with a time zone", examples=["2026-11-02T09:00:00-03:00"]),
 ]
 Moment = Annotated[
     int,
     BeforeValidator(_moment),
-    Field(ge=0, le=MS_MAX, description="milliseconds since the Unix epoch, or RFC 3339 with a time zone"),
+    Field(ge=0, le=MS_MAX, description="a time, in milliseconds since the Unix epoch or in RFC 3339 with a time zone"),
 ]
 
 
-Version = Annotated[int | None, Field(description="changes with the record; see `if_version`. Null from older nodes")]
+Version = Annotated[
+    int | None,
+    Field(
+        description="the record's version, which changes with every change of the record; see `if_version`. Older "
+        "nodes send null"
+    ),
+]
 
 
 class Body(BaseModel):

@@ -48,7 +48,8 @@ _DurationS = Annotated[
         ge=1,
         le=31_622_400,
         strict=True,
-        description="seconds from now on; shortened if the next reservation or the point's terms require it, but not with `site_id` or `wait`",
+        description="duration in seconds, starting now. It is shortened if the next reservation or the point's "
+        "terms require that, except with `site_id` or `wait`",
         examples=[3_600],
     ),
 ]
@@ -77,11 +78,15 @@ class TermsBody(ModelOf[Body, Terms, _term_field]):
 class LocationBody(Body):
     """The location of a point."""
 
-    lat: Annotated[float, Field(ge=-90, le=90, strict=True, description="WGS 84 degrees", examples=[-8.063])] | None = (
-        None
-    )
+    lat: (
+        Annotated[float, Field(ge=-90, le=90, strict=True, description="latitude in WGS 84 degrees", examples=[-8.063])]
+        | None
+    ) = None
     lon: (
-        Annotated[float, Field(ge=-180, le=180, strict=True, description="WGS 84 degrees", examples=[-34.871])] | None
+        Annotated[
+            float, Field(ge=-180, le=180, strict=True, description="longitude in WGS 84 degrees", examples=[-34.871])
+        ]
+        | None
     ) = None
     address: Address | None = None
 
@@ -92,7 +97,8 @@ class _NewPoint(Body):
         Field(
             pattern=f"(?:{SLUG_PATTERN})|(?:{POINT_ID_PATTERN})",
             max_length=100,
-            description="for a point of this node, the part after the dot; for a point of any node, the whole id",
+            description="the new point's id, such as `server1.centro-01`. For a point of this node, the part after "
+            "the dot is enough",
             examples=["centro-01"],
         ),
     ]
@@ -140,20 +146,34 @@ class PointPatchBody(Body):
     """Changes to a point. Missing members stay unchanged."""
 
     name: Name | None = None
-    price_per_kwh_minor: PriceMinor | None = Field(default=None, description="without `tariff`, it replaces any tariff")
+    price_per_kwh_minor: PriceMinor | None = Field(
+        default=None,
+        description="the point's own price per kWh, in the currency's minor unit. Unless `tariff` is given too, "
+        "this price replaces any tariff",
+    )
     tariff: Annotated[str, Field(pattern=f"^$|{SLUG_PATTERN}")] | None = Field(
         default=None,
-        description="a tariff's name; empty: that of its site, or else its own price; `none`: its own price",
+        description="name of the point's tariff. Empty: use the site's tariff, or else the point's own price; "
+        "`none`: use the point's own price",
     )
     maintenance: StrictBool | None = None
     terms: TermsBody | None = None
     time_zone: TimeZone | None = None
-    location: LocationBody | None = Field(default=None, description="its missing members stay; null removes one")
+    location: LocationBody | None = Field(
+        default=None,
+        description="changes to the location: an omitted member stays unchanged, and a null member is removed",
+    )
     max_power_w: PowerW | None = None
-    connector: Connector | Literal[""] | None = Field(default=None, description="empty: none. It removes the label")
-    connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = Field(None, description="empty: none")
-    currency: Currency | None = Field(default=None, description="prices are not converted")
-    retired: StrictBool | None = Field(default=None, description="false brings a retired point back into service")
+    connector: Connector | Literal[""] | None = Field(
+        default=None, description="the connector type; empty: none. Changing the type removes the old label"
+    )
+    connector_label: Annotated[Text, Field(max_length=MAX_NAME_CHARS)] | None = Field(
+        None, description="the connector's name as free text; empty: none"
+    )
+    currency: Currency | None = Field(default=None, description="the point's currency; prices are not converted")
+    retired: StrictBool | None = Field(
+        default=None, description="true retires the point; false brings a retired point back into service"
+    )
     fault: Annotated[Text, Field(max_length=500)] | None = Field(
         default=None,
         description="description of a fault; empty: the point works again. Cannot be combined with other changes",
@@ -181,9 +201,11 @@ class PointPatchBody(Body):
 class _WithNeeds(Body):
     """The departure and energy that a driver may state, so that a site shares power better."""
 
-    departure_ms: Millis | None = Field(default=None, description="when the driver means to leave")
-    departure: DateTime | None = Field(default=None, description="the same in RFC 3339")
-    wanted_wh: EnergyWh | None = Field(default=None, description="the energy that the driver wants in all, in Wh")
+    departure_ms: Millis | None = Field(default=None, description="the driver's planned departure time")
+    departure: DateTime | None = Field(
+        default=None, description="the driver's planned departure time in RFC 3339, instead of `departure_ms`"
+    )
+    wanted_wh: EnergyWh | None = Field(default=None, description="the total energy that the driver wants, in Wh")
 
     @field_validator("departure")
     @classmethod
@@ -207,7 +229,7 @@ class PlaceBody(Body):
     """The point or site at which a driver wants to charge, and whether the driver would wait in line."""
 
     site_id: Annotated[str, Field(pattern=POINT_ID_PATTERN)] | None = Field(
-        default=None, description="in place of `point_id`: any point of this site"
+        default=None, description="reserve any point of this site; replaces `point_id`"
     )
     point_id: PointId | None = Field(default=None, validate_default=True)
     connector: Connector | None = Field(default=None, description="with `site_id`: only a point with this connector")
@@ -243,7 +265,9 @@ class ReservationBody(_WithNeeds, PlaceBody):
     end: DateTime | None = None
     duration_s: _DurationS | None = None
     wait_until_ms: Millis | None = Field(
-        default=None, description="when waiting ends; default: the window's middle, or with `duration_s` in four hours"
+        default=None,
+        description="with `wait`: when to stop waiting. Default: the middle of the window, or with `duration_s` "
+        "four hours from now",
     )
 
     @model_validator(mode="after")
@@ -347,7 +371,8 @@ class MeterBody(Body):
     driver_id: DriverId | None = None
     state: Literal["charging", "idle", "paused"] | None = Field(
         default=None,
-        description="from now on: `idle` if the vehicle asks for nothing, `paused` if the charger gives nothing; default: as before",
+        description="the session's state from now on: `idle` if the vehicle asks for no power, `paused` if the "
+        "charger supplies none; default: unchanged",
     )
 
 
@@ -375,6 +400,6 @@ class FollowBody(Body):
     """A request for a session's power limit, which can acknowledge the last limit applied by the client."""
 
     applied: Annotated[int, Field(ge=0, le=2**53 - 1, strict=True)] | None = Field(
-        default=None, description="the `version` of the last limit that it has applied"
+        default=None, description="`version` of the last power limit that the client has applied"
     )
     driver_id: DriverId | None = None

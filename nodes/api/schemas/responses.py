@@ -51,9 +51,11 @@ class Taken(AnswerModel):
 
     until_ms: Millis
     open_ended: bool = Field(
-        description="whether the car may charge for longer, as long as nobody reserves the time after that"
+        description="whether the car may charge beyond `until_ms`, as long as nobody reserves that time"
     )
-    no_show_ms: Millis | None = Field(description="when it becomes free if no car is plugged in; null: one is")
+    no_show_ms: Millis | None = Field(
+        description="when the point becomes free if no car is plugged in; null: a car is plugged in"
+    )
 
 
 class _OfPoint(AnswerModel):
@@ -71,23 +73,33 @@ class PointAnswer(ModelOf[_OfPoint, PointSpec, response_field]):
     fault: str | None
     station_state: StationState | None = Field(
         default=None,
-        description="why the point's charging station is not ready for a car; null: it is, or there is none. Reservations are taken all the same",
+        description="why the point's charging station is not ready for a car; null: the station is ready, or the "
+        "point has none. Reservations are accepted in any case",
     )
     next_free: NextFree
-    taken: Taken | None = Field(default=None, description="null: neither in use nor reserved now")
+    taken: Taken | None = Field(
+        default=None, description="until when the point is in use or reserved; null: neither in use nor reserved now"
+    )
     session_id: SessionId | None
     updated_ms: Millis
     witness: Witness
     as_of_ms: Millis = Field(description="time of this state, by the owner's clock")
     stale: bool = Field(description="whether the responding node's data about this point may be outdated")
-    distance_m: int | None = Field(default=None, description="distance from `near`, if the request has it")
+    distance_m: int | None = Field(
+        default=None, description="distance in metres from the request's `near`, if that was given"
+    )
 
 
 class MissingPointsAnswer(AnswerModel):
     """Points that may be missing from a page, and the problem behind the gap."""
 
-    node: NodeId = Field(description="the holder of the area, or else the owner of the points")
-    area: dict[str, float] | None = Field(description="`south`, `west`, `north` and `east`; null: that node's points")
+    node: NodeId = Field(
+        description="the node that holds the missing area, or else the node that owns the missing points"
+    )
+    area: dict[str, float] | None = Field(
+        description="bounds of the missing area: `south`, `west`, `north` and `east`; null: the points of `node` "
+        "are missing"
+    )
     type: str = Field(examples=["urn:recarga:problem:owner-unreachable"])
     detail: str
 
@@ -96,8 +108,12 @@ class PointPage(AnswerModel):
     """Points, sorted by id."""
 
     items: list[PointAnswer]
-    next_cursor: str | None = Field(description="pass it as `cursor` for the next page; null: this was the last")
-    missing: list[MissingPointsAnswer] = Field(default=[], description="only in a large network")
+    next_cursor: str | None = Field(
+        description="pass this as `cursor` to get the next page; null: this is the last page"
+    )
+    missing: list[MissingPointsAnswer] = Field(
+        default=[], description="areas or nodes whose points may be missing from this page; only in a large network"
+    )
 
 
 class CalendarAnswer(AnswerModel):
@@ -106,9 +122,9 @@ class CalendarAnswer(AnswerModel):
     point_id: PointId
     from_ms: Millis
     busy: list[Annotated[list[int], Field(min_length=2, max_length=2)]] = Field(
-        description="`[start_ms, end_ms]`, half-open, disjoint"
+        description="the reserved windows, each as `[start_ms, end_ms]`; they are half-open and don't overlap"
     )
-    known_until_ms: Millis | None = Field(description="until when the list is complete")
+    known_until_ms: Millis | None = Field(description="the time up to which `busy` is complete")
 
 
 class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
@@ -116,30 +132,37 @@ class ReservationAnswer(ModelOf[AnswerModel, Reservation, response_field]):
 
     no_show_ms: Millis | None = Field(
         default=None,
-        description="when it is released if no car is plugged in. This and the following members are null unless it is `RESERVED`",
+        description="when the reservation is released if no car is plugged in. This and the following members are "
+        "null unless the status is `RESERVED`",
     )
-    cancel_until_ms: Millis | None = Field(default=None, description="until when it can be cancelled")
+    cancel_until_ms: Millis | None = Field(default=None, description="until when the reservation can be cancelled")
     point_status: PointStatus | None = Field(
         default=None, description="`OUTOFORDER` or `INOPERATIVE` while the point is out of service; else null"
     )
-    departure_ms: Millis | None = Field(default=None, description="when the driver means to leave; only if stated")
-    wanted_wh: int | None = Field(default=None, description="the energy that the driver wants in all; only if stated")
+    departure_ms: Millis | None = Field(default=None, description="the driver's planned departure time, if stated")
+    wanted_wh: int | None = Field(default=None, description="the total energy that the driver wants, in Wh, if stated")
     witness: Witness
 
 
 class EntryAnswer(ModelOf[AnswerModel, WaitingEntry, response_field]):
     """A place in the line of a site or a point."""
 
-    position: int | None = Field(description="while it waits: 1 plus the older entries there for an overlapping time")
+    position: int | None = Field(
+        description="position in the line while the entry waits: 1 plus the number of older entries at the same "
+        "place for an overlapping time"
+    )
 
 
 class ChangedPointAnswer(PointAnswer):
     """A new or changed point."""
 
-    warnings: list[str] | None = Field(default=None, description="when its tariff has no price, if so")
+    warnings: list[str] | None = Field(
+        default=None, description="warnings about situations in which the point's tariff has no price, if there are any"
+    )
     affected_reservations: list[ReservationAnswer] | None = Field(
         default=None,
-        description="after a change that takes the point out of service: the next 100 reservations, which can't be used meanwhile, or which its retirement has cancelled",
+        description="after a change that takes the point out of service: the next 100 reservations, which can't "
+        "be used meanwhile, or which were cancelled because the point was retired",
     )
 
 
@@ -154,7 +177,9 @@ class MissingAnswer(AnswerModel):
 class HeldPageAnswer(AnswerModel):
     """A page of reservations, sessions or trips, newest first. `missing` names the nodes that did not respond."""
 
-    next_cursor: str | None = Field(description="pass it as `cursor` for the next page; null: this was the last")
+    next_cursor: str | None = Field(
+        description="pass this as `cursor` to get the next page; null: this is the last page"
+    )
     missing: list[MissingAnswer] = Field(
         description="nodes that did not respond, so that their items are missing; retry later"
     )
@@ -169,11 +194,13 @@ class ReservationPage(HeldPageAnswer):
 class SessionPower(AnswerModel):
     """A session's share of its site's power."""
 
-    version: int = Field(description="grows with each new limit; 0: none was granted")
-    limit_w: int = Field(description="the most that it may draw, in watts")
+    version: int = Field(
+        description="version of the limit, which grows with each new limit; 0: no limit has been granted"
+    )
+    limit_w: int = Field(description="the most power that the session may draw, in watts")
     until_ms: Millis | None = Field(description="when the limit falls to `then_w`, unless it is renewed")
     then_w: int
-    reason: Reason | None = Field(description="why it is less than the point's maximum")
+    reason: Reason | None = Field(description="why the limit is below the point's maximum power")
 
 
 class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
@@ -181,11 +208,14 @@ class SessionAnswer(ModelOf[AnswerModel, Session, response_field]):
 
     stop_pending: bool = Field(
         default=False,
-        description="it has ended, but its station hasn't confirmed the stop: energy may still flow, and is billed",
+        description="whether the session has ended without its station confirming the stop yet. Energy may still "
+        "flow, and is billed",
     )
-    power: SessionPower | None = Field(default=None, description="only when one active session in a site is read")
-    departure_ms: Millis | None = Field(default=None, description="when the driver means to leave; only if stated")
-    wanted_wh: int | None = Field(default=None, description="the energy that the driver wants in all; only if stated")
+    power: SessionPower | None = Field(
+        default=None, description="the session's power limit; only when a single active session at a site is read"
+    )
+    departure_ms: Millis | None = Field(default=None, description="the driver's planned departure time, if stated")
+    wanted_wh: int | None = Field(default=None, description="the total energy that the driver wants, in Wh, if stated")
     witness: Witness
 
 
@@ -201,12 +231,16 @@ class HistoryAnswer(AnswerModel):
     node: NodeId
     epoch: int
     life: int | None = Field(
-        description="number of its connection to the broker, counted within the epoch; null: not connected"
+        description="sequence number of the node's connection to the broker, counted within the epoch; null: not "
+        "connected"
     )
-    head_ver: int = Field(description="`ver` of the last event in its journal")
-    points_hash: str = Field(description="hash over the versions of its points")
-    count: int = Field(description="number of its points")
-    sample: dict[str, int | list[int]] | None = Field(default=None, description="as in its birth message")
+    head_ver: int = Field(description="`ver` of the last event in the node's journal")
+    points_hash: str = Field(description="hash over the versions of the node's points")
+    count: int = Field(description="number of the node's points")
+    sample: dict[str, int | list[int]] | None = Field(
+        default=None,
+        description="a sample of the locations of the node's points, as in the node's MQTT `birth` message",
+    )
 
 
 class ToldPointAnswer(PointAnswer):
@@ -215,7 +249,9 @@ class ToldPointAnswer(PointAnswer):
     busy: list[Annotated[list[int], Field(min_length=2, max_length=2)]] = Field(
         description="the next reserved windows, `[start_ms, end_ms]`"
     )
-    known_until_ms: Millis | None = Field(description="until when that list is complete; null: no window follows")
+    known_until_ms: Millis | None = Field(
+        description="the time up to which `busy` is complete; null: no further window follows"
+    )
 
 
 class JournalItem(AnswerModel):
@@ -224,7 +260,9 @@ class JournalItem(AnswerModel):
     ver: int
     epoch: int
     type: str = Field(examples=["reservation.reserved"])
-    point_id: str = Field(description="the point, or the trip", examples=["server1.centro-01"])
+    point_id: str = Field(
+        description="id of the point or the trip that the event is about", examples=["server1.centro-01"]
+    )
     point_seq: int
     at_ms: Millis
 
@@ -235,14 +273,16 @@ class JournalAnswer(HistoryAnswer):
     first_ver: int = Field(description="`ver` of the first event in the journal")
     items: list[JournalItem]
     points: list[ToldPointAnswer] = Field(description="the points of these events, in their present state")
-    next_after: int | None = Field(description="pass it as `after` for the next page; null: this was the last")
+    next_after: int | None = Field(description="pass this as `after` to get the next page; null: this is the last page")
 
 
 class SnapshotAnswer(HistoryAnswer):
     """A page of a node's points."""
 
     items: list[ToldPointAnswer]
-    next_after: PointId | None = Field(description="pass it as `after` for the next page; null: this was the last")
+    next_after: PointId | None = Field(
+        description="pass this as `after` to get the next page; null: this is the last page"
+    )
 
 
 class AttestedAnswer(AnswerModel):
@@ -251,7 +291,10 @@ class AttestedAnswer(AnswerModel):
     of: NodeId
     epoch: int
     ver: int
-    vouched: bool = Field(description="whether the node confirmed it at an address from the configuration")
+    vouched: bool = Field(
+        description="whether the node `of` confirmed the position at an address from the responding node's "
+        "configuration"
+    )
 
 
 class FieldError(AnswerModel):
@@ -269,7 +312,8 @@ class ProblemAnswer(AnswerModel):
     status: int
     detail: str
     outcome: str = Field(
-        description="`none`: the request has no effect; `unknown`: it may take effect, or may have; retry with the same key"
+        description="`none`: the request has no effect; `unknown`: the request may have taken effect, or still "
+        "may, so retry with the same idempotency key"
     )
     witness: Witness | None = None
     errors: list[FieldError] | None = None
@@ -283,7 +327,9 @@ class HealthAnswer(AnswerModel):
     node: NodeId
     epoch: int
     broker_connected: bool
-    is_large: bool = Field(default=False, description="whether the network is large: a client then reads only its area")
+    is_large: bool = Field(
+        default=False, description="whether the network is large; clients then read only the points of their area"
+    )
 
 
 class LagAnswer(AnswerModel):
@@ -296,7 +342,7 @@ class LagAnswer(AnswerModel):
 class ReasonValues(AnswerModel):
     """Values that detail the reason for a node's state; null where the reason has no such value."""
 
-    by: NodeId | None = Field(description="the node that reported it")
+    by: NodeId | None = Field(description="the node that reported the state")
     probes: int | None = Field(description="number of failed pings")
     indirect: int | None = Field(description="number of failed pings by other nodes on the responding node's behalf")
 
@@ -305,7 +351,9 @@ class BrokerAnswer(AnswerModel):
     """A node's connection to the MQTT broker."""
 
     connected: bool
-    refused: Refused | None = Field(description="what the broker refuses at present; null: nothing")
+    refused: Refused | None = Field(
+        description="the kind of access that the broker refuses at present; null: nothing is refused"
+    )
     detail: str | None = Field(description="the reason or the topics of the refusal", examples=["not authorized"])
 
 
@@ -313,25 +361,29 @@ class NodeAnswer(AnswerModel):
     """A node as seen by the responding node."""
 
     id: NodeId
-    self: bool = Field(description="whether it is the responding node")
+    self: bool = Field(description="whether this is the responding node")
     state: NodeState
     epoch: int
-    incarnation: int = Field(description="how often it has refuted, within the epoch, that it is down")
+    incarnation: int = Field(description="how often, within the epoch, the node has refuted a report that it is down")
     url: str | None
-    points: int = Field(description="number of its points")
-    points_seen: int = Field(description="how many of them the responding node holds")
+    points: int = Field(description="number of the node's points")
+    points_seen: int = Field(description="number of the node's points that the responding node has in its view")
     loaded: bool | None = Field(
-        default=None, description="whether these are all that it is to hold; null in a small network"
+        default=None,
+        description="whether the responding node has loaded all of this node's points in the area that it holds; "
+        "null in a small network",
     )
-    ver: int = Field(description="`ver` of the last event in its journal that the responding node knows of")
+    ver: int = Field(description="`ver` of the last event of this node's journal that the responding node knows of")
     since_ms: Millis = Field(
-        description="since when it is in that state, by the responding node's clock; 0: from the start"
+        description="since when the node is in this state, by the responding node's clock; 0: from the start"
     )
     heard_ms: Millis
     stale: bool
     lag: LagAnswer
     broker: BrokerAnswer | None = Field(
-        default=None, description="of the responding node; null for the others, and if it has no broker"
+        default=None,
+        description="the responding node's connection to the broker; null for other nodes, and if the node has no "
+        "broker",
     )
     reason: str = Field(description="reason for the state, in English", examples=["no answer to 3 probes, 2 indirect"])
     reason_code: ReasonCode = Field(description="the reason as a stable code", examples=["UNANSWERED"])
@@ -343,7 +395,7 @@ class RemovedAnswer(AnswerModel):
 
     id: NodeId
     state: NodeState
-    points: int = Field(description="number of its points that the responding node knew")
+    points: int = Field(description="number of the removed node's points that the responding node knew")
     cleared: bool = Field(
         description=(
             "whether the broker has confirmed, within 2 s, that it deleted the node's retained messages. False if the broker"
@@ -361,4 +413,6 @@ class NodeList(AnswerModel):
 class FollowAnswer(AnswerModel):
     """A session's power limit."""
 
-    power: SessionPower | None = Field(description="null: its point is in no site")
+    power: SessionPower | None = Field(
+        description="the session's power limit; null: the session's point belongs to no site"
+    )

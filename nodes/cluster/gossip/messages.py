@@ -197,7 +197,7 @@ class Charging(Strict):
 class SampleOfPoints(Strict):
     """A sample of the locations of a node's points, by which large networks divide the map."""
 
-    points: Annotated[int, Field(ge=0, le=1_000_000, description="number of its points that have a location")]
+    points: Annotated[int, Field(ge=0, le=1_000_000, description="number of the node's points that have a location")]
     cells: Annotated[list[Annotated[int, Field(ge=1 << DEPTH, le=CELL_MAX)]], Field(max_length=SAMPLE_MAX)]
     """The sampled locations, each encoded as a 1 followed by 36 bits of a geohash."""
 

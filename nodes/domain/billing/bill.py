@@ -149,7 +149,7 @@ class Bill:
     """
 
     id: BillId = ""
-    number: Annotated[int, Value("counts the node's bills and credits, without gaps", 17)] = 0
+    number: Annotated[int, Value("sequence number among the node's bills and credits, without gaps", 17)] = 0
     kind: BillKind = BillKind.BILL
     cause: BillCause = BillCause.SESSION
     session_id: SessionId | None = None
@@ -158,7 +158,7 @@ class Bill:
     site_id: str | None
     driver_id: str
     id_tag: str | None = None
-    tariff_id: Annotated[str | None, Value("the tariff's version; null: only `price_per_kwh_minor` counts")]
+    tariff_id: Annotated[str | None, Value("id of the tariff's version; null: only `price_per_kwh_minor` applies")]
     price_per_kwh_minor: PriceMinor
     time_zone: str | None
     currency: Currency
@@ -171,7 +171,9 @@ class Bill:
     """The total with taxes, in the currency's minor unit. ``excl_minor`` is the total without taxes."""
     credits: BillId | None = None
     replaces: BillId | None = None
-    issued_by: Annotated[str | None, Value("the operator; null: the node", "support")] = None
+    issued_by: Annotated[str | None, Value("the operator who issued the bill; null: the node issued it", "support")] = (
+        None
+    )
     reason: str | None = None
     periods: tuple[BillPeriod, ...] = ()
     lines: tuple[Line, ...] = ()
@@ -181,7 +183,7 @@ class Bill:
     has_net_prices: Annotated[bool, Value("whether the lines' unit prices are without taxes")] = False
     session_seq: Annotated[int | None, Value("`seq` of the session's state that was priced", 18)] = None
     company_address: Annotated[str | None, Layout(since=13)] = None
-    tax_number: Annotated[str | None, Value("the company's", "12.345.678/0001-95"), Layout(since=13)] = None
+    tax_number: Annotated[str | None, Value("the company's tax number", "12.345.678/0001-95"), Layout(since=13)] = None
     """The company's tax number.
 
     Like ``company_address``, it isn't in ``place``, where nodes of version 0.3.0 can't read a further member.

@@ -34,7 +34,9 @@ class Charge:
     If the charge has a bill, the driver, energy and cost come from the bill, and so include corrections.
     """
 
-    id: Annotated[str, Value("of the session; without one, such as for a no-show, of the bill", "server1.a.s2-18")]
+    id: Annotated[
+        str, Value("the session's id; without a session, such as for a no-show, the bill's id", "server1.a.s2-18")
+    ]
     session_id: SessionId | None
     bill_id: BillId | None
     status: ChargeStatus
@@ -46,7 +48,7 @@ class Charge:
     started_ms: Millis
     ended_ms: Millis | None
     energy_wh: int
-    cost_minor: Annotated[int, Value("with taxes; while charging, so far")]
+    cost_minor: Annotated[int, Value("the cost including taxes; while charging, the cost so far")]
     currency: Currency
 
 
@@ -79,7 +81,7 @@ class ChargeTotals:
     energy_wh: int
     cost_minor: int
     unbilled: Annotated[int, Value("how many of the charges have no bill")]
-    unbilled_minor: Annotated[int, Value("their part of `cost_minor`")]
+    unbilled_minor: Annotated[int, Value("the part of `cost_minor` that comes from charges without a bill")]
 
 
 @statically_frozen

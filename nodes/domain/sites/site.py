@@ -26,10 +26,17 @@ MAX_CURRENT_A = 100_000
 _LIMIT_PER_DRIVER = Layout(is_sparse=True, since=19)
 
 SiteId = Annotated[str, Value(example="server1.depot", pattern=POINT_ID_PATTERN)]
-LimitW = Annotated[int, Value("watts, on all phases together", 100_000, maximum=MAX_SITE_POWER_W)]
-LimitA = Annotated[float, Value("amperes on each phase", 63, maximum=MAX_CURRENT_A)]
-MinPowerW = Annotated[int, Value("watts: a car gets this or more, or nothing; 0: any rate", 4_140, maximum=MAX_POWER_W)]
-TimeOfDay = Annotated[str, Value("HH:MM in the site's time zone", "17:00")]
+LimitW = Annotated[int, Value("power limit in watts, on all phases together", 100_000, maximum=MAX_SITE_POWER_W)]
+LimitA = Annotated[float, Value("current limit in amperes, on each phase", 63, maximum=MAX_CURRENT_A)]
+MinPowerW = Annotated[
+    int,
+    Value(
+        "minimum charging power in watts: a car gets at least this, or nothing; 0: no minimum",
+        4_140,
+        maximum=MAX_POWER_W,
+    ),
+]
+TimeOfDay = Annotated[str, Value("a time of day, as HH:MM in the site's time zone", "17:00")]
 
 
 class Phase(StrEnum):
@@ -57,7 +64,7 @@ class Circuit:
     """A fuse or cable behind the grid connection. It has a limit in watts, in amperes, or both."""
 
     name: Name
-    parent: Annotated[str | None, Value("the circuit that feeds it; none: the grid connection")] = None
+    parent: Annotated[str | None, Value("the circuit that feeds this circuit; none: the grid connection")] = None
     limit_w: LimitW | None = None
     limit_a: LimitA | None = None
 
@@ -67,9 +74,18 @@ class SitePoint:
     """How a charging point is wired."""
 
     point_id: PointId
-    circuit: Annotated[str | None, Value("the circuit that feeds it; none: the grid connection")] = None
-    phases: Annotated[tuple[Phase, ...], Value("the grid's phase at each of its pins")] = tuple(Phase)
-    reserved_w: Annotated[int, Value("watts that a car gets without the node's grant", 0, maximum=MAX_POWER_W)] = 0
+    circuit: Annotated[str | None, Value("the circuit that feeds the point; none: the grid connection")] = None
+    phases: Annotated[
+        tuple[Phase, ...], Value("the grid phase that is wired to each of the point's phases, in order")
+    ] = tuple(Phase)
+    reserved_w: Annotated[
+        int,
+        Value(
+            "watts that a car may draw here without a grant from the node, such as while the node is down",
+            0,
+            maximum=MAX_POWER_W,
+        ),
+    ] = 0
     min_power_w: MinPowerW | None = None
     """Minimum power for a car at this point. None: the site's minimum applies."""
 
@@ -78,7 +94,7 @@ class SitePoint:
 class ScheduledLimit:
     """A lower limit of the grid connection in some hours of each week. If it ends before it starts, it ends a day later."""
 
-    days: Annotated[tuple[Weekday, ...], Value("the days on which it starts")] = tuple(Weekday)
+    days: Annotated[tuple[Weekday, ...], Value("the days of the week on which the limit starts")] = tuple(Weekday)
     start: TimeOfDay
     end: TimeOfDay
     limit_w: LimitW | None = None
@@ -91,14 +107,18 @@ class CurveStep:
 
     days: tuple[Weekday, ...] = tuple(Weekday)
     start: TimeOfDay
-    power_w: Annotated[int, Value("watts, evenly on the three phases", 12_000, maximum=MAX_SITE_POWER_W)]
+    power_w: Annotated[
+        int, Value("power in watts, spread evenly over the three phases", 12_000, maximum=MAX_SITE_POWER_W)
+    ]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Meter:
     """A meter whose values are pushed to the node. The firm limit is what the points may always take together."""
 
-    max_age_s: Annotated[int, Value("seconds for which a value counts", 600, minimum=300, maximum=3_600)] = 600
+    max_age_s: Annotated[int, Value("seconds for which a meter value stays valid", 600, minimum=300, maximum=3_600)] = (
+        600
+    )
     """How long a meter value counts.
 
     Power that depends on a value ends 120 s before the value expires, to allow for the stations' clocks and reaction.
@@ -136,7 +156,7 @@ class Price:
     """The price that the site pays for energy, until the next price starts."""
 
     start_ms: Millis
-    price: Annotated[float, Value("per kWh, in the currency; may be negative", 0.31)]
+    price: Annotated[float, Value("price per kWh, in the currency's main unit; may be negative", 0.31)]
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -156,12 +176,14 @@ class Site:
     circuits: tuple[Circuit, ...] = ()
     points: tuple[SitePoint, ...] = ()
     scheduler: Annotated[str, Value("a built-in scheduler, or one that the node was started with", "fair")] = "fair"
-    period_s: Annotated[int, Value("seconds between decisions", 60, minimum=1, maximum=3_600)] = 60
+    period_s: Annotated[int, Value("seconds between the scheduler's decisions", 60, minimum=1, maximum=3_600)] = 60
     min_power_w: MinPowerW | None = None
     """Default minimum power for a car at the site's points. None: 6 A on each of a point's phases."""
     schedule: tuple[ScheduledLimit, ...] = ()
-    load: Annotated[tuple[CurveStep, ...], Value("the most that the building takes from the connection")] = ()
-    solar: Annotated[tuple[CurveStep, ...], Value("the least that the building generates")] = ()
+    load: Annotated[
+        tuple[CurveStep, ...], Value("weekly curve of the most power that the building draws from the grid connection")
+    ] = ()
+    solar: Annotated[tuple[CurveStep, ...], Value("weekly curve of the least power that the building generates")] = ()
     meter: Meter | None = None
     prices: tuple[Price, ...] = ()
     grid_limits: tuple[GridLimit, ...] = ()
@@ -176,13 +198,21 @@ class Site:
     max_parallel_reservations: Annotated[
         int | None,
         Value(
-            "reservations that one driver may hold here for the same time; none: no limit", 1, minimum=1, maximum=1_000
+            "maximum number of reservations that one driver may hold here for the same time; none: no limit",
+            1,
+            minimum=1,
+            maximum=1_000,
         ),
         _LIMIT_PER_DRIVER,
     ] = None
     max_days_per_week: Annotated[
         int | None,
-        Value("days from Monday to Sunday that one driver may reserve here; none: no limit", 3, minimum=1, maximum=7),
+        Value(
+            "maximum number of days per week, Monday to Sunday, that one driver may reserve here; none: no limit",
+            3,
+            minimum=1,
+            maximum=7,
+        ),
         _LIMIT_PER_DRIVER,
     ] = None
     is_deleted: Annotated[bool, IN_MEMORY] = False

@@ -36,16 +36,27 @@ class EventKind(StrEnum):
 class StationEvent:
     """An entry of a station's history."""
 
-    id: Annotated[int, Value("later entries of a node have higher ones", 4_294_967_297)]
+    id: Annotated[int, Value("the entry's id; a node's later entries have higher ids", 4_294_967_297)]
     station_id: str
     kind: EventKind
-    code: Annotated[str, Value("what has happened, or why a card was refused; `skipped`: too many at once", "unknown")]
+    code: Annotated[
+        str,
+        Value(
+            "a code for what has happened, or for why a card was refused; `skipped`: there were too many "
+            "events at once",
+            "unknown",
+        ),
+    ]
     at_ms: Millis
     last_ms: Millis
-    count: Annotated[int, Value("how often it has happened from `at_ms` to `last_ms`", 1)] = 1
+    count: Annotated[int, Value("how often the event occurred from `at_ms` to `last_ms`", 1)] = 1
     connector: int | None = None
-    id_tag: Annotated[str | None, Value("the refused card, unless it is a PIN or an app's", "04A1B2C3")] = None
-    detail: Annotated[str | None, Value("in English, or in the station's own words", "Rejected")] = None
+    id_tag: Annotated[
+        str | None, Value("identifier of the refused card, unless it is a PIN or comes from an app", "04A1B2C3")
+    ] = None
+    detail: Annotated[
+        str | None, Value("details of the event, in English or in the station's own words", "Rejected")
+    ] = None
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -92,10 +103,12 @@ class OnlineSpan:
 class Uptime:
     """A period, divided into the time in which a station was online, was offline, or its node was down."""
 
-    from_ms: Annotated[int, Value("its beginning, or the station's first known connection", 1_793_602_800_000)]
+    from_ms: Annotated[
+        int, Value("start of the period, or the station's first known connection if that is later", 1_793_602_800_000)
+    ]
     online_ms: int
-    offline_ms: Annotated[int, Value("the node ran, and the station wasn't connected", 0)]
-    node_down_ms: Annotated[int, Value("the node didn't run", 0)]
+    offline_ms: Annotated[int, Value("time in which the node ran and the station wasn't connected", 0)]
+    node_down_ms: Annotated[int, Value("time in which the node didn't run", 0)]
 
 
 def uptime(spans: Sequence[OnlineSpan], runs: Iterable[NodeRun], from_ms: int, to_ms: int) -> Uptime:

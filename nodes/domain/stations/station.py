@@ -14,9 +14,7 @@ STATION_ID_PATTERN = r"^[!-.0-~À-ɏ]([ -.0-~À-ɏ]{0,46}[!-.0-~À-ɏ])?$"
 ID_TAG_PATTERN = r"^[!-~]([ -~]{0,34}[!-~])?$"
 """Printable ASCII with spaces only inside: up to 20 characters in OCPP 1.6, 36 in 2.0.1."""
 StationId = Annotated[str, Value("identity of the station", "CP1", pattern=STATION_ID_PATTERN)]
-IdTag = Annotated[
-    str, Value("a card's or app's identifier; upper and lower case are the same", "04A1B2C3", pattern=ID_TAG_PATTERN)
-]
+IdTag = Annotated[str, Value("identifier of a card or an app; not case-sensitive", "04A1B2C3", pattern=ID_TAG_PATTERN)]
 
 
 class Registration(StrEnum):
@@ -87,19 +85,25 @@ class UnassignedCause(StrEnum):
 class UnassignedReport:
     """Readings or a stop that fit no charge. They are kept for the operator, and not billed."""
 
-    number: Annotated[int, Value("counts the station's entries", 1)]
+    number: Annotated[int, Value("the report's sequence number at the station", 1)]
     cause: UnassignedCause
     connector: int | None = None
-    transaction_id: Annotated[str | None, Value("as the station wrote it", "-1")] = None
-    id_tag: Annotated[str | None, Value("the card that it names", "04A1B2C3")] = None
+    transaction_id: Annotated[str | None, Value("the transaction's id, as the station sent it", "-1")] = None
+    id_tag: Annotated[str | None, Value("the card that the report names", "04A1B2C3")] = None
     first_ms: Millis
     last_ms: Millis
     first_wh: Annotated[
         int | None,
-        Value("the register up to which a bill counts, or else at its first reading", 1_211_500),
+        Value(
+            "the meter's running total at which the unbilled energy begins, in Wh: the total up to which "
+            "a bill counts, or else the report's first reading",
+            1_211_500,
+        ),
     ] = None
-    last_wh: Annotated[int | None, Value("the register at its last reading", 1_213_000)] = None
-    stop_reason: Annotated[str | None, Value("if it is a stop: why, in OCPP's word", "Local")] = None
+    last_wh: Annotated[
+        int | None, Value("the meter's running total at the report's last reading, in Wh", 1_213_000)
+    ] = None
+    stop_reason: Annotated[str | None, Value("if the report is a stop: the reason, as OCPP names it", "Local")] = None
     bill_id: Annotated[str | None, INTERNAL] = None
     """The bill, once an operator has assigned the report.
 
