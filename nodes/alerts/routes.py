@@ -31,7 +31,10 @@ def alerts_router(handler: RequestHandler, monitor: AlertMonitor) -> APIRouter:
     @api.get("/alerts", "listAlerts", "List the open alerts", OPERATORS, AlertList)
     async def list_alerts(
         http: HttpRequest,
-        asked: Annotated[NodeId | None, Query(alias="node", description="only this one; default: all nodes")] = None,
+        asked: Annotated[
+            NodeId | None,
+            Query(alias="node", description="list only this node's alerts; default: the alerts of all nodes"),
+        ] = None,
     ) -> Response:
         """An alert closes by itself when the problem is over.
 

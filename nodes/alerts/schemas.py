@@ -15,12 +15,15 @@ class AlertDetailsAnswer(ModelOf[AnswerModel, AlertDetails, response_field]):
 class AlertAnswer(AnswerModel):
     """A problem that needs an operator."""
 
-    id: str = Field(description="the same until it closes, also after a restart", examples=["server1.a1793602800000-1"])
+    id: str = Field(
+        description="the alert's id, which stays the same until the alert closes, also after a restart",
+        examples=["server1.a1793602800000-1"],
+    )
     node: NodeId
     kind: AlertKind
     subject: str = Field(examples=["CP1"])
     since_ms: Millis
-    closed_ms: Millis | None = Field(description="only in webhooks")
+    closed_ms: Millis | None = Field(description="when the alert closed; set only in webhooks")
     details: AlertDetailsAnswer
     text: str = Field(examples=["Station CP1 is offline"])
 
@@ -29,7 +32,7 @@ class AlertList(AnswerModel):
     """Open alerts, newest first."""
 
     items: list[AlertAnswer]
-    nodes: list[NodeId] = Field(description="those that have answered")
+    nodes: list[NodeId] = Field(description="the nodes that have responded")
     missing: list[MissingAnswer]
 
 
@@ -37,10 +40,13 @@ class WebhookOutcome(AnswerModel):
     """A receiver's response to a test event."""
 
     node: NodeId
-    receiver: str = Field(description="its host, and its place among the options", examples=["https://host (no. 1)"])
-    status: int | None = Field(description="of HTTP; null: there was no response")
-    error: str | None = Field(description="null: it was delivered")
-    waiting: int = Field(description="messages about alerts that it hasn't confirmed")
+    receiver: str = Field(
+        description="the receiver's host, and its position among the node's `--webhook` options",
+        examples=["https://host (no. 1)"],
+    )
+    status: int | None = Field(description="HTTP status of the receiver's response; null: there was no response")
+    error: str | None = Field(description="why the delivery failed; null: the test event was delivered")
+    waiting: int = Field(description="number of messages about alerts that the receiver hasn't confirmed")
 
 
 class WebhookOutcomes(AnswerModel):

@@ -115,7 +115,7 @@ def bills_router(handler: RequestHandler, billing: Billing) -> APIRouter:
     @api.post(
         "/stations/{id}/unassigned/{number}/assign",
         "assignUnassigned",
-        "Bill a report that fits no charge",
+        "Bill a station's energy report that fits no charge",
         OPERATORS,
         success(IssuedAnswer, 201, point=False) | success(DraftAnswer, point=False),
         "unknown-station",

@@ -29,18 +29,25 @@ from nodes.domain.tariffs.pricing.tariff_output import NO_PARTY, PARTY_PATTERN
 from nodes.responses.record_models import ModelOf
 
 _Reason = Annotated[
-    Text, Field(max_length=255, pattern=r"\S", description="why; the driver can read it", examples=["Cable stuck"])
+    Text,
+    Field(
+        max_length=255,
+        pattern=r"\S",
+        description="the reason for the change; the driver can read it",
+        examples=["Cable stuck"],
+    ),
 ]
 
 
-_Preview = Annotated[StrictBool, Field(description="true: issue nothing, and respond with 200 and the bill's draft")]
+_Preview = Annotated[StrictBool, Field(description="true: issue nothing, and respond with 200 and a draft of the bill")]
 _CHARGE_CURSOR = rf"^[0-9]{{1,16}}_(?:{BILL_ID_PATTERN[1:-1]}|{SESSION_ID_PATTERN[1:-1]})$"
 _Among = Annotated[
     str | None,
     Field(
         max_length=2_000,
         pattern=rf"^{NODE_ID_PATTERN[1:-1]}(,{NODE_ID_PATTERN[1:-1]})*$",
-        description="leave out the nodes that aren't among these, such as those of other companies: `server1,server3`",
+        description="ask only these nodes, separated by commas, such as `server1,server3`; for example to leave "
+        "out other companies' nodes",
     ),
 ]
 _FIRST_DAY = dt.date(2000, 1, 1)
@@ -53,10 +60,15 @@ class CorrectionBody(Body):
     """Changes to a bill. Earlier corrections of the same charge stay."""
 
     reason: _Reason
-    energy_wh: EnergyWh | None = Field(default=None, description="billed in place of the meter's")
-    driver_id: DriverId | None = Field(default=None, description="who pays instead, by the same tariff")
+    energy_wh: EnergyWh | None = Field(
+        default=None, description="the energy to bill instead of the metered energy, in Wh"
+    )
+    driver_id: DriverId | None = Field(
+        default=None, description="the driver who is to pay instead; the tariff stays the same"
+    )
     refund_minor: Annotated[int, Field(ge=1, le=10**15, strict=True)] | None = Field(
-        default=None, description="taken off the total, with taxes"
+        default=None,
+        description="the amount to take off the bill's total, including taxes, in the currency's minor unit",
     )
     refund_all: StrictBool = False
     preview: _Preview = False
@@ -74,10 +86,21 @@ class AssignmentBody(Body):
     """The payer for a station's report that fitted no charge."""
 
     reason: _Reason
-    driver_id: DriverId | None = Field(default=None, description="gets a bill of its own, at the prices of that time")
-    session_id: SessionId | None = Field(default=None, description="a billed charge that gets the energy")
-    point_id: PointId | None = Field(default=None, description="with `driver_id`; default: the connector's")
-    energy_wh: Annotated[EnergyWh, Field(ge=1)] | None = Field(default=None, description="default: the report's")
+    driver_id: DriverId | None = Field(
+        default=None,
+        description="the driver who gets a separate bill for the report, at the prices that applied at the "
+        "report's time",
+    )
+    session_id: SessionId | None = Field(
+        default=None, description="a charge, already billed, to which the report's energy is added"
+    )
+    point_id: PointId | None = Field(
+        default=None,
+        description="with `driver_id`: the point to put on the bill; default: the point of the report's connector",
+    )
+    energy_wh: Annotated[EnergyWh, Field(ge=1)] | None = Field(
+        default=None, description="the energy to bill, in Wh; default: the report's energy"
+    )
     preview: _Preview = False
 
     @model_validator(mode="after")
@@ -94,9 +117,11 @@ class CdrParameters(BaseModel):
 
     model_config = ConfigDict(extra="forbid")
 
-    version: Literal["2.2.1", "2.3.0"] = Field(default="2.2.1", description="of OCPI")
-    party: str = Field(default=NO_PARTY, pattern=PARTY_PATTERN, description="the operator's id in OCPI")
-    country: str = Field(default="ZZZ", pattern=r"^[A-Z]{3}$", description="of the points, in CDRs")
+    version: Literal["2.2.1", "2.3.0"] = Field(default="2.2.1", description="the OCPI version of the CDRs")
+    party: str = Field(default=NO_PARTY, pattern=PARTY_PATTERN, description="the operator's OCPI party id, for CDRs")
+    country: str = Field(
+        default="ZZZ", pattern=r"^[A-Z]{3}$", description="the points' country as a three-letter code, for CDRs"
+    )
 
 
 class BillParameters(CdrParameters):
@@ -111,18 +136,18 @@ class Filters(BaseModel):
     model_config = ConfigDict(extra="forbid")
 
     from_ms: Moment | None = None
-    until_ms: Moment | None = Field(default=None, description="excluded")
+    until_ms: Moment | None = Field(default=None, description="end of the period, exclusive")
     driver_id: DriverId | None = None
     driver_contains: Annotated[Text, Field(max_length=100, pattern=r"\S")] | None = Field(
-        default=None, description="a part of the driver's name, whatever its case and accents"
+        default=None, description="only drivers whose name contains this text; case and accents are ignored"
     )
-    id_tag: str | None = Field(default=None, pattern=ID_TAG_PATTERN, description="a card")
+    id_tag: str | None = Field(default=None, pattern=ID_TAG_PATTERN, description="only charges made with this card")
     point_id: PointId | None = None
     site_id: PointId | None = None
     session_id: SessionId | None = None
-    node: NodeId | None = Field(default=None, description="only this node's")
+    node: NodeId | None = Field(default=None, description="only items of this node")
     among: _Among = None
-    limit: int | None = Field(default=None, ge=1, description="of a page; default: 100")
+    limit: int | None = Field(default=None, ge=1, description="maximum number of items per page; default: 100")
     totals: bool = True
 
 
@@ -130,7 +155,7 @@ _SpreadsheetLanguage = Annotated[
     str | None,
     Field(
         pattern=r"^[A-Za-z]{2,3}(-[A-Za-z0-9]{2,8}){0,2}$",
-        description="of the spreadsheet, such as `pt-BR`; default: `Accept-Language`",
+        description="language of the CSV spreadsheet, such as `pt-BR`; default: the header `Accept-Language`",
     ),
 ]
 
@@ -140,15 +165,23 @@ class ExportParameters(CdrParameters):
 
     format: Literal["json", "ocpi", "csv"] = "json"
     language: _SpreadsheetLanguage = None
-    time_zone: TimeZone = Field(default="UTC", description="of the times in CSV")
+    time_zone: TimeZone = Field(default="UTC", description="time zone of the times in CSV")
 
 
 class BillsParameters(ExportParameters, Filters):
     """Filters and format of a list of bills."""
 
-    time: Literal["issued", "ended"] = Field(default="issued", description="which time filters and orders")
-    current: bool = Field(default=False, description="neither credits nor the bills that they cancel")
-    all_nodes: bool = Field(default=False, description="from all nodes that the token is for, unless `node` names one")
+    time: Literal["issued", "ended"] = Field(
+        default="issued",
+        description="the time by which bills are filtered and sorted: when the bill was `issued`, or when the "
+        "charge `ended`",
+    )
+    current: bool = Field(
+        default=False, description="only bills in force: leave out credits, and the bills that they cancel"
+    )
+    all_nodes: bool = Field(
+        default=False, description="list the bills of all nodes that the token is valid for, unless `node` is given"
+    )
     order: Literal["newest", "oldest"] = "newest"
     cursor: str | None = Field(default=None, pattern=r"^[0-9]{1,15}_" + BILL_ID_PATTERN[1:])
 
@@ -161,7 +194,7 @@ def _signed_field(member: Member) -> tuple[Any, Any]:
 class BillAnswer(ModelOf[AnswerModel, Bill, _signed_field]):
     """A bill or a credit. A credit has negative energy and amounts. The lines add up to the totals."""
 
-    replaced_by: str | None = Field(description="the bill that followed its credit")
+    replaced_by: str | None = Field(description="id of the bill that replaced this bill after it was credited")
 
 
 class ReceiptAnswer(BillAnswer):
@@ -169,8 +202,11 @@ class ReceiptAnswer(BillAnswer):
 
     # Two models have this name, so their released names in OpenAPI include the module.
     __module__ = "nodes.api.schemas._bills"
-    tariff: dict[str, Any] = Field(description="`line` (English), `summary`, and `tariff` in the form of OCPI 2.3.0")
-    signed_values: str | None = Field(description="the path of the meter's signed values")
+    tariff: dict[str, Any] = Field(
+        description="the bill's tariff: `line` (the prices in one line of English), `summary`, and `tariff` in "
+        "the form of OCPI 2.3.0"
+    )
+    signed_values: str | None = Field(description="the API path at which the meter's signed values can be read")
 
 
 class TotalsAnswer(ModelOf[AnswerModel, BillTotals, _signed_field]):
@@ -182,9 +218,11 @@ class BillPage(AnswerModel):
 
     items: list[BillAnswer]
     next_cursor: str | None
-    totals: list[TotalsAnswer] | None = Field(description="of all pages")
-    nodes: list[NodeId] = Field(description="whose bills these are")
-    missing: list[MissingAnswer] = Field(description="nodes that did not respond; items and totals lack theirs")
+    totals: list[TotalsAnswer] | None = Field(description="totals over all pages, by currency")
+    nodes: list[NodeId] = Field(description="the nodes whose bills are listed")
+    missing: list[MissingAnswer] = Field(
+        description="nodes that did not respond; their bills are missing from the items and totals"
+    )
 
 
 class CdrAnswer(AnswerModel):
@@ -209,7 +247,8 @@ class DraftAnswer(AnswerModel):
     incl_minor: int
     currency: str
     most_wh: int | None = Field(
-        description="what the point can deliver in the charge's time, if the new energy is more"
+        description="the most energy that the point can deliver in the charge's time, in Wh; set only if the new "
+        "energy exceeds it"
     )
 
 
@@ -233,9 +272,11 @@ class ChargePage(AnswerModel):
 
     items: list[ChargeAnswer]
     next_cursor: str | None
-    totals: list[ChargeTotalsAnswer] | None = Field(description="of all pages")
-    nodes: list[NodeId] = Field(description="whose charges these are")
-    missing: list[MissingAnswer] = Field(description="nodes that did not respond; items and totals lack theirs")
+    totals: list[ChargeTotalsAnswer] | None = Field(description="totals over all pages, by currency")
+    nodes: list[NodeId] = Field(description="the nodes whose charges are listed")
+    missing: list[MissingAnswer] = Field(
+        description="nodes that did not respond; their charges are missing from the items and totals"
+    )
 
 
 class TotalsParameters(Filters):
@@ -244,25 +285,32 @@ class TotalsParameters(Filters):
     by: Literal["driver", "point"] = "driver"
     format: Literal["json", "csv"] = "json"
     language: _SpreadsheetLanguage = None
-    time_zone: TimeZone = Field(default="UTC", description="accepted as for bills; totals have no times")
+    time_zone: TimeZone = Field(
+        default="UTC", description="accepted as for lists of bills, but without effect, because totals contain no times"
+    )
 
 
 class SubtotalAnswer(AnswerModel):
     """The bills less the credits of a driver or a point, in a single currency."""
 
-    id: str = Field(description="of the driver or point")
+    id: str = Field(description="id of the driver or point")
     currency: Currency
-    charges: int = Field(description="bills in force")
+    charges: int = Field(description="number of bills in force")
     energy_wh: int
     incl_minor: int
-    staff_number: str = Field(default="", description="only with `by=driver`; empty: the driver has none")
+    staff_number: str = Field(
+        default="",
+        description="the employer's number for the driver, only with `by=driver`; empty: the driver has none",
+    )
 
 
 class SubtotalList(AnswerModel):
     """Totals, sorted by the id of the driver or point."""
 
     items: list[SubtotalAnswer]
-    has_more: bool = Field(description="whether later ids are left out; the items are complete all the same")
+    has_more: bool = Field(
+        description="whether the list is cut off, so that later ids are missing. Each listed total is still complete"
+    )
     nodes: list[NodeId]
     missing: list[MissingAnswer] = Field(description="nodes that did not respond; the totals lack their bills")
 
@@ -275,12 +323,17 @@ class FiguresParameters(BaseModel):
 
     model_config = ConfigDict(extra="forbid")
 
-    period: PeriodKind = Field(default=PeriodKind.DAY, description="a day by hour, or a month by day")
-    date: dt.date | None = Field(default=None, ge=_FIRST_DAY, description="a day of the period; default: today")
-    time_zone: TimeZone = Field(default="UTC", description="of days and hours")
-    node: NodeId | None = Field(default=None, description="only this node's")
+    period: PeriodKind = Field(
+        default=PeriodKind.DAY,
+        description="the kind of period: a day, divided into hours, or a month, divided into days",
+    )
+    date: dt.date | None = Field(default=None, ge=_FIRST_DAY, description="any day within the period; default: today")
+    time_zone: TimeZone = Field(default="UTC", description="the time zone in which days and hours are counted")
+    node: NodeId | None = Field(default=None, description="only the figures of this node")
     among: _Among = None
-    now_ms: int | None = Field(default=None, ge=_FIRST_MS, le=_LAST_MS, description="what counts as the present")
+    now_ms: int | None = Field(
+        default=None, ge=_FIRST_MS, le=_LAST_MS, description="the time to treat as the present; default: now"
+    )
 
 
 class RevenueAnswer(AnswerModel):
@@ -295,12 +348,16 @@ class FiguresAnswer(AnswerModel):
     """The figures of an interval. Charges, energy and revenue come from the bills of charges ended in the interval."""
 
     from_ms: int
-    until_ms: int = Field(description="excluded")
-    charges: int = Field(description="that delivered energy")
+    until_ms: int = Field(description="end of the interval, exclusive")
+    charges: int = Field(description="number of charges that delivered energy")
     energy_wh: int
     revenue: list[RevenueAnswer]
-    occupied_ms: int = Field(description="the time of billed and running charges in it, idle time included")
-    offered_ms: int = Field(description="the time of all points in it, also of those out of service")
+    occupied_ms: int = Field(
+        description="total duration of billed and running charges within the interval, including idle time"
+    )
+    offered_ms: int = Field(
+        description="the interval's time summed over all points, including points that are out of service"
+    )
     utilisation: float | None = Field(description="`occupied_ms` / `offered_ms`, at most 1; null without points")
 
 
@@ -308,9 +365,9 @@ class PeriodAnswer(AnswerModel):
     """The figures of a day or month."""
 
     from_ms: int
-    until_ms: int = Field(description="excluded")
+    until_ms: int = Field(description="end of the period, exclusive")
     total: FiguresAnswer
-    steps: list[FiguresAnswer] = Field(description="its hours or days, as far as they have begun")
+    steps: list[FiguresAnswer] = Field(description="the figures of each hour or day of the period that has begun")
 
 
 class ComparisonAnswer(AnswerModel):
@@ -319,6 +376,9 @@ class ComparisonAnswer(AnswerModel):
     period: PeriodKind
     time_zone: str
     current: PeriodAnswer
-    previous: PeriodAnswer = Field(description="while `current` lasts, its `total` ends at the same local time")
-    nodes: list[NodeId] = Field(description="whose figures these are")
-    missing: list[MissingAnswer] = Field(description="nodes that did not respond; the figures lack theirs")
+    previous: PeriodAnswer = Field(
+        description="the preceding period. While `current` isn't over, this period's `total` ends at the "
+        "corresponding local time"
+    )
+    nodes: list[NodeId] = Field(description="the nodes that the figures cover")
+    missing: list[MissingAnswer] = Field(description="nodes that did not respond, and are missing from the figures")

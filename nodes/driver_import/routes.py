@@ -55,7 +55,7 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
     @api.post(
         "/preview",
         "previewDriverImport",
-        "Check a table of drivers",
+        "Check a table of drivers before importing it",
         OPERATORS,
         ImportPreviewAnswer,
         docs=_FILE_BODY,

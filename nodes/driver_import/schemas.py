@@ -10,8 +10,8 @@ class PlannedDriverAnswer(AnswerModel):
     """A driver in the table, with the values merged from all rows about the driver."""
 
     driver_id: DriverId
-    staff_number: str = Field(description="empty: the table has none")
-    email: str = Field(description="empty: the table has none")
+    staff_number: str = Field(description="the employer's number for the driver; empty: the table has none")
+    email: str = Field(description="the driver's mail address; empty: the table has none")
     cards: list[str]
     groups: list[str]
     is_new: bool = Field(description="whether no node knows the driver yet")
@@ -29,4 +29,6 @@ class ImportPreviewAnswer(AnswerModel):
 
     drivers: list[PlannedDriverAnswer]
     problems: list[RowProblemAnswer]
-    notes: list[str] = Field(description="what the import ignores or decides by itself")
+    notes: list[str] = Field(
+        description="notes on data that the import ignores, and on choices that it makes by itself"
+    )

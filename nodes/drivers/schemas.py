@@ -13,11 +13,15 @@ class DeviceAnswer(AnswerModel):
     """An invitation, or the device that has signed in with the invitation."""
 
     id: str = Field(examples=["server1.9f86d081884c7d659a2feaa0c55ad015"])
-    name: str | None = Field(description="what the device calls itself", examples=["Android, Chrome"])
+    name: str | None = Field(
+        description="the name that the device gave when it signed in", examples=["Android, Chrome"]
+    )
     invited_ms: Millis
     invited_by: str | None
-    signed_in_ms: Millis | None = Field(description="null: the link has not been used yet")
-    expires_ms: Millis = Field(description="of the link; once it is used, of the device's access")
+    signed_in_ms: Millis | None = Field(description="when the device signed in; null: the link has not been used yet")
+    expires_ms: Millis = Field(
+        description="when the link expires; once the link is used, when the device's access expires"
+    )
 
 
 class DriverAnswer(AnswerModel):
@@ -25,7 +29,7 @@ class DriverAnswer(AnswerModel):
 
     id: DriverId
     blocked: bool
-    cards: int = Field(description="how many, at the node that has the most")
+    cards: int = Field(description="number of the driver's cards, at the node that has the most of them")
     devices: list[DeviceAnswer]
 
 
@@ -41,10 +45,13 @@ class InvitationBody(Body):
     """The driver to invite, and options for the link."""
 
     driver_id: DriverId
-    is_new: bool = Field(False, description="true: also if the name differs from a known one only in case or accents")
+    is_new: bool = Field(
+        False, description="true: accept the name even if it differs from a known name only in case or accents"
+    )
     page_url: Annotated[str, Field(max_length=300, pattern=r"^https?://[!-\"$-~]+$")] | None = Field(
         None,
-        description="the web client's address, as the driver reaches it; default: `/ui/` of the node that is asked",
+        description="the web client's address, as the driver reaches it; default: `/ui/` at the node that "
+        "receives the request",
     )
     mail: bool = Field(False, description="true: also mail the link; `page_url` then defaults to the public address")
 
@@ -55,18 +62,33 @@ class InvitationAnswer(DeviceAnswer):
     driver_id: DriverId
     url: str
     qr: list[str] = Field(description="the link's QR code without its margin: rows of 0 (light) and 1 (dark)")
-    nodes: list[NodeId] | None = Field(description="where the driver may book: the operator's nodes; null: all")
+    nodes: list[NodeId] | None = Field(
+        description="the nodes at which the driver may book, which are those that the inviting operator is "
+        "limited to; null: all nodes"
+    )
 
 
 class OpeningBody(Body):
     """An invitation's code."""
 
-    code: str = Field(max_length=2_200, pattern=r"^[!-~]+$", description="what follows `#/invite/` in the link")
-    accept: bool = Field(False, description="true: sign in, which uses the link up; false: only say whom it is for")
-    key: Annotated[str, Field(min_length=16, max_length=128, pattern=r"^[!-~]+$")] | None = Field(
-        None, description="random text; with the same one, a device that has lost the response may ask again"
+    code: str = Field(
+        max_length=2_200,
+        pattern=r"^[!-~]+$",
+        description="the invitation's code: the part of the link after `#/invite/`",
     )
-    device: Annotated[Text, Field(max_length=60)] | None = Field(None, description="a name that operators see")
+    accept: bool = Field(
+        False,
+        description="true: sign in, after which the link can't be used again; false: only return whom the "
+        "invitation is for",
+    )
+    key: Annotated[str, Field(min_length=16, max_length=128, pattern=r"^[!-~]+$")] | None = Field(
+        None,
+        description="random text chosen by the device. If the response is lost, the device can repeat the request "
+        "with the same key",
+    )
+    device: Annotated[Text, Field(max_length=60)] | None = Field(
+        None, description="a name for the device, which operators see"
+    )
 
 
 class OpeningAnswer(AnswerModel):
@@ -75,7 +97,10 @@ class OpeningAnswer(AnswerModel):
     role: str
     sub: str
     expires_ms: Millis
-    authentication: bool = Field(description="false: the nodes have no keys, so the name is all that the device needs")
+    authentication: bool = Field(
+        description="whether the nodes require a token; false: the nodes have no keys, so the device needs only "
+        "the name"
+    )
 
 
 class BlockBody(Body):
@@ -88,7 +113,9 @@ class BlockBody(Body):
 class NoticeAnswer(AnswerModel):
     """Confirms that the decision is stored, and in force at all of the operator's nodes except the pending nodes."""
 
-    pending: list[NodeId] = Field(description="nodes that didn't confirm it; they get it when they are back")
+    pending: list[NodeId] = Field(
+        description="nodes that haven't confirmed the decision; they receive it when they are reachable again"
+    )
 
 
 class NoticesBody(Body):
@@ -102,4 +129,6 @@ class ReceiptAnswer(AnswerModel):
 
     # Two models have this name, so their released names in OpenAPI include the module.
     __module__ = "nodes.api.schemas._drivers"
-    refused: list[int] = Field(description="the places of those whose signature doesn't count here")
+    refused: list[int] = Field(
+        description="indexes in the request's `items` of the notices whose signature this node doesn't accept"
+    )

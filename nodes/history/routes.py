@@ -31,7 +31,7 @@ from nodes.responses.problems import NOT_FOUND, problem
 from nodes.stations.registry import StationRegistry
 
 _Driver = Annotated[DriverId | None, Query(description=WHO_DRIVES)]
-_OnlyNode = Annotated[NodeId | None, Query(alias="node", description="only this node's; default: all")]
+_OnlyNode = Annotated[NodeId | None, Query(alias="node", description="only this node; default: all nodes")]
 _NUMBERED = ("bill", "station_event", "idempotency_key", "journal")
 """Tables whose keys are numbers."""
 _CURSOR = rf"^(({'|'.join(_NUMBERED)})(:[0-9]{{1,18}})?|({'|'.join(kind for kind in personal_data.EXPORTED if kind not in _NUMBERED)})(:[ -~]+)?)$"
@@ -110,7 +110,7 @@ def _add_export(api: Operations, handler: RequestHandler) -> None:
         driver_id: _Driver = None,
         asked: AskedNode = None,
         cursor: Annotated[
-            str, Query(max_length=200, pattern=_CURSOR, description="`next_cursor`")
+            str, Query(max_length=200, pattern=_CURSOR, description="`next_cursor` of the previous page")
         ] = personal_data.EXPORTED[0],
     ) -> Response:
         """Returns a page of the rows that a node holds about a driver.
@@ -198,7 +198,7 @@ def _add_erasure(
         at = asked or handler.callers_node(http)
         return await handler.answer_at(http, at, answer, body.model_dump())
 
-    @api.get("/v1/erasures", "getErasure", "Read how far a driver's erasure is", OPERATORS, ErasureAnswer)
+    @api.get("/v1/erasures", "getErasure", "Get the progress of a driver's erasure", OPERATORS, ErasureAnswer)
     async def get_erasure(
         http: HttpRequest,
         driver_id: Annotated[DriverId, Query()],

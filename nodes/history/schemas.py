@@ -15,7 +15,7 @@ class DriverData(AnswerModel):
     driver_id: DriverId
     at_ms: Millis
     nodes: dict[str, dict[str, list[dict[str, Any]]]] = Field(
-        description="rows by node and table; a session has its `readings` and `signed_values`"
+        description="the driver's rows, by node and table; a session includes its `readings` and `signed_values`"
     )
     missing: list[MissingAnswer]
 
@@ -46,20 +46,27 @@ class NodeErasure(AnswerModel):
 
     node: NodeId
     state: Literal["done", "working", "waiting", "not-received", "unreachable", "too-old", "not-asked"] = Field(
-        description="`not-received`: the notice is under way, or its operator's key is no longer valid there;"
-        " `too-old`: the node erases once it is upgraded; `not-asked`: no erasure of that name is for it"
+        description="the erasure's state at the node. `not-received`: the notice is under way, or its operator's "
+        "key is no longer valid at the node; `too-old`: the node erases once it is upgraded; "
+        "`not-asked`: no erasure of this driver applies to the node"
     )
     waits_for: list[str] = Field(
-        default=[], description="`charge`, `reservation`, `trip`, `stations`; `error`: see its log"
+        default=[],
+        description="what the erasure is waiting for: `charge`, `reservation`, `trip` or `stations`; `error`: see "
+        "the node's log",
     )
-    stations: list[str] = Field(default=[], description="those that have yet to drop the cards")
+    stations: list[str] = Field(default=[], description="the stations that have yet to delete the driver's cards")
     asked_ms: Millis | None = None
-    asked_of: list[NodeId] | None = Field(default=None, description="the nodes of the operator's token; null: all")
+    asked_of: list[NodeId] | None = Field(
+        default=None,
+        description="the nodes that the erasure applies to, which are those that the operator's token is limited "
+        "to; null: all nodes",
+    )
     done_ms: Millis | None = None
 
 
 class ErasureAnswer(AnswerModel):
     """The progress of an erasure at all nodes."""
 
-    is_done: bool = Field(description="at all nodes that are listed")
+    is_done: bool = Field(description="whether the erasure is complete at all listed nodes")
     nodes: list[NodeErasure] = Field(min_length=1)

@@ -38,7 +38,7 @@ def contacts_router(
         await handler.node.actor.flushed()
         return ok(contact_json(contact))
 
-    @api.get("", "listContacts", "List a node's contacts", OPERATORS, ContactList)
+    @api.get("", "listContacts", "List the drivers' mail addresses and settings at a node", OPERATORS, ContactList)
     async def list_contacts(http: HttpRequest, asked: AskedNode = None) -> Response:
         """Returns all contacts of a node, without pages. An import uses the list to find drivers by staff number."""
 
@@ -49,7 +49,7 @@ def contacts_router(
 
         return await handler.answer_at(http, asked, answer)
 
-    @api.get(path, "getContact", "Get a driver's address for mail", DRIVERS, ContactAnswer)
+    @api.get(path, "getContact", "Get a driver's mail address and settings", DRIVERS, ContactAnswer)
     async def get_contact(http: HttpRequest, driver_id: _DriverPath, asked: AskedNode = None) -> Response:
         """Returns a driver's contact at a node.
 
@@ -58,7 +58,9 @@ def contacts_router(
         driver_of(http, driver_id)
         return await handler.answer_at(http, asked, lambda: shown(driver_id))
 
-    @api.patch(path, "changeContact", "Change a driver's address for mail", DRIVERS, ContactAnswer, "driver-blocked")
+    @api.patch(
+        path, "changeContact", "Change a driver's mail address and settings", DRIVERS, ContactAnswer, "driver-blocked"
+    )
     async def change_contact(
         http: HttpRequest, driver_id: _DriverPath, body: ContactBody, asked: AskedNode = None
     ) -> Response:

@@ -22,19 +22,23 @@ Email = Annotated[str, Field(max_length=ADDRESS_CHARS_MAX, examples=["ana@exampl
 class ContactBody(Body):
     """Changes to a contact. Members that are missing or null stay unchanged."""
 
-    email: Email | None = Field(default=None, description="only operators set it; empty: no mail")
+    email: Email | None = Field(
+        default=None, description="the driver's mail address, which only operators may set; empty: send no mail"
+    )
     staff_number: Annotated[Text, Field(max_length=STAFF_NUMBER_CHARS_MAX)] | None = Field(
-        default=None, description="only operators set it; empty: none"
+        default=None, description="the employer's number for the driver, which only operators may set; empty: none"
     )
     language: Language | None = None
-    muted: list[MailKind] | None = Field(default=None, max_length=20, description="the kinds that aren't sent")
+    muted: list[MailKind] | None = Field(
+        default=None, max_length=20, description="the kinds of mail that aren't sent to the driver"
+    )
 
 
 class ContactAnswer(AnswerModel):
     """A driver's mail address and mail settings at a node."""
 
     driver_id: DriverId
-    email: str = Field(description="empty: none")
+    email: str = Field(description="the driver's mail address; empty: none")
     staff_number: str = Field(default="", description="the employer's number for the driver; empty: none")
     language: Language
     muted: list[MailKind]

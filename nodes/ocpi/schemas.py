@@ -48,7 +48,8 @@ _HubClients = Annotated[
     list[Annotated[str, AfterValidator(_hub_client)]],
     Field(
         max_length=2_000,
-        description="the providers that it may bring as a hub; `*`: any that has no agreement of its own, present or ended",
+        description="the providers that the party may act for as a hub; `*`: any provider that has no agreement "
+        "of its own, present or ended",
         examples=[["DE-NOR", "FR-MID"]],
     ),
 ]
@@ -71,18 +72,28 @@ class ConnectionBody(Body):
     """
 
     origins: list[Annotated[str, Field(max_length=255), AfterValidator(_origin)]] = Field(
-        min_length=1, max_length=20, description="the only ones that the node calls for this party"
+        min_length=1,
+        max_length=20,
+        description="the only origins (`https://host` or `https://host:port`) at which the node may call this party",
     )
-    accept_drivers: StrictBool = Field(description="false: it only gets locations and tariffs")
-    group: str | None = Field(default=None, max_length=64, description="whose tariff it gets; empty: the public one")
+    accept_drivers: StrictBool = Field(
+        description="whether the party's drivers may charge; false: the party only gets locations and tariffs"
+    )
+    group: str | None = Field(
+        default=None, max_length=64, description="the group whose tariff the party gets; empty: the public tariff"
+    )
     hub_clients: _HubClients | None = None
     versions_url: _Url | None = None
     token_a: _Secret | None = None
     endpoints: dict[Literal["locations", "tariffs"], _Url] | None = Field(
-        default=None, description="where they are pushed; empty: the party only pulls"
+        default=None,
+        description="without a handshake: the URLs to which locations and tariffs are pushed; empty: the party "
+        "only pulls",
     )
-    token: _Secret | None = Field(default=None, description="with which `endpoints` are called")
-    version: Literal["2.2.1", "2.3.0"] | None = Field(default=None, description="of `endpoints`; default: 2.2.1")
+    token: _Secret | None = Field(default=None, description="the party's token, with which the node calls `endpoints`")
+    version: Literal["2.2.1", "2.3.0"] | None = Field(
+        default=None, description="the OCPI version of `endpoints`; default: 2.2.1"
+    )
 
     @model_validator(mode="after")
     def _has_one_way(self) -> Self:
@@ -101,8 +112,8 @@ class ConnectionAnswer(AnswerModel):
     """The connection details that the operator passes on to the party. The token is shown only in this response."""
 
     versions_url: str
-    token_a: str | None = Field(default=None, description="with which an invited party registers")
-    token: str | None = Field(default=None, description="with which a party without a handshake pulls")
+    token_a: str | None = Field(default=None, description="the token with which an invited party registers")
+    token: str | None = Field(default=None, description="the token with which a party without a handshake pulls data")
 
 
 class DisplayText(Body):
@@ -247,11 +258,13 @@ class EvseBody(Body):
     """A point to publish as an EVSE. Omitted ids, capabilities and connectors are derived from the point."""
 
     point_id: PointId
-    uid: _Id | None = Field(default=None, description="it never changes")
+    uid: _Id | None = Field(default=None, description="the EVSE's id within OCPI, which never changes")
     evse_id: Annotated[str, Field(pattern=_EVSE_ID, examples=["NL*REC*E1"])] | None = None
     capabilities: list[Annotated[str, _one_of(_CAPABILITIES)]] | None = None
     connectors: list[ConnectorBody] | None = Field(
-        default=None, max_length=10, description="CDRs name the first, unless a start by app has named another"
+        default=None,
+        max_length=10,
+        description="the EVSE's connectors. CDRs name the first connector, unless a start by app has named another",
     )
     floor_level: Annotated[Text, _text(4)] | None = None
     coordinates: GeoLocation | None = None
@@ -259,7 +272,9 @@ class EvseBody(Body):
     directions: list[DisplayText] | None = None
     parking_restrictions: list[Annotated[str, _one_of(_RESTRICTIONS)]] | None = None
     images: list[Image] | None = None
-    accepted_service_providers: list[Annotated[Text, _text(50)]] | None = Field(default=None, description="for 2.3.0")
+    accepted_service_providers: list[Annotated[Text, _text(50)]] | None = Field(
+        default=None, description="the providers whose drivers can charge at the EVSE; only published in OCPI 2.3.0"
+    )
 
 
 class LocationBody(Body):
@@ -269,15 +284,26 @@ class LocationBody(Body):
     """
 
     name: Annotated[Text, _text(255)] | None = None
-    address: Annotated[Text, _text(255)] = Field(description="CDRs and OCPI 2.2.1 have its first 45 characters")
+    address: Annotated[Text, _text(255)] = Field(
+        description="street and number. CDRs and OCPI 2.2.1 get only the first 45 characters"
+    )
     city: Annotated[Text, _text(45)]
     postal_code: Annotated[Text, _text(10)] | None = None
     state: Annotated[Text, _text(20)] | None = None
-    country: Annotated[str, Field(pattern=r"^[A-Z]{3}$", examples=["NLD"], description="ISO 3166-1 alpha-3")]
+    country: Annotated[
+        str,
+        Field(pattern=r"^[A-Z]{3}$", examples=["NLD"], description="three-letter country code (ISO 3166-1 alpha-3)"),
+    ]
     coordinates: GeoLocation | None = None
     time_zone: TimeZone | None = None
-    publish: StrictBool = Field(default=True, description="false: parties get it, but must not show it")
-    evses: list[EvseBody] = Field(max_length=EVSES_MAX, description="those that are left out stay as `REMOVED`")
+    publish: StrictBool = Field(
+        default=True,
+        description="whether the location may be shown; false: parties receive the location, but must not show it",
+    )
+    evses: list[EvseBody] = Field(
+        max_length=EVSES_MAX,
+        description="the location's EVSEs. Published EVSEs that are left out stay, with the status `REMOVED`",
+    )
     related_locations: list[RelatedLocation] | None = None
     parking_type: Annotated[str, _one_of(_PARKING_TYPES)] | None = None
     directions: list[DisplayText] | None = None
@@ -289,15 +315,19 @@ class LocationBody(Body):
     charging_when_closed: StrictBool | None = None
     images: list[Image] | None = None
     energy_mix: EnergyMix | None = None
-    help_phone: Annotated[str, Field(pattern=r"^[ -~]{1,25}$")] | None = Field(default=None, description="for 2.3.0")
+    help_phone: Annotated[str, Field(pattern=r"^[ -~]{1,25}$")] | None = Field(
+        default=None, description="a telephone number that drivers can call for help; only published in OCPI 2.3.0"
+    )
 
 
 class LocationAnswer(AnswerModel):
     """A published location."""
 
     id: str
-    definition: dict[str, Any] = Field(description="a body that would change nothing")
-    published: dict[str, Any] = Field(description="OCPI's Location of 2.3.0, with the public tariffs")
+    definition: dict[str, Any] = Field(
+        description="the location's present definition, as a request body that would change nothing"
+    )
+    published: dict[str, Any] = Field(description="the location as an OCPI 2.3.0 Location, with the public tariffs")
 
 
 class LocationPage(AnswerModel):

@@ -173,10 +173,17 @@ class CircuitDefinition(ModelOf[Definition, Circuit, _definition_field]):
 class SitePointDefinition(ModelOf[Definition, SitePoint, _definition_field]):
     """How a charging point is wired. Its id alone stands for three phases at the grid connection."""
 
-    point_id: Annotated[str, AfterValidator(_point_name), Field(description="with or without the node's id")]
+    point_id: Annotated[
+        str, AfterValidator(_point_name), Field(description="the point's id, with or without the node's id")
+    ]
     phases: Annotated[
         list[Literal["L1", "L2", "L3"]],
-        Field(min_length=1, max_length=3, description="the grid's phase at each of its pins"),
+        Field(
+            min_length=1,
+            max_length=3,
+            description="the grid phase that is wired to each of the point's phases, in order; one entry for a "
+            "single-phase point",
+        ),
         AfterValidator(_distinct),
     ] = ["L1", "L2", "L3"]
 
@@ -200,7 +207,10 @@ class PriceDefinition(ModelOf[Definition, Price, _definition_field]):
     """
 
     price: float = Field(
-        ge=-MAX_PRICE_MINOR, le=MAX_PRICE_MINOR, description="per kWh, in the currency", examples=[0.31]
+        ge=-MAX_PRICE_MINOR,
+        le=MAX_PRICE_MINOR,
+        description="price per kWh, in the currency's main unit",
+        examples=[0.31],
     )
 
 
@@ -218,18 +228,26 @@ class SiteDefinition(ModelOf[Definition, Site, _definition_field]):
     With `limit_w`, `limit_a` or both, the points share a grid connection.
     """
 
-    id: str | None = Field(None, description="if given, the site's id, with or without the node's")
+    id: str | None = Field(None, description="if given, must be the site's id, with or without the node's id")
     name: Annotated[str, Field(min_length=1, max_length=200), _CHECKS["name"]] | None = None
     circuits: list[CircuitDefinition] = Field([], max_length=MAX_CIRCUITS)
     points: list[_Point] = Field(max_length=MAX_SITE_POINTS)
     schedule: list[ScheduledLimitDefinition] = Field([], max_length=MAX_SCHEDULED_LIMITS)
-    load: list[CurveStepDefinition] = Field([], max_length=MAX_CURVE_STEPS, description="the building's load, at most")
-    solar: list[CurveStepDefinition] = Field([], max_length=MAX_CURVE_STEPS, description="its generation, at least")
+    load: list[CurveStepDefinition] = Field(
+        [], max_length=MAX_CURVE_STEPS, description="weekly curve of the most power that the building draws"
+    )
+    solar: list[CurveStepDefinition] = Field(
+        [], max_length=MAX_CURVE_STEPS, description="weekly curve of the least power that the building generates"
+    )
     meter: MeterDefinition | None = None
     prices: list[_Price] = Field([], max_length=MAX_PRICES)
-    grid_limits: list[Any] = Field([], description="ignored, so that a response can be sent back; see `…/limits`")
-    version: int | None = Field(None, description="ignored, too; see `if_version`")
-    warnings: Any = Field(None, description="ignored, too")
+    grid_limits: list[Any] = Field(
+        [], description="ignored, so that a response can be sent back as a request; to set grid limits, see `…/limits`"
+    )
+    version: int | None = Field(
+        None, description="ignored, so that a response can be sent back as a request; see `if_version`"
+    )
+    warnings: Any = Field(None, description="ignored, so that a response can be sent back as a request")
 
 
 def site_from(data: Plain, site_id: str, schedulers: Collection[str] | None = None) -> Site | list[Finding]:

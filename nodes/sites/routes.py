@@ -47,7 +47,7 @@ _SitePath = Annotated[
     Path(
         alias="id",
         pattern=f"(?:{SLUG_PATTERN})|(?:{POINT_ID_PATTERN})",
-        description="for a site of this node, the part after the dot; for a site of any node, the whole id",
+        description="the site's id, such as `server1.depot`. For a site of this node, the part after the dot is enough",
         examples=["server1.depot"],
     ),
 ]
@@ -74,7 +74,12 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         return await _run(handler, sites, http, site_id, lambda site: _site_answer(node, site))
 
     @api.get(
-        "/{id}/power", "getSitePower", "Get how a site shares its power", OPERATORS, SitePowerAnswer, "unknown-site"
+        "/{id}/power",
+        "getSitePower",
+        "Get the present distribution of a site's power",
+        OPERATORS,
+        SitePowerAnswer,
+        "unknown-site",
     )
     async def get_site_power(http: HttpRequest, site_id: _SitePath) -> Response:
         """Returns the site's present limits, and the power of each circuit and point.
@@ -159,7 +164,14 @@ def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, po
     def findings(site: Site) -> Answer:
         return ok(power.findings(_limited(site).id))
 
-    @api.get("/{id}/check", "getSiteCheck", "Get what a site's stations do", OPERATORS, SiteCheckAnswer, "unknown-site")
+    @api.get(
+        "/{id}/check",
+        "getSiteCheck",
+        "Get the findings on how a site's stations follow power limits",
+        OPERATORS,
+        SiteCheckAnswer,
+        "unknown-site",
+    )
     async def get_site_check(http: HttpRequest, site_id: _SitePath) -> Response:
         """Returns the findings on how each station accepts, reports and obeys limits.
 
@@ -167,7 +179,14 @@ def _add_check(api: Operations, handler: RequestHandler, sites: SiteRegistry, po
         """
         return await _run(handler, sites, http, site_id, findings)
 
-    @api.post("/{id}/check", "checkSite", "Check a site's stations", OPERATORS, SiteCheckAnswer, "unknown-site")
+    @api.post(
+        "/{id}/check",
+        "checkSite",
+        "Check how a site's stations follow power limits",
+        OPERATORS,
+        SiteCheckAnswer,
+        "unknown-site",
+    )
     async def check_site(http: HttpRequest, site_id: _SitePath) -> Response:
         """Starts a check of how the site's stations obey limits.
 

@@ -56,12 +56,15 @@ class SiteMeterBody(Body):
     """The load on the grid connection from everything but the site's points. A negative load is a surplus."""
 
     power_w: Annotated[float, Field(ge=-MAX_SITE_POWER_W, le=MAX_SITE_POWER_W, strict=True)] | None = Field(
-        default=None, description="watts; without `currents_a`, taken to be spread evenly on the phases"
+        default=None,
+        description="the load in watts. Without `currents_a`, it is assumed to be spread evenly over the phases",
     )
     currents_a: Annotated[list[_Current], Field(min_length=3, max_length=3, fail_fast=True)] | None = Field(
-        default=None, description="amperes on L1, L2 and L3"
+        default=None, description="the currents on L1, L2 and L3, in amperes"
     )
-    at_ms: Millis | None = Field(default=None, description="when it was measured; default and latest: now")
+    at_ms: Millis | None = Field(
+        default=None, description="when the load was measured; default: now. A time in the future counts as now"
+    )
 
     @model_validator(mode="after")
     def _has_a_value(self) -> Self:
@@ -81,7 +84,11 @@ class SiteMeterBody(Body):
 class SiteAnswer(ModelOf[AnswerModel, Site, response_field_without_range]):
     """A site, with the definition and the grid limits that aren't over."""
 
-    warnings: list[str] | None = Field(default=None, description="after `PUT`: when its tariff has no price, if so")
+    warnings: list[str] | None = Field(
+        default=None,
+        description="in the response to `PUT`: warnings about situations in which the site's tariff has no price, "
+        "if there are any",
+    )
     version: Version = None
 
 
@@ -94,8 +101,10 @@ class SiteList(AnswerModel):
 class SiteMeterAnswer(AnswerModel):
     """The effect of the latest meter value."""
 
-    limit_w: int = Field(description="what the site's points may take together now")
-    stale_ms: Millis = Field(description="from when the firm limit holds, unless another value comes")
+    limit_w: int = Field(description="the power that the site's points may draw together now, in watts")
+    stale_ms: Millis = Field(
+        description="when this value expires. Unless another value arrives, the meter's firm limit applies from then on"
+    )
 
 
 class CircuitPower(AnswerModel):
@@ -104,8 +113,8 @@ class CircuitPower(AnswerModel):
     For a phase's amperes, divide the watts by the site's voltage.
     """
 
-    name: str | None = Field(description="null: the grid connection")
-    phase: Phase | None = Field(description="null: all phases together")
+    name: str | None = Field(description="the circuit's name; null: the grid connection")
+    phase: Phase | None = Field(description="the phase that the limit applies to; null: all phases together")
     limit_w: int
     counted_w: int
     measured_w: int
@@ -119,10 +128,10 @@ class PointPower(AnswerModel):
     session_id: str | None
     state: PointState
     max_power_w: int
-    granted_w: int = Field(description="its session's last limit")
-    counted_w: int = Field(description="the most that it may be drawing")
+    granted_w: int = Field(description="the last limit granted to the point's session, in watts")
+    counted_w: int = Field(description="the most power that the point may be drawing, in watts")
     measured_w: int | None
-    reason: Reason | None = Field(description="why its session has less than its maximum")
+    reason: Reason | None = Field(description="why the point's session gets less than the point's maximum power")
 
 
 class SiteProblem(AnswerModel):
@@ -137,12 +146,12 @@ class PointFindings(AnswerModel):
 
     point_id: str
     station_id: str
-    is_verified: bool = Field(description="whether a car was seen to keep a limit there")
-    profile: str = Field(description="the form of charging profile that it takes")
+    is_verified: bool = Field(description="whether a car has been seen to keep to a power limit at this point")
+    profile: str = Field(description="the form of charging profile that the station accepts")
     readings: str
     cut: str = Field(description="whether a car has followed a lower limit, and how fast")
-    offline: str = Field(description="what it does without the node")
-    advice: list[str] = Field(description="what to set in the station or the site")
+    offline: str = Field(description="how the station behaves while it has no connection to the node")
+    advice: list[str] = Field(description="recommended changes to the settings of the station or the site")
 
 
 class SiteCheckAnswer(AnswerModel):
@@ -159,8 +168,8 @@ class SitePowerAnswer(AnswerModel):
     site: str
     as_of_ms: Millis
     scheduler: str
-    limit_w: int = Field(description="what the points may take from the grid connection now")
-    reason: Reason | None = Field(description="why that is less than the connection's rating")
+    limit_w: int = Field(description="the power that the points may draw from the grid connection now, in watts")
+    reason: Reason | None = Field(description="why `limit_w` is below the connection's rating")
     counted_w: int
     measured_w: int
     circuits: list[CircuitPower]

@@ -39,29 +39,32 @@ class StationBody(Body):
     connectors: dict[Annotated[str, Field(pattern=r"^[1-9][0-9]{0,2}$")], PointId] | None = Field(
         default=None,
         max_length=_CONNECTORS_MAX,
-        description="the charging points of its connectors (in OCPP 2.0.1: EVSEs), by number",
+        description="the charging point of each of the station's connectors (in OCPP 2.0.1: EVSEs), by connector number",
         examples=[{"1": "server1.centro-01"}],
     )
     password: Annotated[str, Field(pattern=r"^[!-~]+$")] | None = Field(
         default=None,
         min_length=PASSWORD_CHARS[0],
         max_length=PASSWORD_CHARS[1],
-        description="for HTTP Basic authentication, with the station's id as user. OCPP demands at least 16 characters, and stations of 1.6 take up to 20",
+        description="the station's password for HTTP Basic authentication, with the station's id as user name. "
+        "OCPP requires at least 16 characters, and stations with OCPP 1.6 take up to 20",
     )
     certificate_name: Annotated[str, Field(pattern=r"^[ -~]*$")] | None = Field(
         default=None,
         max_length=64,
-        description="common name (CN) of the client certificate that it must present, by OCPP its serial number. Then no "
-        "password is accepted. Empty: it needs no certificate any more",
+        description="common name (CN) of the client certificate that the station must present, which in OCPP is "
+        "its serial number. No password is accepted then. Empty: the station no longer needs a "
+        "certificate",
     )
     lenient: StrictBool | None = Field(
         default=None,
-        description="whether its messages are accepted although they violate OCPP, as far as their meaning is clear",
+        description="whether to accept the station's messages that violate OCPP, as long as their meaning is clear",
     )
     meter_keys: list[Annotated[str, AfterValidator(_meter_key)]] | None = Field(
         default=None,
         max_length=_CONNECTORS_MAX,
-        description="public keys of its meters, which verify their signed values: DER or the bare point, in hexadecimal, Base64 or PEM",
+        description="public keys of the station's meters, to verify their signed values: DER or the bare curve "
+        "point, in hexadecimal, Base64 or PEM",
         examples=[[]],
     )
 
@@ -77,12 +80,18 @@ class StationBody(Body):
 class ConnectorAnswer(AnswerModel):
     """A connector of a station."""
 
-    point_id: PointId | None = Field(description="null: it has no charging point yet, and can't charge")
-    status: str | None = Field(description="in OCPP's word; null: not reported yet", examples=["Available"])
-    fault: str | None = Field(
-        default=None, description="only while its point has a fault: the whole text, with the station's own words"
+    point_id: PointId | None = Field(
+        description="the connector's charging point; null: the connector has none yet, and can't charge"
     )
-    site_id: str | None = Field(default=None, description="only if its point is in a site")
+    status: str | None = Field(
+        description="the connector's status, as OCPP names it; null: not reported yet", examples=["Available"]
+    )
+    fault: str | None = Field(
+        default=None,
+        description="the full text of the point's fault, including the station's own words; only while the point "
+        "has a fault",
+    )
+    site_id: str | None = Field(default=None, description="the site that the connector's point belongs to, if any")
 
 
 class UnassignedAnswer(ModelOf[AnswerModel, UnassignedReport, response_field]):
@@ -94,7 +103,9 @@ class UnassignedAnswer(ModelOf[AnswerModel, UnassignedReport, response_field]):
 class StationEventAnswer(ModelOf[AnswerModel, StationEvent, response_field]):
     """An entry of a station's history."""
 
-    text: str = Field(description="in English", examples=["Card 04A1B2C3 was refused: it is not registered"])
+    text: str = Field(
+        description="the event, described in English", examples=["Card 04A1B2C3 was refused: it is not registered"]
+    )
 
 
 class StationAnswer(AnswerModel):
@@ -102,7 +113,7 @@ class StationAnswer(AnswerModel):
 
     id: str
     version: Version = None
-    node: NodeId = Field(description="the node that it connects to")
+    node: NodeId = Field(description="the node that the station connects to")
     protocol: str | None = Field(examples=["ocpp1.6"])
     vendor: str | None
     model: str | None
@@ -111,25 +122,29 @@ class StationAnswer(AnswerModel):
     connected: bool
     last_seen_ms: Millis | None
     registration: Registration
-    has_password: bool = Field(description="whether it must send one")
+    has_password: bool = Field(description="whether the station must send a password")
     lenient: bool = False
-    meter_keys: list[str] = Field(default=[], description="public keys of its meters, in hexadecimal")
+    meter_keys: list[str] = Field(default=[], description="public keys of the station's meters, in hexadecimal")
     warning: str | None = Field(
         default=None,
-        description="the last thing since the node's start that its operator should look at, such as a refused message",
+        description="the latest warning for the operator about this station since the node started, such as a "
+        "refused message",
     )
     warning_ms: Millis | None = None
     certificate_name: str | None = Field(
-        description="common name of the client certificate that it must present; null: it needs none"
+        description="common name of the client certificate that the station must present; null: the station needs "
+        "no certificate"
     )
     certificate_request: str | None = Field(
-        description="what the station wants signed (PEM), since the node's last start. Return the certificate with the command "
-        "`CertificateSigned`"
+        description="the certificate signing request (PEM) that the station has sent since the node's last start. "
+        "Return the certificate with the command `CertificateSigned`"
     )
-    unassigned: list[UnassignedAnswer] = Field(default=[], description="oldest first")
+    unassigned: list[UnassignedAnswer] = Field(
+        default=[], description="the station's reports that fit no charge, oldest first"
+    )
     connectors: dict[str, ConnectorAnswer]
     refused_cards: list[StationEventAnswer] = Field(
-        default=[], description="the last 10, newest first; only when one station is read"
+        default=[], description="the last 10 refusals of cards, newest first; only when a single station is read"
     )
 
 
@@ -161,7 +176,8 @@ class CommandAnswer(AnswerModel):
     id: str
     status: CommandStatus
     response: dict[str, Any] = Field(
-        description="the payload; if it `FAILED`, `code`, `description` and `details`",
+        description="the payload of the station's response; if the status is `FAILED`, the error's `code`, "
+        "`description` and `details`",
         examples=[{"status": "Accepted"}],
     )
 
@@ -174,12 +190,13 @@ class CardBody(Body):
     expires_ms: Millis | None = None
     parent: Annotated[str, Field(pattern=ID_TAG_PATTERN)] | None = Field(
         default=None,
-        description="its group: cards of one group use one another's reservations, and stop one another's sessions",
+        description="id of the card's group. Cards of a group can use one another's reservations, and stop one "
+        "another's sessions",
     )
     concurrent: StrictBool = Field(
         default=False,
-        description="whether it may charge at several points at once, as the identifier of stations that start without a "
-        "card must",
+        description="whether the card may charge at several points at once. This is needed for the fixed "
+        "identifier of stations that start without a card",
     )
 
 
@@ -191,8 +208,10 @@ class ListedCard(CardAnswer):
     """A card in a list, with the version and the state at the stations."""
 
     version: Version = None
-    stations_behind: int = Field(default=0, description="stations that have yet to drop it from cache and local list")
-    driver_blocked: bool = Field(default=False, description="whether it is refused because its driver is blocked")
+    stations_behind: int = Field(
+        default=0, description="number of stations that have yet to remove the card from their cache and local list"
+    )
+    driver_blocked: bool = Field(default=False, description="whether the card is refused because its driver is blocked")
 
 
 class CardPage(AnswerModel):
@@ -206,10 +225,14 @@ class ReadingAnswer(AnswerModel):
     """The values measured at a moment. A value is null if the station didn't send it."""
 
     at_ms: Millis
-    energy_wh: int | None = Field(description="since the session's start; also null if the register is implausible")
-    register_wh: int | None = Field(description="as the meter showed it")
+    energy_wh: int | None = Field(
+        description="energy since the session's start, in Wh; also null if the meter's register is implausible"
+    )
+    register_wh: int | None = Field(description="the meter's running total as the meter showed it, in Wh")
     power_w: int | None
-    current_a: float | None = Field(description="the sum over the phases; without phases, as it was sent")
+    current_a: float | None = Field(
+        description="current in amperes, summed over the phases; if the station named no phases, the value that it sent"
+    )
     soc: int | None = Field(description="state of charge in percent")
 
 
@@ -218,14 +241,15 @@ class StateAnswer(AnswerModel):
 
     at_ms: Millis
     state: Literal["charging", "idle", "paused"] = Field(
-        description="`idle`: the vehicle asks for no power; `paused`: the station or the site gives none"
+        description="the session's state. `idle`: the vehicle asks for no power; `paused`: the station or the "
+        "site supplies none"
     )
 
 
 class ArchivedAnswer(AnswerModel):
     """The archive file that holds a session's readings."""
 
-    file: str = Field(description="in the archive of the point's node")
+    file: str = Field(description="the file's name in the archive of the point's node")
     count: int
 
 
@@ -234,10 +258,12 @@ class ReadingsAnswer(AnswerModel):
 
     session_id: str
     readings: list[ReadingAnswer]
-    states: list[StateAnswer] = Field(description="only of a session with a tariff")
-    is_suspended: bool | None = Field(None, description="only if the station reports now that no energy flows")
+    states: list[StateAnswer] = Field(description="the session's states over time; only for a session with a tariff")
+    is_suspended: bool | None = Field(None, description="set only while the station reports that no energy flows")
     archived: ArchivedAnswer | None = Field(
-        None, description="only if they were archived: `readings` then has the energy of up to 24 of them"
+        None,
+        description="the archive file, if the readings were archived. `readings` then has only the energy of up "
+        "to 24 readings",
     )
 
 
@@ -245,15 +271,18 @@ class SignedValueAnswer(AnswerModel):
     """A value that the meter has signed."""
 
     at_ms: Millis
-    context: str | None = Field(description="in OCPP's word", examples=["Transaction.End"])
-    data: str = Field(description="as the station sent it")
-    ocmf: str | None = Field(description="the record in `data`; null: that is another format")
-    public_key: str | None = Field(description="DER in hexadecimal")
+    context: str | None = Field(
+        description="the occasion of the reading, as OCPP names it", examples=["Transaction.End"]
+    )
+    data: str = Field(description="the signed data, as the station sent it")
+    ocmf: str | None = Field(description="the OCMF record in `data`; null: `data` has another format")
+    public_key: str | None = Field(description="the meter's public key, as DER in hexadecimal")
     key_source: Literal["operator", "station"] | None = Field(
-        description="`station`: the key came with the value, so compare it with the one on the meter"
+        description="who supplied the public key. `station`: the key came with the value, so compare it with the "
+        "key shown on the meter"
     )
     verdict: Verdict
-    detail: str | None = Field(description="why it isn't verified")
+    detail: str | None = Field(description="why the signature isn't verified")
 
 
 class SignedValuesAnswer(AnswerModel):
@@ -261,9 +290,13 @@ class SignedValuesAnswer(AnswerModel):
 
     session_id: str
     verdict: Verdict | None = Field(
-        description="the worst of the signatures; null: there are none. A bill is confirmed only if `signed_wh` is its energy, too"
+        description="the worst verdict of all signatures; null: there are no signatures. A bill is confirmed only "
+        "if its energy also matches `signed_wh`"
     )
-    signed_wh: int | None = Field(description="signed end minus signed beginning; null: one is missing or has failed")
+    signed_wh: int | None = Field(
+        description="the signed end reading minus the signed start reading, in Wh; null: one of them is missing "
+        "or has failed verification"
+    )
     billed_wh: int = Field(description="the session's `energy_wh`, without an operator's corrections")
-    energy_matches: bool | None = Field(description="whether both differ by 10 Wh at most")
+    energy_matches: bool | None = Field(description="whether `signed_wh` and `billed_wh` differ by at most 10 Wh")
     values: list[SignedValueAnswer]

@@ -16,12 +16,17 @@ _Json = dict[str, Any]
 TariffBody = Annotated[
     _Json,
     Field(
-        description="a tariff of OCPI 2.2.1 or 2.3.0, or in the short form; `groups` may name a tariff for each group"
+        description="a tariff in the form of OCPI 2.2.1 or 2.3.0, or in the short form; `groups` may name a "
+        "tariff for each group of drivers"
     ),
 ]
 """A tariff's definition, which ``read_tariff`` validates so that the messages are the same as for files."""
 _Cost = Annotated[
-    _Json, Field(description="`currency`, `excl_vat`, `incl_vat`, `lines` and `taxes`, with decimal text")
+    _Json,
+    Field(
+        description="the cost in detail: `currency`, `excl_vat`, `incl_vat`, `lines` and `taxes`, with amounts as "
+        "decimal text"
+    ),
 ]
 
 
@@ -36,14 +41,17 @@ class GroupBody(Body):
         None,
         max_length=MAX_SITE_POINTS,
         fail_fast=True,
-        description="with or without the node's id; if missing, they stay. A point that any group lists is only for those groups",
+        description="the points restricted to the group, with or without the node's id; if omitted, the list "
+        "stays unchanged. A point that groups list can be used only by these groups' drivers",
     )
 
 
 class _Described(AnswerModel):
     currency: str
     line: str = Field(description="the gross prices in one line of English")
-    summary: _Json = Field(description="the same as data, and as `lines` for drivers by language: `en`, `pt`")
+    summary: _Json = Field(
+        description="the gross prices as structured data, and in `lines` as text for drivers, by language: `en`, `pt`"
+    )
 
 
 class TariffAnswer(_Described):
@@ -53,12 +61,18 @@ class TariffAnswer(_Described):
     name: str
     version: int
     created_ms: Millis
-    tariff: _Json = Field(description="in OCPI's form")
-    groups: dict[str, str] | None = Field(None, description="the tariff of each group that has its own")
+    tariff: _Json = Field(description="the tariff in OCPI's form")
+    groups: dict[str, str] | None = Field(
+        None, description="the tariff of each group of drivers that has its own tariff"
+    )
     short_form: _Json | None = Field(None, description="the tariff as it was written, if that was in the short form")
-    created_by: str | None = Field(None, description="null: the points file, or a node without authentication")
+    created_by: str | None = Field(
+        None,
+        description="the operator who created this version; null: it came from the points file, or the node has "
+        "no authentication",
+    )
     points: int | None = Field(None, description="the number of points at which this version is in force")
-    warnings: list[str] | None = Field(None, description="in the response to `PUT`")
+    warnings: list[str] | None = Field(None, description="warnings about the tariff; only in the response to `PUT`")
 
 
 class TariffList(AnswerModel):
@@ -74,14 +88,14 @@ class ExampleCharge(AnswerModel):
     charge_s: int
     idle_s: int
     energy_wh: int
-    cost_minor: int = Field(description="with taxes")
+    cost_minor: int = Field(description="the cost including taxes, in the currency's minor unit")
     cost: _Cost
 
 
 class NamedExample(ExampleCharge):
     """A typical charge."""
 
-    name: str = Field(description="`fast`, `evening` or `overnight`")
+    name: str = Field(description="the example's name: `fast`, `evening` or `overnight`")
 
 
 class PreviewAnswer(_Described):
@@ -97,10 +111,12 @@ class QuoteAnswer(ExampleCharge, _Described):
     """The tariff that a driver would get at a point, and the estimated cost of a charge."""
 
     point_id: PointId
-    tariff_id: str | None = Field(description="null: the point has only a price per kWh")
+    tariff_id: str | None = Field(description="id of the tariff's version; null: the point has only a price per kWh")
     group: str | None = Field(description="the driver's group whose tariff this is")
     time_zone: str | None
-    price_per_kwh_minor: int = Field(description="at the start")
+    price_per_kwh_minor: int = Field(
+        description="the price per kWh at the start of the charge, in the currency's minor unit"
+    )
     duration_s: int
     staying_cost_minor: int = Field(description="the cost if the car stays plugged in for all of `duration_s`")
 
@@ -112,7 +128,7 @@ class GroupAnswer(AnswerModel):
     name: str
     version: int
     drivers: list[str]
-    points: list[str] = Field([], description="those that are kept for it")
+    points: list[str] = Field([], description="the points that are restricted to the group")
     created_ms: Millis
     created_by: str | None
 
@@ -130,7 +146,8 @@ class CompanyBody(Body):
     address: Annotated[Text, Field(max_length=MAX_ADDRESS_CHARS)] | None = None
     tax_number: Annotated[Text, Field(max_length=MAX_TAX_NUMBER_CHARS)] | None = None
     party: Annotated[str, Field(pattern=rf"{PARTY_PATTERN}|^$", examples=["NL-REC"])] | None = Field(
-        default=None, description="its country and id in OCPI; fixed once an outside party is connected"
+        default=None,
+        description="the company's country and party id in OCPI; can't be changed once an outside party is connected",
     )
 
 
@@ -138,7 +155,9 @@ class CompanyAnswer(AnswerModel):
     """The company that runs a node."""
 
     node: NodeId
-    name: str | None = Field(description="null: clients show the node's id")
-    address: str | None = Field(None, description="older nodes send neither this nor `tax_number`")
+    name: str | None = Field(description="the company's name; null: clients show the node's id instead")
+    address: str | None = Field(
+        None, description="the company's address; older nodes send neither `address` nor `tax_number`"
+    )
     tax_number: str | None = None
     party: str | None = None

@@ -39,9 +39,15 @@ _StopNumber = Annotated[
 class NearBody(Body):
     """A search for any point near a place."""
 
-    lat: Annotated[float, Field(ge=-90, le=90, strict=True, description="WGS 84 degrees", examples=[-8.063])]
-    lon: Annotated[float, Field(ge=-180, le=180, strict=True, description="WGS 84 degrees", examples=[-34.871])]
-    radius_m: Annotated[float, Field(gt=0, le=_RADIUS_M_MAX, strict=True, description="metres", examples=[2_000])]
+    lat: Annotated[
+        float, Field(ge=-90, le=90, strict=True, description="latitude in WGS 84 degrees", examples=[-8.063])
+    ]
+    lon: Annotated[
+        float, Field(ge=-180, le=180, strict=True, description="longitude in WGS 84 degrees", examples=[-34.871])
+    ]
+    radius_m: Annotated[
+        float, Field(gt=0, le=_RADIUS_M_MAX, strict=True, description="search radius in metres", examples=[2_000])
+    ]
     min_power_w: PowerW = 1
 
 
@@ -80,7 +86,8 @@ class TripBody(Body):
     stops: Annotated[list[StopWishBody], Field(min_length=1, max_length=STOPS_MAX)]
     coordinator: NodeId | None = Field(
         default=None,
-        description="the node that coordinates the trip; default: the owner of the first named point. Required if no stop names one",
+        description="the node that coordinates the trip; default: the owner of the first named point. Required if "
+        "no stop names a point",
     )
 
     def plan(self, driver_id: str) -> tuple[str | None, PlanTrip]:
@@ -146,7 +153,7 @@ class TripAnswer(ModelOf[_OfTrip, Trip, response_field]):
     """A trip. `stops` is filled once the trip is confirmed."""
 
     stops: list[StopAnswer]
-    reason: str | None = Field(description="why it was aborted")
+    reason: str | None = Field(description="why the trip was aborted")
     failed_stop: int | None = Field(description="index of the stop that could not be reserved, from 0")
 
 

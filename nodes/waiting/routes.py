@@ -36,9 +36,23 @@ _MAX_RESERVATIONS = 5_000
 _EntryPath = Annotated[str, Path(alias="id", pattern=ENTRY_ID_PATTERN, examples=["server1.waiting.w2-5"])]
 _SitePath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.depot"])]
 _Millis = Annotated[
-    int, Query(ge=0, le=MS_MAX, description="milliseconds since the Unix epoch", examples=[1_793_602_800_000])
+    int,
+    Query(
+        ge=0,
+        le=MS_MAX,
+        description="start of the period, in milliseconds since the Unix epoch",
+        examples=[1_793_602_800_000],
+    ),
 ]
-_Until = Annotated[int, Query(ge=0, le=MS_MAX, description="the same", examples=[1_793_689_200_000])]
+_Until = Annotated[
+    int,
+    Query(
+        ge=0,
+        le=MS_MAX,
+        description="end of the period, in milliseconds since the Unix epoch",
+        examples=[1_793_689_200_000],
+    ),
+]
 
 
 def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
@@ -52,11 +66,16 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
     async def list_waiting(
         http: HttpRequest,
         driver_id: WhoseQuery = None,
-        site_id: Annotated[str | None, Query(pattern=POINT_ID_PATTERN, description="for operators")] = None,
+        site_id: Annotated[
+            str | None, Query(pattern=POINT_ID_PATTERN, description="list the entries of this site; only for operators")
+        ] = None,
         from_ms: _Millis = 0,
         until_ms: _Until = MS_MAX,
         limit: Annotated[int, Query(ge=1, le=1_000)] = 200,
-        asked: Annotated[NodeId | None, Query(alias="node", description="only this node; default: all")] = None,
+        asked: Annotated[
+            NodeId | None,
+            Query(alias="node", description="only this node's entries; default: the entries of all nodes"),
+        ] = None,
     ) -> Response:
         """Returns the entries that wait for any time between `from_ms` and `until_ms`, oldest first.
 
@@ -98,7 +117,14 @@ def waiting_router(handler: RequestHandler, entries: Entries) -> APIRouter:
         return await handler.send(http, entry_id, ReadEntry(entry_id, driver_of(http, driver_id)))
 
     @api.delete(
-        "/{id}", "leaveLine", "Leave the line", DRIVERS, EntryAnswer, "unknown-entry", "entry-booked", docs=query_docs()
+        "/{id}",
+        "leaveLine",
+        "Leave a waiting line",
+        DRIVERS,
+        EntryAnswer,
+        "unknown-entry",
+        "entry-booked",
+        docs=query_docs(),
     )
     async def leave_line(
         entry_id: _EntryPath, http: HttpRequest, driver_id: WhoseQuery = None, by: ByQuery = None
@@ -142,7 +168,7 @@ def reservations_router(handler: RequestHandler, sites: SiteRegistry) -> APIRout
     @api.post(
         "/reservations/weekly",
         "reserveWeekly",
-        "Reserve some days of each week",
+        "Reserve the same time on some days of each week",
         DRIVERS,
         WeeklyAnswer,
         "unknown-site",

@@ -14,7 +14,11 @@ from nodes.waiting.weekly import MAX_DAYS
 
 _TimeOfDay = Annotated[
     str,
-    Field(pattern=r"^([01][0-9]|2[0-3]):[0-5][0-9]$", description="HH:MM in the place's time zone", examples=["08:00"]),
+    Field(
+        pattern=r"^([01][0-9]|2[0-3]):[0-5][0-9]$",
+        description="a time of day, as HH:MM in the time zone of the point or site",
+        examples=["08:00"],
+    ),
 ]
 _Day = Annotated[date, Field(strict=False, ge=date(1971, 1, 1), le=date(9998, 12, 31))]
 
@@ -53,7 +57,9 @@ class DayAnswer(AnswerModel):
 
     day: date
     status: int
-    body: dict[str, Any] = Field(description="a reservation (201), a waiting entry (202), or a problem")
+    body: dict[str, Any] = Field(
+        description="the day's result: a reservation (201), a waiting entry (202), or a problem"
+    )
 
 
 class WeeklyAnswer(AnswerModel):
@@ -67,7 +73,7 @@ class EntryList(AnswerModel):
 
     items: list[EntryAnswer]
     has_more: bool
-    nodes: list[str] = Field(description="the nodes that it covers")
+    nodes: list[str] = Field(description="the nodes whose entries are listed")
     missing: list[MissingAnswer]
 
 

@@ -16,7 +16,11 @@ def directory_router(handler: RequestHandler) -> APIRouter:
     node = handler.node
 
     @api.post(
-        "/home-messages", "takeHomeMessage", "Find or tell where drivers have booked (between nodes)", NODES, HomeReply
+        "/home-messages",
+        "takeHomeMessage",
+        "Look up or report the nodes at which drivers have bookings (between nodes)",
+        NODES,
+        HomeReply,
     )
     async def take_directory_message(http: HttpRequest, body: AskHome) -> Response:
         """Handles a message of the directory that records at which nodes drivers have booked.

@@ -72,9 +72,16 @@ def _add_list_and_inviting(api: Operations, handler: RequestHandler, blocks: Blo
     @api.get("/v1/drivers", "listDrivers", "List the drivers, with their devices", OPERATORS, DriverList)
     async def list_drivers(
         http: HttpRequest,
-        q: Annotated[str | None, Query(max_length=100, description="only names that contain this")] = None,
-        like: Annotated[DriverId | None, Query(description="only names that equal this")] = None,
-        asked: Annotated[NodeId | None, Query(alias="node", description="only this node's; default: all")] = None,
+        q: Annotated[
+            str | None, Query(max_length=100, description="only drivers whose name contains this text")
+        ] = None,
+        like: Annotated[
+            DriverId | None, Query(description="only drivers whose name equals this text, apart from case and accents")
+        ] = None,
+        asked: Annotated[
+            NodeId | None,
+            Query(alias="node", description="only this node's drivers; default: the drivers of all nodes"),
+        ] = None,
         cursor: Annotated[DriverId | None, Query(description="`next_cursor` of the previous page")] = None,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
     ) -> Response:
@@ -267,7 +274,9 @@ def _add_passing_on(api: Operations, handler: RequestHandler, blocks: Blocks, no
     )
     async def list_notices(
         http: HttpRequest,
-        asker: Annotated[NodeId, Query(alias="for", description="the node that asks", examples=["server2"])],
+        asker: Annotated[
+            NodeId, Query(alias="for", description="id of the node that sends the request", examples=["server2"])
+        ],
         cursor: Annotated[int, Query(ge=0, le=10**9)] = 0,
     ) -> Response:
         """Returns the blocks and sign-outs that concern the asking node, which asks before it begins to serve.

@@ -65,7 +65,7 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
     @api.post(
         "/repetitions",
         "repeatRefused",
-        "Send again what a party has refused",
+        "Resend the CDRs and locations that a party has refused",
         OPERATORS,
         PartyAnswer,
         "unknown-partner",
@@ -77,7 +77,14 @@ def connections_router(handler: RequestHandler, ocpi: Ocpi) -> APIRouter:
         """
         return await at_party(http, name, asked, {}, partial(_repeat_refused, ocpi, name))
 
-    @api.put("/hub-clients", "setHubClients", "Say whom a hub may bring", OPERATORS, PartyAnswer, "unknown-partner")
+    @api.put(
+        "/hub-clients",
+        "setHubClients",
+        "Set the providers that a hub may act for",
+        OPERATORS,
+        PartyAnswer,
+        "unknown-partner",
+    )
     async def set_hub_clients(
         http: HttpRequest, name: _PartyPath, body: HubClientsBody, asked: AskedNode = None
     ) -> Response:

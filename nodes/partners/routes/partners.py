@@ -50,7 +50,9 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
 
         return await at_owner(handler, http, f"{asked or node.id}.", answer)
 
-    @api.get("/partners/{id}", "getPartner", "Get an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
+    @api.get(
+        "/partners/{id}", "getPartner", "Get the agreement with a partner", OPERATORS, PartnerAnswer, "unknown-partner"
+    )
     async def get_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
         """Returns the agreement with a partner, after asking the partner for the current terms."""
         return await at_owner(handler, http, f"{asked or node.id}.", partial(show, partner))
@@ -58,7 +60,7 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
     @api.put(
         "/partners/{id}",
         "putPartner",
-        "State this node's terms for a partner",
+        "Set this node's terms for a partner",
         OPERATORS,
         PartnerAnswer,
         "unknown-partner",
@@ -89,7 +91,9 @@ def partners_router(handler: RequestHandler, partners: Partners, tariffs: Tariff
 
         return await at_owner(handler, http, f"{asked or node.id}.", answer, body.model_dump())
 
-    @api.delete("/partners/{id}", "endPartner", "End an agreement", OPERATORS, PartnerAnswer, "unknown-partner")
+    @api.delete(
+        "/partners/{id}", "endPartner", "End the agreement with a partner", OPERATORS, PartnerAnswer, "unknown-partner"
+    )
     async def end_partner(http: HttpRequest, partner: _PartnerPath, asked: AskedNode = None) -> Response:
         """Ends the agreement in both directions.
 

@@ -48,7 +48,12 @@ from nodes.tariffs.routes.tariffs import at_owner
 
 _IssuedMs = Annotated[
     int | None,
-    Query(ge=0, le=MS_MAX, description="which of the bills with this id, if a restored partner has used it again"),
+    Query(
+        ge=0,
+        le=MS_MAX,
+        description="the bill's time of issue; needed only if the partner has reused the bill's id after "
+        "restoring a backup",
+    ),
 ]
 _NAMED_MAX = 10
 
@@ -60,7 +65,9 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
     page = listed(StatementBillPage | list[CdrAnswer])
     page[200]["content"] = {"text/csv": {"schema": {"type": "string"}}}
 
-    @api.get("", "getStatement", "Get what is owed for a month", DRIVERS, StatementAnswer, "unknown-partner")
+    @api.get(
+        "", "getStatement", "Get a month's statement of the amounts owed", DRIVERS, StatementAnswer, "unknown-partner"
+    )
     async def get_statement(http: HttpRequest, asked: Annotated[StatementParameters, Query()]) -> Response:
         """Returns the amounts that this node and a partner owe each other for a month.
 

@@ -25,8 +25,10 @@ from nodes.stations.recorder import event_json
 from nodes.stations.schemas import StationEventAnswer
 
 _StationPath = Annotated[str, Path(alias="id", pattern=STATION_ID_PATTERN, examples=["CP1"])]
-_Kinds = Annotated[list[EventKind] | None, Query(alias="kind", description="only these kinds; may be repeated")]
-_Cursor = Annotated[str | None, Query(pattern=r"^[0-9]{1,18}$", description="`next_cursor` of the page before")]
+_Kinds = Annotated[
+    list[EventKind] | None, Query(alias="kind", description="only events of these kinds; may be repeated")
+]
+_Cursor = Annotated[str | None, Query(pattern=r"^[0-9]{1,18}$", description="`next_cursor` of the previous page")]
 _Limit = Annotated[int, Query(ge=1, le=200)]
 
 
@@ -43,8 +45,10 @@ class StationMessage(AnswerModel):
     at_ms: Millis
     direction: Literal["from-station", "to-station"]
     type: Literal["call", "result", "error", "unreadable"]
-    action: str | None = Field(description="of a response: that of its call")
-    text: str = Field(description="with `***` in place of secrets", examples=['[2,"7","Heartbeat",{}]'])
+    action: str | None = Field(description="the OCPP action; for a response, the action of the call that it answers")
+    text: str = Field(
+        description="the message's text, with `***` in place of secrets", examples=['[2,"7","Heartbeat",{}]']
+    )
     size: int = Field(description="length of the whole message")
     is_cut: bool
 
@@ -73,14 +77,14 @@ class ConfigurationKey(AnswerModel):
     key: str = Field(examples=["HeartbeatInterval"])
     value: str | None
     is_read_only: bool
-    is_secret: bool = Field(description="whether its value, or a part of it, is hidden")
+    is_secret: bool = Field(description="whether the setting's value, or a part of it, is hidden")
 
 
 class StationConfiguration(AnswerModel):
     """The settings of a station, sorted by key."""
 
     items: list[ConfigurationKey]
-    is_complete: bool = Field(description="false: the station's report has broken off")
+    is_complete: bool = Field(description="whether all settings are listed; false: the station's report broke off")
 
 
 class ConfigurationBody(Body):
@@ -89,7 +93,7 @@ class ConfigurationBody(Body):
     key: str = Field(
         min_length=1,
         max_length=400,
-        description="as the list has it; in OCPP 2.0.1 `Component/Variable`",
+        description="the setting's key, as the configuration lists it; in OCPP 2.0.1 `Component/Variable`",
         examples=["HeartbeatInterval"],
     )
     value: str = Field(max_length=2_500, examples=["300"])
@@ -99,7 +103,7 @@ class ConfigurationChange(AnswerModel):
     """A setting that the station has accepted."""
 
     key: str
-    needs_restart: bool = Field(description="whether it takes effect only after the station's restart")
+    needs_restart: bool = Field(description="whether the change takes effect only after the station restarts")
 
 
 def station_history_router(handler: RequestHandler, gateway: StationGateway) -> APIRouter:

@@ -29,7 +29,8 @@ from nodes.stations.signatures import checked, transparency_xml
 from nodes.store.queries import find_readings, find_session, find_signed_values
 
 _Format = Annotated[
-    Literal["json", "xml"], Query(alias="format", description="`xml`: a file for the Transparenzsoftware of S.A.F.E.")
+    Literal["json", "xml"],
+    Query(alias="format", description="the response's format; `xml` is a file for the Transparenzsoftware of S.A.F.E."),
 ]
 _Read = Callable[[Session], Awaitable[dict[str, Any]]]
 

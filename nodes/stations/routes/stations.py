@@ -116,7 +116,8 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         http: HttpRequest,
         station_id: StationPath,
         force: Annotated[
-            bool, Query(description="also if it may have unreported energy, which is then not billed")
+            bool,
+            Query(description="delete the station even if it may have unreported energy, which is then not billed"),
         ] = False,
         asked: AskedNode = None,
     ) -> Response:
@@ -134,7 +135,7 @@ def stations_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
     @api.delete(
         "/stations/{id}/unassigned/{number}",
         "dismissUnassigned",
-        "Dismiss a report that fits no charge",
+        "Dismiss a station's energy report that fits no charge",
         OPERATORS,
         StationAnswer,
         "unknown-station",
@@ -184,15 +185,20 @@ def _add_card_routes(api: Operations, handler: RequestHandler, operator: Station
     async def list_cards(
         http: HttpRequest,
         cursor: Annotated[
-            str | None, Query(pattern=ID_TAG_PATTERN, description="`next_cursor` of the page before")
+            str | None, Query(pattern=ID_TAG_PATTERN, description="`next_cursor` of the previous page")
         ] = None,
         limit: Annotated[int, Query(ge=1, le=node.config.limits.page_size_max)] = node.config.limits.page_size_max,
         q: Annotated[
-            str, Query(max_length=100, description="part of the identifier or driver; case and accents don't matter")
+            str,
+            Query(
+                max_length=100,
+                description="only cards whose identifier or driver contains this text; case and accents are ignored",
+            ),
         ] = "",
         driver_id: Annotated[DriverId | None, Query()] = None,
         id_tag: Annotated[
-            tuple[Annotated[str, Field(pattern=ID_TAG_PATTERN)], ...], Query(max_length=100, description="only these")
+            tuple[Annotated[str, Field(pattern=ID_TAG_PATTERN)], ...],
+            Query(max_length=100, description="only cards with these identifiers"),
         ] = (),
         asked: AskedNode = None,
     ) -> Response:
@@ -211,7 +217,7 @@ def _add_card_routes(api: Operations, handler: RequestHandler, operator: Station
         id_tag: _CardPath,
         body: CardBody,
         asked: AskedNode = None,
-        if_new: Annotated[bool, Query(description="refuse if that would change a registered card")] = False,
+        if_new: Annotated[bool, Query(description="only add a new card; refuse to change a registered card")] = False,
         if_version: IfVersion = None,
     ) -> Response:
         """Stores a card at the node. The identifier is not case-sensitive.

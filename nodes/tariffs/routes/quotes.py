@@ -64,16 +64,28 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
     async def get_quote(
         http: HttpRequest,
         identifier: PointPath,
-        start_ms: Annotated[Moment | None, Query(description="default: now")] = None,
+        start_ms: Annotated[Moment | None, Query(description="start of the charge; default: now")] = None,
         duration_s: Annotated[
-            int | None, Query(ge=1, le=_STAY_MAX_S, description="of the window; default: as long as the charge takes")
+            int | None,
+            Query(
+                ge=1,
+                le=_STAY_MAX_S,
+                description="length of the reserved window, in seconds; default: as long as the charge takes",
+            ),
         ] = None,
         energy_wh: Annotated[
-            int, Query(ge=0, le=ENERGY_WH_MAX, description="the most that the car takes")
+            int, Query(ge=0, le=ENERGY_WH_MAX, description="the most energy that the car takes, in Wh")
         ] = _TYPICAL_WH,
-        idle_s: Annotated[int, Query(ge=0, le=_STAY_MAX_S, description="plugged in after the charge")] = 0,
-        reserved: Annotated[bool, Query(description="false: without a reservation, and so without its fee")] = True,
-        driver_id: Annotated[DriverId | None, Query(description="for operators; a driver gets their own")] = None,
+        idle_s: Annotated[
+            int, Query(ge=0, le=_STAY_MAX_S, description="seconds for which the car stays plugged in after the charge")
+        ] = 0,
+        reserved: Annotated[
+            bool, Query(description="whether the charge has a reservation; false: no reservation fee is included")
+        ] = True,
+        driver_id: Annotated[
+            DriverId | None,
+            Query(description="the driver whose tariff to use, for operators; drivers get their own tariff"),
+        ] = None,
     ) -> Response:
         """Returns the tariff that a reservation made now would get, and the estimated cost of a charge.
 

@@ -47,7 +47,7 @@ from nodes.tariffs.schemas import (
 from nodes.util.names import named
 
 NAME_PATTERN = rf"^(?:{NODE_ID_PATTERN[1:-1]}\.)?{SLUG_PATTERN[1:-1]}$"
-NAME_HELP = "for one of this node, its name; for one of any node, NODE.NAME"
+NAME_HELP = "the name, as NODE.NAME; for the node that receives the request, NAME is enough"
 _TariffPath = Annotated[str, Path(pattern=NAME_PATTERN, description=NAME_HELP, examples=["standard"])]
 _VersionPath = Annotated[
     str,
@@ -123,7 +123,9 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
     async def list_versions(
         http: HttpRequest,
         name: _TariffPath,
-        up_to: Annotated[int, Query(ge=1, le=_VERSION_MAX, description="the newest version to list")] = _VERSION_MAX,
+        up_to: Annotated[
+            int, Query(ge=1, le=_VERSION_MAX, description="number of the newest version to list")
+        ] = _VERSION_MAX,
         limit: Annotated[int, Query(ge=1, le=limits.page_size_max)] = limits.page_size,
         form: _Form = "2.3.0",
     ) -> Response:
