@@ -2,8 +2,8 @@
 # Are four chargers enough for a supermarket on Saturdays?
 name: supermarket
 description: >-
-  Do four chargers do on Saturdays? A supermarket and its customers, from opening to closing. They charge while they shop,
-  and leave if they would have to wait too long.
+  Are four chargers enough on Saturdays? A supermarket and its customers, from opening to closing. They charge while
+  they shop, and leave if they would have to wait too long.
 seed: 5                            # another seed gives another random Saturday
 
 time:

@@ -276,7 +276,9 @@ class PointActor:
         request = envelope.request
         action = envelope.request.action
         if request.if_match is not None and request.if_match != self.witness:
-            return problem(PRECONDITION_FAILED, "the point has changed since", witness=self.witness)
+            return problem(
+                PRECONDITION_FAILED, "the point has changed since the version in If-Match", witness=self.witness
+            )
         if is_query(action):
             if not self.point.seq:  # the actor exists because of a creation that has not taken effect
                 return refusal_answer(UnknownPoint(self.point.id), None)

@@ -22,7 +22,7 @@ _COMMANDS = {
     "run": ("sim.cli.run:run", "Run a scenario, audit every response, and write a report."),
     "capacity": (
         "sim.cli.capacity:capacity",
-        "Raise the arrival rate until a limit fails, audit every step, and say how much the nodes take and what runs out.",
+        "Raise the arrival rate until a limit fails, audit every step, and report the capacity and the bottleneck.",
     ),
     "up": (
         "sim.cli.up:up",
@@ -53,7 +53,7 @@ _COMMANDS = {
     "trace": ("sim.cli.trace:trace", "Write the requests of a run as a trace that Perfetto opens."),
     "show": (
         "sim.cli.run_folders:show",
-        "Show what a file says: a scenario with all defaults, charging points, recorded sessions, a series, or the summary of a run.",
+        "Show how Recarga reads a file: a scenario, charging points, recorded sessions, a time series, or a run's summary.",
     ),
     "validate": (
         "sim.cli.validate:validate",
@@ -84,7 +84,7 @@ _COMMANDS = {
         "nodes.store.commands:check",
         "Check a node's database or a backup completely, also while the node runs.",
     ),
-    "keys": ("nodes.auth.commands:keys", "The keys that tokens are signed with."),
+    "keys": ("nodes.auth.commands:keys", "Manage the keys that sign tokens."),
     "token": ("nodes.auth.commands:token", "Print a new token."),
     "invite": (
         "nodes.auth.commands:invite",
@@ -100,7 +100,7 @@ _COMMANDS = {
     ),
     "client": (
         "nodes.clients.commands:app",
-        "Client for the terminal: an application without a command, and commands for scripts.",
+        "Use a network from the terminal: interactively, or with subcommands for scripts.",
     ),
     "driver": (
         "nodes.clients.commands.driver_accounts:driver",
@@ -110,10 +110,13 @@ _COMMANDS = {
         "nodes.clients.commands.station:station",
         "Charging stations that connect by OCPP: accept them, restart them, begin charges. For operators, at any node.",
     ),
-    "card": ("nodes.clients.commands.station:card", "Drivers' cards for charging stations. For operators."),
+    "card": (
+        "nodes.clients.commands.station:card",
+        "Manage the cards with which drivers charge at stations. For operators.",
+    ),
     "alerts": (
         "nodes.clients.commands.alerts:alerts",
-        "What needs attention, such as stations that are offline; a test of the webhooks. For operators.",
+        "List alerts, such as stations that are offline, and test the webhooks. For operators.",
     ),
     "site": (
         "nodes.clients.commands.site:site",
@@ -125,7 +128,7 @@ _COMMANDS = {
     ),
     "partner": (
         "nodes.clients.commands.partners:partner",
-        "Partners: other companies whose points your drivers use, and the other way round. For operators.",
+        "Manage roaming agreements with other companies. For operators.",
     ),
     "location": (
         "nodes.clients.commands.locations:location",
@@ -133,11 +136,11 @@ _COMMANDS = {
     ),
     "statement": (
         "nodes.clients.commands.partners:statement",
-        "What you and a partner owe each other for a month: its bills, and disputes. Also a driver's month.",
+        "Show the monthly statement of a partner or a driver, export its bills, and dispute bills.",
     ),
     "tariff": (
         "nodes.clients.commands.tariffs:tariff",
-        "Tariffs: what a charge would cost; and for operators, their versions and their points.",
+        "Show tariffs and quote charges. Operators also define tariffs and assign them to points.",
     ),
     "group": (
         "nodes.clients.commands.tariffs:group",

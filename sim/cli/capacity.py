@@ -80,7 +80,7 @@ def capacity(
     engine: EngineOption = LOCAL,
     json: JsonOption = False,
 ) -> None:
-    """Raise the arrival rate until a limit fails, audit every step, and say how much the nodes take and what runs out.
+    """Raise the arrival rate until a limit fails, audit every step, and report the capacity and the bottleneck.
 
     Exit code: 0 a capacity was found, 1 error, 2 bad scenario or option, 3 the load generator failed at the lowest
     rate, 99 a promise was broken, or the limits hold at no rate. For servers tested from outside (`seed_race`), a

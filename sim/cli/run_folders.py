@@ -184,7 +184,7 @@ def show(
         typer.Option("--keys", help="List the keys that a scenario file can have. Words after --keys search the list."),
     ] = False,
 ) -> None:
-    """Show what a file says: a scenario with all defaults, charging points, recorded sessions, a series, or the summary of a run."""
+    """Show how Recarga reads a file: a scenario, charging points, recorded sessions, a time series, or a run's summary."""
     from sim.cli.show_file import show_file
 
     with foreseen(json=json):

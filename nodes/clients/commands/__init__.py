@@ -46,7 +46,7 @@ from nodes.extras import install_command
 if TYPE_CHECKING:
     from nodes.clients.terminal.app import ClientApp
 
-_HELP = """Client for the terminal: an application without a command, and commands for scripts.
+_HELP = """Use a network from the terminal: interactively, or with subcommands for scripts.
 
 With --json, every command prints the API's JSON objects, one per line,
 and an error as a problem object (RFC 9457).

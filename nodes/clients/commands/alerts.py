@@ -29,7 +29,11 @@ async def _list(context: CommandContext) -> None:
 async def _dismiss(
     context: CommandContext,
     subject: Annotated[
-        str, typer.Argument(metavar="SUBJECT", help="A session or a bill; or a station, for all of its.")
+        str,
+        typer.Argument(
+            metavar="SUBJECT",
+            help="Id of a session or a bill; or of a station, to close all such alerts of that station.",
+        ),
     ],
 ) -> None:
     """Close alerts about doubtful bills, and leave the bills unchanged."""
@@ -78,7 +82,7 @@ def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -
     return table
 
 
-alerts = _group("What needs attention, such as stations that are offline; a test of the webhooks. For operators.")
+alerts = _group("List alerts, such as stations that are offline, and test the webhooks. For operators.")
 add_command(alerts, _list, "list")
 add_command(alerts, _dismiss, "dismiss")
 add_command(alerts, _test, "test")
