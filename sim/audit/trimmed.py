@@ -38,14 +38,14 @@ class TrimmedFindings(Findings):
             )
 
     def violated(self, check: str, point: str | None, message: str, **evidence: Any) -> None:
-        """See ``Findings.violated``."""
+        """Add a violation, unless the check needs events that were trimmed from the journal."""
         checks = _WITHOUT_REPLAY.get(self.promise)
         is_trimmed = bool(self._trimmed) if point is None else point.partition(".")[0] in self._trimmed
         if not is_trimmed or checks is None or check in checks.split():
             super().violated(check, point, message, **evidence)
 
     def result(self) -> PromiseResult:
-        """See ``Findings.result``."""
+        """Return the promise's result, with zero comparisons if all journals are trimmed and all checks need events."""
         if self._is_blind:
             self.checked = 0
         return super().result()

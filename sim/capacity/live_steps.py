@@ -66,11 +66,11 @@ class LivePlayer:
         warn(warnings_in_mode(fitted.scenario, "remote"))
 
     def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
-        """See ``Player.play``."""
+        """Play a step at ``rate`` vehicles a second on real nodes, and measure the processes' CPU use meanwhile."""
         run_loop(self._play(rate, folder, on_progress))
 
     def busy(self, recording: Recording) -> Busy:
-        """See ``Player.busy``."""
+        """Return the last step's CPU shares of the busiest node and of the load generator's busiest process."""
         workers = [
             resource.cpu_s / self._plan.load_s
             for resource in recording.resources

@@ -41,7 +41,7 @@ class VirtualPlayer:
         self._warn = warn
 
     def play(self, rate: float, folder: RunFolder, on_progress: OnProgress) -> None:
-        """See ``Player.play``."""
+        """Play a step at ``rate`` vehicles a second as a virtual run, and write the run into ``folder``."""
         from sim.runs.virtual_run import VirtualRun
 
         loaded = load_scenario(self._plan.scenario, self._plan.changes_at(self._scenario, rate))
@@ -50,7 +50,7 @@ class VirtualPlayer:
         run.play()
 
     def busy(self, recording: Recording) -> Busy:
-        """See ``Player.busy``."""
+        """Return the busy shares of the busiest simulated node and of the broker, if any node has a recorded share."""
         known = {
             resource.name: resource.busy_share for resource in recording.resources if resource.busy_share is not None
         }

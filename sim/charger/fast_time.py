@@ -12,9 +12,9 @@ class FastTime:
         self._start_s = time.monotonic()
 
     def now_ms(self) -> int:
-        """See ``CivilTime.now_ms``."""
+        """Return the accelerated civil time, in milliseconds since the Unix epoch."""
         return int(self._start_ms + (time.monotonic() - self._start_s) * 1000 * self._speed)
 
     def seconds_until(self, when_ms: int) -> float:
-        """See ``CivilTime.seconds_until``."""
+        """Return the real seconds until the accelerated time reaches ``when_ms``; 0 if that time has come."""
         return max(0.0, (when_ms - self.now_ms()) / 1000 / self._speed)

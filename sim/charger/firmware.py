@@ -232,12 +232,12 @@ class FirmwareLink:
         self._on_sent = on_sent
 
     def send(self, text: str) -> None:
-        """See ``Link.send``."""
+        """Send a message. For the call that ``expect`` has announced, break the JSON or call back, as requested."""
         if self._begin is None or not text.startswith(self._begin):
             return self._link.send(text)
         self._link.send(text.replace(BROKEN_JSON.removesuffix(","), BROKEN_JSON) if self._is_broken else text)
         return None if self._on_sent is None else self._on_sent()
 
     def close(self, code: int, reason: str) -> None:
-        """See ``Link.close``."""
+        """Close the wrapped link with a WebSocket close code."""
         self._link.close(code, reason)

@@ -70,7 +70,7 @@ class MeasuredConnection(Connection):
     async def call(
         self, action: str, payload: Json, timeout_s: float, message_id: str | None = None, *, is_lenient: bool = False
     ) -> Json:
-        """See ``Connection.call``."""
+        """Send a call, log its outcome and duration, and return the response's payload. An unsent call isn't logged."""
         outcome = "error"
         reason = ""
         try:
@@ -105,13 +105,13 @@ class MeasuredConnection(Connection):
         return "" if status == "Accepted" else str(status)
 
     def on_sent(self, action: str, payload: Json) -> None:
-        """See ``Observer.on_sent``."""
+        """Note the send time of a call, and mark the station as waiting for a response."""
         del action, payload
         self._sent_s[asyncio.current_task()] = self._log.now_s()
         self._log.calling.add(self._station_id)
 
     def on_refused(self, error: CallFailed) -> None:
-        """See ``Observer.on_refused``."""
+        """Log an error for a central system's message that was refused, being unreadable or one call too many."""
         self._log.add("command", self._station_id, "error", action="(unreadable)", reason=_word(error.code))
 
     def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
@@ -120,12 +120,12 @@ class MeasuredConnection(Connection):
         raise _InvalidResponse(error.code, error.description, error.details)
 
     def close(self, code: int, reason: str, *, keeps_calls: bool = False) -> None:
-        """See ``Connection.close``."""
+        """Close the connection, and log the end as ``closed`` unless an end has been logged already."""
         self._log_end("closed")
         super().close(code, reason, keeps_calls=keeps_calls)
 
     def end(self) -> None:
-        """See ``Connection.end``."""
+        """Mark the connection as ended, and log the end as ``lost`` unless an end has been logged already."""
         self._log_end("lost")
         super().end()
 

@@ -52,7 +52,7 @@ class Dialect16(Dialect):
         }
 
     def boot(self, reason: str) -> Json:
-        """See ``Dialect.boot``. 1.6 has no reasons."""
+        """Build the payload of ``BootNotification``, which has no field for a reason in OCPP 1.6."""
         del reason
         model = self.station.model
         return {
@@ -63,7 +63,7 @@ class Dialect16(Dialect):
         }
 
     def status(self, connector: Connector | None, status: Status) -> Json:
-        """See ``Dialect.status``."""
+        """Build the payload of ``StatusNotification`` for a connector or, with None, for the station (connector 0)."""
         return {
             "connectorId": connector.id if connector else 0,
             "errorCode": connector.error or _NO_ERROR if connector else _NO_ERROR,
@@ -72,15 +72,15 @@ class Dialect16(Dialect):
         }
 
     def authorize(self, card: str) -> Json:
-        """See ``Dialect.authorize``."""
+        """Build the payload of ``Authorize``, with the card as ``idTag``."""
         return {"idTag": card}
 
     def authorization(self, response: Json) -> Authorization | None:
-        """See ``Dialect.authorization``."""
+        """Return the card authorization in a response's ``idTagInfo``, or None if the response has no such field."""
         return _authorization(response["idTagInfo"]) if "idTagInfo" in response else None
 
     def started(self, transaction: Transaction, reading: Reading, trigger: str) -> Call:
-        """See ``Dialect.started``."""
+        """Build the ``StartTransaction`` call, which has no field for a trigger."""
         del trigger
         payload = {
             "connectorId": transaction.charge.connector_id,
@@ -93,14 +93,17 @@ class Dialect16(Dialect):
         return "StartTransaction", payload
 
     def updated(self, transaction: Transaction, reading: Reading | None, trigger: str) -> Call | None:
-        """See ``Dialect.updated``. Changes of the state are in ``StatusNotification``."""
+        """Build the ``MeterValues`` call for a transaction's reading, or return None without a reading.
+
+        Changes of the state are in ``StatusNotification``.
+        """
         del trigger
         if reading is None:
             return None
         return "MeterValues", self._meter_values(transaction.charge.connector_id, reading)
 
     def ended(self, transaction: Transaction) -> Call:
-        """See ``Dialect.ended``."""
+        """Build the ``StopTransaction`` call, with the transaction's readings if ``StopTxnSampledData`` is set."""
         charge = transaction.charge
         last = transaction.readings[-1]
         payload = {
@@ -118,17 +121,23 @@ class Dialect16(Dialect):
         return "StopTransaction", payload
 
     def idle(self, connector: Connector, reading: Reading) -> Call:
-        """See ``Dialect.idle``."""
+        """Build the ``MeterValues`` call for a connector's reading outside of a transaction."""
         return "MeterValues", self._meter_values(connector.id, reading)
 
     def complete(self, message: StoredMessage) -> Json:
-        """See ``Dialect.complete``: only the response to the start has told the transaction's id."""
+        """Return a stored message's payload, with ``transactionId`` added if the message follows a transaction's start.
+
+        The id is added late because only the response to ``StartTransaction`` tells the id.
+        """
         if message.transaction is None or message.action == "StartTransaction":
             return message.payload
         return message.payload | {"transactionId": self.station.quirks.id_of(message.transaction)}
 
     def on_stored_response(self, message: StoredMessage, response: Json | None) -> None:
-        """See ``Dialect.on_stored_response``."""
+        """Learn the card's authorization and the transaction's id from the response to a transaction's stored message.
+
+        If the response to ``StartTransaction`` refuses the card, the transaction is deauthorized.
+        """
         transaction = message.transaction
         found = self.authorization(response or {})
         if transaction is None or response is None:
@@ -141,7 +150,7 @@ class Dialect16(Dialect):
                 self.station.charging.deauthorize(transaction, found.status)
 
     async def answer(self, action: str, payload: Json) -> Json:
-        """See ``Dialect.answer``."""
+        """Answer a call of the central system with the action's OCPP 1.6 handler. Raises ``CallFailed``."""
         return self.commands.answer(action, payload)
 
     def _signed(self, transaction: Transaction, reading: Reading) -> list[Json]:

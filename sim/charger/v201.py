@@ -68,7 +68,7 @@ class Dialect201(Dialect):
         return Authorization(info["status"], group and group["idToken"], None if expiry is None else to_ms(expiry))
 
     def boot(self, reason: str) -> Json:
-        """See ``Dialect.boot``."""
+        """Build the payload of ``BootNotification``, with the reason for the boot and the station's identity."""
         model = self.station.model
         station = {
             "vendorName": model.vendor,
@@ -79,7 +79,10 @@ class Dialect201(Dialect):
         return {"reason": reason, "chargingStation": station}
 
     def status(self, connector: Connector | None, status: Status) -> Json | None:
-        """See ``Dialect.status``. In 2.0.1 the station as a whole has no status."""
+        """Build the payload of ``StatusNotification`` for a connector's EVSE.
+
+        Return None without a connector: in 2.0.1 the station as a whole has no status.
+        """
         if connector is None:
             return None
         return {
@@ -90,15 +93,15 @@ class Dialect201(Dialect):
         }
 
     def authorize(self, card: str) -> Json:
-        """See ``Dialect.authorize``."""
+        """Build the payload of ``Authorize``, with the card as ``idToken``."""
         return {"idToken": self.token(card)}
 
     def authorization(self, response: Json) -> Authorization | None:
-        """See ``Dialect.authorization``."""
+        """Return the card authorization in a response's ``idTokenInfo``, or None if the response has no such field."""
         return self.read_authorization(response["idTokenInfo"]) if "idTokenInfo" in response else None
 
     def started(self, transaction: Transaction, reading: Reading, trigger: str) -> Call:
-        """See ``Dialect.started``."""
+        """Build the ``TransactionEvent`` of type ``Started``, with the card and, if configured, the first reading."""
         payload = self._event("Started", transaction, reading.time_ms, trigger)
         payload["idToken"] = self.token(transaction.charge.card)
         if self.measurands(STARTED_MEASURANDS):
@@ -110,7 +113,7 @@ class Dialect201(Dialect):
         return "TransactionEvent", payload
 
     def updated(self, transaction: Transaction, reading: Reading | None, trigger: str) -> Call:
-        """See ``Dialect.updated``."""
+        """Build the ``TransactionEvent`` of type ``Updated``, for a reading or a change of the transaction's state."""
         time_ms = self.station.clock.now_ms() if reading is None else reading.time_ms
         payload = self._event("Updated", transaction, time_ms, trigger)
         if reading is not None and self.measurands(_setting(reading)):
@@ -118,7 +121,7 @@ class Dialect201(Dialect):
         return "TransactionEvent", payload
 
     def ended(self, transaction: Transaction) -> Call:
-        """See ``Dialect.ended``."""
+        """Build the ``TransactionEvent`` of type ``Ended``, with the first and last readings if configured."""
         reason = transaction.charge.reason or "Other"
         first = transaction.readings[0]
         last = transaction.readings[-1]
@@ -132,14 +135,17 @@ class Dialect201(Dialect):
         return "TransactionEvent", payload
 
     def idle(self, connector: Connector, reading: Reading) -> Call:
-        """See ``Dialect.idle``."""
+        """Build the ``MeterValues`` call for an EVSE's reading outside of a transaction."""
         return "MeterValues", {
             "evseId": connector.id,
             "meterValue": self._meter_values([reading], _setting(reading)),
         }
 
     def on_stored_response(self, message: StoredMessage, response: Json | None) -> None:
-        """See ``Dialect.on_stored_response``."""
+        """Show the cost and learn the card's authorization from the response to a transaction's stored message.
+
+        If the response refuses the card, the transaction is deauthorized.
+        """
         if message.transaction is not None and response is not None and "totalCost" in response:
             self.answers.show_cost(message.transaction.charge, response["totalCost"])
         found = self.authorization(response or {})
@@ -152,12 +158,12 @@ class Dialect201(Dialect):
             self.station.charging.deauthorize(message.transaction, found.status)
 
     def reservation_ended(self, reservation_id: int) -> None:
-        """See ``Dialect.reservation_ended``."""
+        """Tell the central system with ``ReservationStatusUpdate`` that a reservation has expired."""
         payload = {"reservationId": reservation_id, "reservationUpdateStatus": "Expired"}
         self.station.uplink.notify("ReservationStatusUpdate", payload)
 
     async def answer(self, action: str, payload: Json) -> Json:
-        """See ``Dialect.answer``."""
+        """Answer a call of the central system with the action's OCPP 2.0.1 handler. Raises ``CallFailed``."""
         return self.answers.answer(action, payload)
 
     def _event(self, kind: str, transaction: Transaction, time_ms: int, trigger: str) -> Json:

@@ -24,25 +24,25 @@ class CapacityDisplay(ProgressDisplay, Listener):
         self._console = console() if self._bar is None else self._bar.console
 
     def warn(self, message: str) -> None:
-        """See ``Listener.warn``."""
+        """Print a warning, as a yellow line or as a JSON event."""
         if self._json:
             say(event="warning", message=message)
         else:
             self._console.print(Text(f"warning: {message}", style="yellow"))
 
     def begin(self, limits: Sequence[str]) -> None:
-        """See ``Listener.begin``."""
+        """Print the limits and the table's header, unless the output is JSON."""
         if not self._json:
             self._console.print(f"limits: {'; '.join(limits)}\n{' '.join(_COLUMNS)}")
 
     def progress(self, rate: float, progress: Progress) -> None:
-        """See ``Listener.progress``."""
+        """Show the progress of the running step in the bar, if there is a bar."""
         if self._bar is not None:
             progress.phase = f"{figure(rate)} vehicles/s" if progress.phase == "driving" else progress.phase
             self.show(progress)
 
     def step(self, step: Step) -> None:
-        """See ``Listener.step``."""
+        """Print a finished step, as a row of the table or as a JSON event."""
         if self._json:
             say(event="step", **asdict(step))
             return

@@ -62,7 +62,10 @@ class Spread:
             yield from ("--engine", self.engine)
 
     def workers(self) -> "AbstractContextManager[list[Worker] | None]":
-        """See ``load_workers``."""
+        """Return a context manager that starts and ends the worker processes that the options ask for.
+
+        The context manager yields None for a single local worker: the main process then plays the vehicles.
+        """
         from sim.runs.workers import load_workers
 
         return load_workers(self.count, self.engine)

@@ -139,7 +139,7 @@ class VirtualLoop(RealIOGuard):
     def call_soon(
         self, callback: Callable[[Unpack[Ts]], object], *args: *Ts, context: Context | None = None
     ) -> asyncio.Handle:
-        """See ``asyncio``."""
+        """Add a callback to the ready queue, to run at the current virtual time."""
         handle: Any = _new(LightHandle)
         handle._callback = callback
         handle._args = args
@@ -159,7 +159,7 @@ class VirtualLoop(RealIOGuard):
         *args: *Ts,
         context: Context | None = None,
     ) -> asyncio.TimerHandle:
-        """See ``asyncio``."""
+        """Schedule a callback to run after ``delay`` seconds of virtual time."""
         return self._call_at(self.environment._now + delay, callback, args, context)
 
     def call_at(
@@ -169,7 +169,7 @@ class VirtualLoop(RealIOGuard):
         *args: *Ts,
         context: Context | None = None,
     ) -> asyncio.TimerHandle:
-        """See ``asyncio``."""
+        """Schedule a callback for the virtual time ``when``. A callback that is already due joins the ready queue."""
         return self._call_at(when, callback, args, context)
 
     def _call_at(
@@ -200,7 +200,10 @@ class VirtualLoop(RealIOGuard):
         self.schedule_call(delay_s, function, arguments)
 
     def schedule_call(self, delay_s: float, function: Callable[[Unpack[Ts]], object], arguments: tuple[*Ts]) -> None:
-        """Like ``schedule``, but with the arguments as a tuple: unpacking them would take as long as the rest."""
+        """Call a function after a delay, outside of every process and without passing through the ready queue.
+
+        Unlike ``schedule``, takes the arguments as a tuple: unpacking them would take as long as the rest.
+        """
         environment = self.environment
         call: Any = _new(ScheduledCall)
         call.function = function
@@ -208,19 +211,19 @@ class VirtualLoop(RealIOGuard):
         heappush(environment._queue, (environment._now + delay_s, NORMAL, next(environment._eid), call))
 
     def create_future(self) -> "asyncio.Future[Any]":
-        """See ``asyncio``."""
+        """Return a new future that belongs to this loop."""
         return asyncio.Future(loop=self)
 
     def create_task(  # type: ignore[override]
         self, coro: Coroutine[Any, Any, T], *, name: str | None = None, context: Context | None = None, **_: Any
     ) -> "asyncio.Task[T]":
-        """See ``asyncio``. The task belongs to the simulated process that creates it."""
+        """Start a coroutine as a task, which belongs to the simulated process that creates the task."""
         task = asyncio.Task(coro, loop=self, name=name, context=context)
         self._register(task, context)
         return task
 
     def start_task(self, coro: Coroutine[Any, Any, T], *, context: Context | None = None) -> "asyncio.Task[T]":
-        """Like ``create_task``, but run the coroutine at once up to its first wait, which saves a callback.
+        """Create a task and run its coroutine at once up to the first wait, which saves a callback.
 
         In three cases the coroutine starts in a later callback, like any task: while another callback runs (tasks can't
         be nested), before the loop runs, and with ``shuffle``, whose random order must cover late starts too.

@@ -148,8 +148,9 @@ class Pacer:
         return event
 
     def event_without_task(self, coroutine: Coroutine[Any, Any, Any]) -> Event:
-        """Like ``event_of``, but run the coroutine at once up to its first wait, which saves two turns of the loop.
+        """Run a coroutine without a task; return a SimPy event that gets the coroutine's result or exception.
 
+        The coroutine runs at once up to its first wait, which saves two turns of the loop compared with ``event_of``.
         The coroutine may only await futures, and can't use ``asyncio.timeout``. Only SimPy processes may call this
         method.
         """

@@ -155,16 +155,16 @@ class LocalEngine:
         self._pool = _Pool(self.slots)
 
     def submit(self, task: Task) -> "Future[Result]":
-        """See ``Engine.submit``."""
+        """Queue a task for the pool. Raises ``BrokenExecutor`` after the death of a busy worker, or after ``close``."""
         return self._pool.submit(task)
 
     def restart(self) -> None:
-        """See ``Engine.restart``."""
+        """Kill the pool's workers, and replace the pool with a new pool of the same size."""
         self.close()
         self._pool = _Pool(self.slots)
 
     def close(self) -> None:
-        """See ``Engine.close``."""
+        """Kill the pool's workers, and wait until the workers have ended. Unfinished tasks fail."""
         self._pool.close()
 
 
@@ -178,7 +178,7 @@ class ExecutorEngine:
         self._futures: list[Future[Result]] = []
 
     def submit(self, task: Task) -> "Future[Result]":
-        """See ``Engine.submit``."""
+        """Submit a task to the executor, which runs the task in a new subprocess."""
         future = self._executor.submit(play_in_subprocess, task)
         self._futures = [earlier for earlier in self._futures if not earlier.done()] + [future]
         return future
@@ -187,7 +187,7 @@ class ExecutorEngine:
         """Do nothing: the cluster replaces its own workers."""
 
     def close(self) -> None:
-        """See ``Engine.close``."""
+        """Cancel the tasks' futures, shut the executor down without waiting, and call the ``close`` callback."""
         for future in self._futures:
             future.cancel()
         self._executor.shutdown(wait=False)

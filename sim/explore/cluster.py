@@ -46,7 +46,10 @@ class _ClusterWorkers(Workers):
         """Queue of Dask's finished futures; gets None after ``kill``."""
 
     def play(self, tasks: Iterable[Task]) -> Generator[tuple[Task, SeedOutcome], None, None]:
-        """See ``Workers.play``. Dask repeats the task of a lost worker on another worker."""
+        """Run tasks on the cluster, up to ``count`` at a time, and yield each task with its outcome on arrival.
+
+        Dask repeats the task of a lost worker on another worker.
+        """
         waiting = iter(tasks)
         playing: dict[Any, Task] = {}
         try:
@@ -69,7 +72,7 @@ class _ClusterWorkers(Workers):
                 future.release()
 
     def kill(self) -> None:
-        """See ``Workers.kill``. Tasks that have begun on the cluster run to the end."""
+        """Make ``play`` stop with an ``ExploreError``. Tasks that have begun on the cluster run to the end."""
         self._ended.put(None)
 
     def _next_ended(self) -> Any:

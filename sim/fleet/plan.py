@@ -102,7 +102,9 @@ class Plan:
     watches: bool = False
     """Whether the driver waits for a taken point to be freed, instead of trying another point or time."""
     asks_for: str = "point"
-    """See ``VehicleClass.asks_for``."""
+    """What the driver asks the node for: a specific ``point``, any point of the point's ``site``, or any point of the
+    site and otherwise a place in ``line``.
+    """
 
     def own_record(self) -> dict[str, str | float] | None:
         """Return the details of a site's own vehicle that ``sim.power_log`` keeps, or None for other vehicles."""

@@ -24,7 +24,7 @@ class QueuePosition:
     number: int = 0
     """Order of arrival."""
     at_front: Event | None = None
-    """See ``PointQueue.reaching_front``."""
+    """Event that triggers when no driver ahead waits for the same points. Set by ``PointQueue.reaching_front``."""
 
     @property
     def called_to(self) -> str | None:
@@ -56,7 +56,7 @@ class PointQueue:
         self._vacated: dict[str, None] = {}
         """Free points that no waiting driver accepted when their last vehicle left, oldest first."""
         self._watched: dict[str, Event] = {}
-        """See ``watch``."""
+        """The event that triggers when a vehicle next leaves a watched point, by point id."""
 
     def __len__(self) -> int:
         return sum(map(len, self._lanes.values()))

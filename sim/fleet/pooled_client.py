@@ -31,7 +31,10 @@ class PooledClient(FleetClient):
     def request(
         self, caller: Identity, f: str, node_id: str, request: Request, value: Json, seen: ObservedVersion | None = None
     ) -> Event:
-        """See ``FleetClient.request``. The target must await only futures, as ``HttpTarget`` does."""
+        """Send a request as soon as a connection is free; the returned event gets the ``RequestOutcome``.
+
+        The target must await only futures, as ``HttpTarget`` does.
+        """
         sending = self.send(caller, f, node_id, request, value, seen=seen)
         bridge = self.bridge
         return bridge.event_without_task(sending) if isinstance(bridge, Pacer) else bridge.event_of(sending)

@@ -180,9 +180,10 @@ class Racer:
         await self._cancel_all(race, rebooks=False)
 
     async def _watch(self, race: Race, *, everywhere: bool) -> list[Reading]:
-        """Watch the race's points in the owners' lists.
+        """Poll the owners' lists until each of the race's points is shown with the right number of taken places.
 
-        With ``everywhere``, watch granted points in all other lists too.
+        Polling of a list also ends after the scenario's ``race.sync_s`` seconds. With ``everywhere``, granted points
+        are polled in all other lists too. Returns the last reading of each point in each list.
         """
         points = dict.fromkeys([*race.points, *(point for call in race.winners for point in call.points)])
         return await together(
@@ -269,7 +270,11 @@ class Racer:
         return cancellation.is_accepted
 
     async def _take_over(self, race: Race, is_cancelled: asyncio.Event) -> bool:
-        """Ask for a point repeatedly until ``sync_s`` after the cancellation. Returns whether the point was granted."""
+        """Let a new driver ask for the race's point again and again. Return whether the point was granted.
+
+        The driver stops at the first try that isn't refused, or ``sync_s`` after the holder's cancellation. ``sync_s``
+        is the scenario's ``race.sync_s``: the seconds that a server may take to show a change, here the freed place.
+        """
         successor = self._servers.new_driver()
         until_s = inf
         while True:

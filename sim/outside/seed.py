@@ -1,7 +1,11 @@
-"""The built-in adapter, for the seed API: ``POST /``, ``GET /`` and ``POST /reservar``.
+"""The built-in adapter, for servers with the seed API.
 
-The API's description leaves open the place of the parameters and the value of ``server_id``. This module makes guesses,
-which the trial tries.
+The seed API is the three routes of the older charging systems: ``POST /`` creates a point, ``GET /`` lists the points,
+and ``POST /reservar`` reserves a point (docs/tutorials/test_your_server.md).
+
+The API's description leaves open the place of the parameters (JSON body or query) and the value of ``server_id``. This
+module makes guesses, and the trial finds the guesses that work. The trial (``sim.outside.trial``) is the check before
+any load: it reserves one point for each pair of owner and asked server.
 """
 
 import re
@@ -69,7 +73,7 @@ class Seed:
         return sorted(forms, key=lambda form: form != self.reserve_forms.get((owner, owner)))
 
     async def create(self, http: Http, name: str) -> None:
-        """See ``Adapter.create``."""
+        """Create a point with a ``POST``, and note the point's owner and the server ids that the response suggests."""
         fields: dict[str, Any] = {self._create_place[http.target]: {"nome": name, **_POINT}}
         response = await http.post(self._paths[http.target], **fields)
         self._owners[name] = http.target
@@ -78,14 +82,14 @@ class Seed:
         self._stated_ids[http.target] = [int(number) if number else word or node for number, word, node in found[:3]]
 
     async def reserve(self, http: Http, point: str, driver: str) -> bool:
-        """See ``Adapter.reserve``."""
+        """Reserve a point with ``POST /reservar``, and return whether the response's wording means a grant."""
         place, server_id = self.reserve_forms[self._owners[point], http.target]
         fields: dict[str, Any] = {place: {"server_id": server_id, "nome_posto": point, "nome_cliente": driver}}
         response = await http.post(self._paths[http.target].removesuffix("/") + _RESERVE, **fields)
         return self._grants.get(_wording(response), not _says_error(response))
 
     async def taken(self, http: Http) -> dict[str, bool]:
-        """See ``Adapter.taken``.
+        """Read a server's list of points, and return whether each point is taken, by the point's name.
 
         If ``/`` has no points at first, the server's ``/openapi.json`` may name the right path.
         """

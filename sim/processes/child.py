@@ -105,7 +105,10 @@ class Child:
         self.where = f"process {self.process.pid}"
 
     def call(self, request: tuple[Any, ...], timeout_s: float | None = None) -> Any:
-        """See ``Link.call``."""
+        """Send a request to the worker process, and return the result or raise the worker's error.
+
+        Raises ``WorkerError`` if the process has ended, or doesn't answer within ``timeout_s``.
+        """
         try:
             self.channel.socket.settimeout(timeout_s)
             self.channel.send(request)

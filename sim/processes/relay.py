@@ -31,7 +31,10 @@ class DaskChild:
         self._is_closed = False
 
     def call(self, request: tuple[Any, ...], timeout_s: float) -> Any:
-        """See ``Link.call``."""
+        """Send a request to the child through Dask's worker, and return the result or raise the child's error.
+
+        Raises ``WorkerError`` if the child or Dask's worker is gone, or doesn't answer in time.
+        """
         module = self._module_to_start
         self._module_to_start = None
         message = pickle.dumps(request)  # Dask would search it for data that it encodes in its own ways
@@ -41,7 +44,7 @@ class DaskChild:
         return result
 
     def close(self) -> None:
-        """See ``Link.close``. A worker that can't be reached ends by itself."""
+        """Ask Dask's worker to kill the child. A child that can't be reached ends by itself."""
         if not self._is_closed:
             self._is_closed = True
             with suppress(WorkerError):

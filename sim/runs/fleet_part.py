@@ -172,7 +172,10 @@ class _Worker:
         self.run = _Run(self._assignment, start_ns)
 
     async def update(self, closes: bool, stops: bool) -> Update:
-        """See ``_Run.update``."""
+        """Return the run's results since the previous update, and forget the run after the last update.
+
+        With ``closes`` the vehicles must unplug now. With ``stops`` the run ends at once.
+        """
         assert self.run is not None
         update = await self.run.update(closes=closes, stops=stops)
         if update.is_last:

@@ -39,11 +39,11 @@ class ModelBridge:
         raise NotImplementedError("a run without nodes has no coroutines")
 
     def elapsed_ns(self) -> int:
-        """See ``Bridge.elapsed_ns``."""
+        """Return the simulation's current time, in nanoseconds since the start."""
         return round(self._environment.now * 1e9)
 
     def due_ns(self, simulated_s: float) -> int:
-        """See ``Bridge.due_ns``."""
+        """Convert a simulated time from seconds to nanoseconds, without scaling."""
         return round(simulated_s * 1e9)
 
 

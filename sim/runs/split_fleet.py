@@ -156,29 +156,32 @@ class SplitFleet(WholeFleet):
             part.offsets_ns.append(await part.worker.measure_clock())
 
     def history(self, file: BinaryIO, on_record: OnRecord) -> HistoryWriter:
-        """See ``WholeFleet.history``."""
+        """Return a history writer that merges the records of the main process and the workers in order of time."""
         self._history = _MergedHistory(file, on_record, self._parts)
         return self._history
 
     def start(self, client: PooledClient, start_ns: int) -> Event:
-        """See ``WholeFleet.start``."""
+        """Start the workers' vehicles at the monotonic time ``start_ns``, and begin to collect the workers' updates.
+
+        The returned event triggers when every worker has finished or is lost.
+        """
         self._client = client
         self._record_workers(0)
         self._following = [asyncio.ensure_future(self._follow(part, start_ns)) for part in self._parts]
         return client.bridge.event_of(self._wait_for_workers())
 
     async def stop(self) -> None:
-        """See ``WholeFleet.stop``."""
+        """Stop the workers' vehicles, wait for the last updates, and write the workers' entries into the history."""
         self._is_stopping = True
         await self._wait_for_workers()
         self._record_workers(self._client.bridge.elapsed_ns())
 
     def resource_usage(self) -> dict[str, Json | None]:
-        """See ``WholeFleet.resource_usage``."""
+        """Return the CPU time and memory that each worker has reported, under the name ``vehicles <number>``."""
         return {f"vehicles {part.worker.number}": part.resources for part in self._parts}
 
     def lost_workers(self) -> list[str]:
-        """See ``WholeFleet.lost_workers``."""
+        """Return the error message of each worker that was lost."""
         return [part.lost for part in self._parts if part.lost is not None]
 
     async def _wait_for_workers(self) -> None:

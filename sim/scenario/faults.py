@@ -55,7 +55,7 @@ class MessageFault(BaseFault):
     """
 
     def named_hosts(self) -> Iterator[tuple[str, str]]:
-        """See ``BaseFault``."""
+        """Yield ``(path of the key, host)`` for each host in ``hosts``."""
         yield from _each("hosts", self.hosts or [])
 
 
@@ -138,7 +138,7 @@ class Partition(BaseFault):
         return self
 
     def named_hosts(self) -> Iterator[tuple[str, str]]:
-        """See ``BaseFault``."""
+        """Yield ``(path of the key, host)`` for each host of each group."""
         for number, group in enumerate(self.groups):
             yield from _each(f"groups[{number}]", group)
 
@@ -167,7 +167,7 @@ class OneWay(BaseFault):
         return self
 
     def named_hosts(self) -> Iterator[tuple[str, str]]:
-        """See ``BaseFault``."""
+        """Yield ``(path of the key, host)`` for each sender, and then for each receiver."""
         yield from _each("from", self.from_)
         yield from _each("to", self.to)
 

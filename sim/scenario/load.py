@@ -178,7 +178,7 @@ class _OverriddenDocument(Document):
         self.repeated = [path for path, count in paths.items() if count > 1]
 
     def locate(self, path: DataPath, *, on_key: bool = False) -> tuple[str, Mark]:
-        """See ``Document.locate``."""
+        """Return where the value at a path was set: the ``--set`` option if overridden, else the file and position."""
         keys = tuple(map(str, path))
         for changed, option in reversed(self._options.items()):
             if keys[: len(changed)] == changed:

@@ -35,7 +35,7 @@ class HttpTarget:
         self._credentials = credentials or Credentials()
 
     async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Target.ask``."""
+        """Send a request to a node over HTTP, with the credentials that the request needs, and return the answer."""
         http = http_request(request, deadline_ms(timeout_ms))
         headers = {**http.headers, **self._credentials.of(request)}
         response = await self._clients[node_id].request(http.method, http.path, headers, http.body, timeout_ms / 1000)
@@ -44,12 +44,12 @@ class HttpTarget:
         return answer
 
     async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
-        """See ``Target.search_points``."""
+        """Search for points with ``GET /v1/points`` at a node, using the operator's credentials."""
         headers = {TIMING_HEADER: "?1"} | self._credentials.operator
         return await self._get(node_id, point_search_path(search), headers, timeout_ms)
 
     async def read_view(self, node_id: str, point_id: str, timeout_ms: int) -> Answer:
-        """See ``Target.read_view``."""
+        """Read a node's view of a point with ``GET /v1/points/{point_id}``, using the operator's credentials."""
         return await self._get(node_id, f"/v1/points/{point_id}", self._credentials.operator, timeout_ms)
 
     async def close(self) -> None:

@@ -135,7 +135,7 @@ class StandbyWorld(LocalWorld):
         self._database_url = ""
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
-        """See ``LocalWorld.inject``. A crash or pause affects both processes of the node."""
+        """Begin a fault, wait for ``hold``, and end the fault. A crash or pause affects both processes of the node."""
         if isinstance(fault, Failover):
             await self._fail_over(hold)
         elif isinstance(fault, Takeover | Crash | Pause):

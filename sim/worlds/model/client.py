@@ -84,7 +84,7 @@ class ModelClient(FleetClient):
         value: Json,
         seen: ObservedVersion | None = None,
     ) -> Event:
-        """See ``FleetClient.request``."""
+        """Carry out a request on the model at once, record the request, and return an event with the outcome."""
         del seen
         now_ms = self.civil_ms()
         action = request.action
@@ -101,14 +101,14 @@ class ModelClient(FleetClient):
         return Answered(outcome)
 
     def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
-        """See ``FleetClient.search_points``."""
+        """Search the model's points at once, record the search, and return an event with the ids, nearest first."""
         items = list(map(self._items.__getitem__, self.points.search(search, self.civil_ms())))
         outcome = RequestOutcome("ok", 200, {"items": items})
         self._record(caller, "read", node_id, None, _SEARCH, outcome, {"count": len(items), "stale": 0})
         return Answered(outcome)
 
     def shared_power(self, site: "PowerSite") -> "SharedPower":
-        """See ``FleetClient.shared_power``."""
+        """Return the model that shares a site's power among the vehicles, created on first use."""
         if site.name not in self._shared:
             from sim.fleet.shared_power import SharedPower  # runs without a limit don't import the schedulers
 
@@ -116,7 +116,7 @@ class ModelClient(FleetClient):
         return self._shared[site.name]
 
     def tell_pauses(self, point_id: str, pauses_s: Sequence[tuple[float, float]]) -> None:
-        """See ``FleetClient.tell_pauses``. The session gets the states that a node would have recorded."""
+        """Add the intervals without power to a point's session, as the states that a node would have recorded."""
         if (session := self.points[point_id].state.session) is not None:
             for pause_s in pauses_s:
                 times_ms = (self.start_ms + int(at_s * 1000) for at_s in pause_s)

@@ -189,7 +189,7 @@ class QuickClient(ModelClient):
         return pool if pool is not None and (plan.connectors is None or pool.connector in plan.connectors) else None
 
     def search_points(self, caller: Identity, node_id: str, search: PointSearch) -> Event:
-        """See ``FleetClient.search_points``.
+        """Return an event with the points near a place. A search with a window leaves out occupied points.
 
         Only drivers without reservations search, so every unoccupied point is free.
         """
@@ -270,7 +270,7 @@ class QuickClient(ModelClient):
         return {"ended_ms": now_ms, "energy_wh": energy_wh, "cost_minor": cost}
 
     def record_vehicle_outcome(self, caller: Identity, outcome: str, **facts: Any) -> None:
-        """See ``FleetClient.record_vehicle_outcome``."""
+        """Record how a vehicle ended in ``outcomes``, instead of writing a line of the history."""
         facts["fate"] = outcome
         self.outcomes.append({"value": facts, "class": caller.class_name, "civil_ms": self.civil_ms()})
 

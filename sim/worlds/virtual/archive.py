@@ -33,7 +33,11 @@ class VirtualArchive(ArchiveFolder):
         self._unsynced: list[Path] = []
 
     async def run(self, step: Callable[..., None], *arguments: object) -> None:
-        """See ``ArchiveFolder.run``."""
+        """Run a step of the archive after a random delay, without a thread.
+
+        An injected fault raises ``OSError`` for a full disk, or schedules a crash. A detached archive raises
+        ``OSError`` too.
+        """
         await asyncio.sleep(self._rng.uniform(0, _STEP_S))
         if self.is_detached():
             raise OSError(errno.EIO, os.strerror(errno.EIO))
@@ -46,11 +50,11 @@ class VirtualArchive(ArchiveFolder):
         step(*arguments)
 
     def sync(self, draft: Draft) -> None:
-        """See ``ArchiveFolder.sync``."""
+        """Mark a draft as synced, so that the content survives a simulated crash. No real disk is synced."""
         self._synced.add(draft.path)
 
     def publish(self, draft: Draft, name: str) -> None:
-        """See ``ArchiveFolder.publish``. No real disk is synced."""
+        """Rename a draft to its final name; a crash empties the file if it wasn't synced. No real disk is synced."""
         path = self.root / name
         path.parent.mkdir(exist_ok=True)
         draft.path.replace(path)

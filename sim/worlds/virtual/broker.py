@@ -325,12 +325,12 @@ class VirtualBus:
         self._task: asyncio.Task[None] | None = None
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
-        """See ``Bus.start``."""
+        """Start the task that connects to the simulated broker and reconnects. Doesn't wait for the broker."""
         self._wanted = subscriptions
         self._task = asyncio.create_task(self._run(listener))
 
     async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
-        """See ``Resubscribes.set_subscriptions``. Doesn't wait for the broker."""
+        """Replace the topic filters, and send the new filters on the current session. Doesn't wait for the broker."""
         self._wanted = subscriptions
         if (session := self._attempt) is not None:
             session.to_broker.send("subscribe", self._broker.act, self._resubscribe, session, subscriptions)
@@ -340,7 +340,10 @@ class VirtualBus:
             self._broker.subscribe(session, subscriptions)
 
     async def publish(self, *messages: Message) -> None:
-        """See ``Bus.publish``. If the broker does not confirm in time, the connection is closed."""
+        """Send messages to the simulated broker, and wait for the confirmation. Raises ``BusError`` without one.
+
+        If the broker does not confirm in time, the connection is closed.
+        """
         session = self._session
         if session is None:
             raise BusError("not connected")
@@ -366,7 +369,7 @@ class VirtualBus:
             session.to_client.send("puback", _set_result, confirmed)
 
     async def stop(self) -> None:
-        """See ``Bus.stop``."""
+        """Disconnect cleanly from the simulated broker, so that the will isn't published, and stop reconnecting."""
         if self._task is not None:
             session = self._session
             self._session = None

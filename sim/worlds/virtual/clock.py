@@ -32,11 +32,14 @@ class VirtualClock:
         self._serial = 0
 
     def now_ms(self) -> int:
-        """See ``Clock.now_ms``."""
+        """Return the node's civil time in milliseconds since the Unix epoch, with skew, drift and jumps."""
         return int(self._base_ms + (self._environment._now - self._base_s) * self._ms_per_s + _ROUNDING_MS)  # noqa: SLF001
 
     def call_at_ms(self, when_ms: int, callback: Callable[[], None]) -> Timer:
-        """See ``Clock.call_at_ms``."""
+        """Call back when the node's civil time reaches ``when_ms``.
+
+        After a jump or a change of drift the timer may fire early, so the callback must check the clock.
+        """
         self._serial += 1
         timer = _CivilTimer(self, self._serial, when_ms, callback)
         self._timers[self._serial] = timer
@@ -44,18 +47,18 @@ class VirtualClock:
         return timer
 
     def monotonic_s(self) -> float:
-        """See ``Clock.monotonic_s``."""
+        """Return the virtual time in seconds, which skew, drift and jumps don't affect."""
         now: float = self._environment._now  # noqa: SLF001
         return now
 
     stopwatch_s = monotonic_s
 
     def call_later_s(self, delay_s: float, callback: Callable[[], None]) -> Timer:
-        """See ``Clock.call_later_s``."""
+        """Call back after ``delay_s`` seconds of virtual time."""
         return self._loop.call_later(delay_s, callback)
 
     async def sleep_s(self, delay_s: float) -> None:
-        """See ``Clock.sleep_s``."""
+        """Wait for ``delay_s`` seconds of virtual time."""
         await sleep(delay_s)
 
     def jump(self, by_ms: float) -> None:

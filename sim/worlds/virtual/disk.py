@@ -64,11 +64,11 @@ class ClosedDatabase:
         self._answer_retention_ms = answer_retention_ms
 
     def append(self, batch: Batch) -> None:
-        """See ``WritableDatabase``."""
+        """Write a batch's rows into the copy, with the production code's SQLite writer."""
         self._writer.write(rows_of(batch, self._node_id, answer_retention_ms=self._answer_retention_ms))
 
     def close(self) -> None:
-        """See ``WritableDatabase``."""
+        """Close the SQLite connection to the copy."""
         self._connection.close()
 
 

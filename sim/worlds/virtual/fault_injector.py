@@ -320,7 +320,7 @@ class InjectedFaults:
         self._rng = rng
 
     def __call__(self, place: str) -> bool:
-        """See ``Buggify``."""
+        """Draw whether the fault point ``place`` fires this time, and count each firing."""
         if self.is_over or place not in self._places or self._rng.random() >= _FIRE_SHARE:
             return False
         self.counts[place] += 1

@@ -139,9 +139,9 @@ class SharedServices:
     on_superseded_act: Callable[[str, str], None] = lambda _node_id, _what: None
     """Called when a process still acts after losing its lock, with the node's id and a description of the act."""
     on_peer_request: Callable[[str, Request], None] = lambda _node_id, _request: None
-    """See ``VirtualPeers.on_request``."""
+    """Called with the receiver's id and the request, for every request that a node sends to a peer."""
     on_peer_answer: Callable[[str, Request, Answer], None] | None = None
-    """See ``VirtualPeers.on_answer``."""
+    """Called with the asking node's id, the request and the response, when a peer's response arrives."""
     companies: Mapping[str, Company] = field(default_factory=dict)
     """The company of each node; empty in a run without companies."""
     proxy: Proxy | None = None

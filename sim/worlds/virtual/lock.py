@@ -31,7 +31,7 @@ class VirtualLock:
         return not self.is_held or self._now_s() - self._heard_s >= self._silence_s
 
     async def renew(self) -> None:
-        """See ``Lock.renew``.
+        """Renew the lock, which takes as long as a disk read. Raises ``StoreFailed`` if the lock is no longer held.
 
         The answer reflects the state at the time of the call, however late the process reads it.
         """
@@ -43,7 +43,7 @@ class VirtualLock:
             raise StoreFailed(self.name, "the server ended the connection")
 
     async def release(self) -> None:
-        """See ``Lock.release``."""
+        """Give up the lock, so that a standby can take over at once."""
         self.is_held = False
 
 
@@ -55,20 +55,20 @@ class SupersededAdapter:
         self._on_act = on_act
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
-        """See ``NodeAdapter.ask``."""
+        """Pass a request to the superseded process, and report an answer with a status below 429 as served."""
         answer = await self._adapter.ask(request, timeout_ms, forwarded_by)
         return self._watch(f"{type(request.action).__name__} of {request.point_id}", answer)
 
     async def search_points(self, search: PointSearch) -> Answer:
-        """See ``NodeAdapter.search_points``."""
+        """Pass a search to the superseded process, and report an answer with a status below 429 as served."""
         return self._watch("a search", await self._adapter.search_points(search))
 
     async def read_view(self, point_id: str) -> Answer:
-        """See ``NodeAdapter.read_view``. Not reported, because a view carries no guarantee."""
+        """Return the superseded process's view of a point. Not reported, because a view carries no guarantee."""
         return await self._adapter.read_view(point_id)
 
     async def nodes(self) -> Answer:
-        """See ``NodeAdapter.nodes``."""
+        """Return the superseded process's membership list, without reporting the answer."""
         return await self._adapter.nodes()
 
     def _watch(self, what: str, answer: Answer) -> Answer:

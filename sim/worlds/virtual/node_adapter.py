@@ -58,7 +58,10 @@ class DirectAdapter:
         self._on_request = on_request
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
-        """See ``NodeAdapter.ask``."""
+        """Execute a request by calling the node directly, and turn a ``RecargaError`` into an answer.
+
+        The answer to a forwarded point request carries the node's epoch.
+        """
         self._on_request(request.point_id)
         timed = replaced(request, timeout_ms=timeout_ms)
         try:
@@ -73,7 +76,7 @@ class DirectAdapter:
         return answer if forwarded_by is None else replaced(answer, epoch=self._node.actor.epoch)
 
     async def search_points(self, search: PointSearch) -> Answer:
-        """See ``NodeAdapter.search_points``."""
+        """Turn a search into filters, and return the first page of the node's matching points."""
         free = None
         if search.free_from_ms is not None and search.free_until_ms is not None:
             free = Window(search.free_from_ms, search.free_until_ms)
@@ -83,12 +86,12 @@ class DirectAdapter:
         )
 
     async def read_view(self, point_id: str) -> Answer:
-        """See ``NodeAdapter.read_view``."""
+        """Return the node's local view of a point, or a 404 answer if the node has no such view."""
         view = self._node.known_point(point_id)
         return _nothing_known(point_id) if view is None else view
 
     async def nodes(self) -> Answer:
-        """See ``NodeAdapter.nodes``."""
+        """Return the node's membership list, as the ``items`` of a JSON answer."""
         return Answer(200, orjson.dumps({"items": known_nodes(self._node)}))
 
     async def _read_tariff(self, tariff_id: str) -> Answer:
@@ -116,26 +119,27 @@ class ApiAdapter:
         self._on_request = on_request
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
-        """See ``NodeAdapter.ask``."""
+        """Encode a request as HTTP, pass the request to the node's application, and return the answer."""
         self._on_request(request.point_id)
         return await self._send(http_request(request, timeout_ms, forwarded_by))
 
     async def search_points(self, search: PointSearch) -> Answer:
-        """See ``NodeAdapter.search_points``."""
+        """Search for points with ``GET /v1/points`` at the node's application."""
         from sim.worlds.http_target import point_search_path  # imports aiohttp
 
         return await self._send(HttpRequest("GET", point_search_path(search), {TIMING_HEADER: "?1"}, b""))
 
     async def read_view(self, point_id: str) -> Answer:
-        """See ``NodeAdapter.read_view``. A point without a view is not requested, because the API would ask its
-        owner.
+        """Read the node's local view of a point with ``GET /v1/points/{point_id}``, or answer 404 without a view.
+
+        A point without a view is not requested, because the API would ask its owner.
         """
         if self._node.known_point(point_id) is None:
             return _nothing_known(point_id)
         return await self._send(HttpRequest("GET", f"/v1/points/{point_id}", {}, b""))
 
     async def nodes(self) -> Answer:
-        """See ``NodeAdapter.nodes``."""
+        """Read the membership list with ``GET /v1/nodes`` from the node's application."""
         return await self._send(HttpRequest("GET", "/v1/nodes", {}, b""))
 
     async def _send(self, http: HttpRequest) -> Answer:

@@ -55,7 +55,10 @@ class VirtualPeers:
         self._serial = 0
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``."""
+        """Send a request over the simulated network to the node at ``url``, and return the answer, whatever the status.
+
+        Raises ``PeerUnreachable`` if the peer certainly did not act, and ``PeerTimeout`` if the peer may have acted.
+        """
         peer = self._find(url.rstrip("/"))
         if peer is None:
             raise PeerUnreachable(node_id, f"no host has the address {url}")
@@ -90,7 +93,7 @@ class VirtualPeers:
             return answer
 
     async def close(self) -> None:
-        """See ``Peers.close``."""
+        """Do nothing: the simulated connections don't belong to this port."""
 
 
 class VirtualTarget:
@@ -111,7 +114,7 @@ class VirtualTarget:
         self._serial = 0
 
     async def ask(self, node_id: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Target.ask``."""
+        """Send a request to a node over the simulated network. Raises ``NotSentError`` or ``NoAnswerError``."""
         host = self._hosts[node_id]
         label = request.key or self._label(request.point_id)
 
@@ -124,13 +127,13 @@ class VirtualTarget:
         return await self._send(node_id, label, serve, timeout_ms, request.action, request)
 
     async def search_points(self, node_id: str, search: PointSearch, timeout_ms: int) -> Answer:
-        """See ``Target.search_points``."""
+        """Send a point search to a node over the simulated network. Raises ``NotSentError`` or ``NoAnswerError``."""
         host = self._hosts[node_id]
         label = self._label("look")
         return await self._send(node_id, label, lambda: host.adapter.search_points(search), timeout_ms, search)
 
     async def read_view(self, node_id: str, point_id: str, timeout_ms: int) -> Answer:
-        """See ``Target.read_view``."""
+        """Read a node's view of a point over the simulated network. Raises ``NotSentError`` or ``NoAnswerError``."""
         host = self._hosts[node_id]
         return await self._send(node_id, self._label(point_id), lambda: host.adapter.read_view(point_id), timeout_ms)
 

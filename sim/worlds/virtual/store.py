@@ -19,7 +19,7 @@ class VirtualStore:
         """The reader thread, which runs one query at a time."""
 
     def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
-        """See ``Store.open``."""
+        """Open the database on the simulated disk, and return the recovered state. A full disk raises ``StoreFull``."""
         if self._disk.is_full:
             raise StoreFull(str(self._disk.database.path), "the disk is full")
         recovered = self._disk.database.open(now_ms, loaders)
@@ -27,7 +27,10 @@ class VirtualStore:
         return recovered
 
     async def append(self, batch: Batch) -> None:
-        """See ``Store.append``."""
+        """Commit a batch to the simulated disk, and wait until the batch is durable.
+
+        Raises ``StoreFailed`` if the store is closed, or a standby has disconnected this process.
+        """
         if self._is_disconnected:
             await asyncio.sleep(self._disk.read_s())  # the process goes on until it learns of that
             raise StoreFailed(str(self._disk.database.path), "the server ended the connection")
@@ -56,11 +59,11 @@ class VirtualStore:
     read_long = read
 
     async def wipe(self) -> bool:
-        """See ``Store.wipe``. Does nothing here: only a store with a writer process can wipe."""
+        """Report success without wiping the remains of former rows: only a store with a writer process can wipe."""
         return True
 
     async def close(self) -> None:
-        """See ``Store.close``."""
+        """Wait for the commit in progress, and close the database. Does nothing after ``disconnect``."""
         if self._is_open and not self._is_disconnected:
             self._is_open = False
             await self._disk.finished()

@@ -41,7 +41,7 @@ class UnserialisedStore(VirtualStore):
     """Opens a database that has double bookings, so that a node can be restarted. A real node refuses to."""
 
     def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
-        """See ``Store.open``."""
+        """Open the database without checking for overlaps, and give each point an ``Overlapping`` calendar."""
         with patch.object(Calendar, "from_sorted", lambda _entries: Calendar()):
             recovered = super().open(now_ms, loaders)
         for point in recovered.points.values():
@@ -64,19 +64,19 @@ class Overlapping(Calendar):
         return len(self._held)
 
     def first(self) -> Entry | None:
-        """See ``Calendar.first``."""
+        """Return the earliest entry, or None if the calendar is empty."""
         return next(iter(self), None)
 
     def conflict(self, start_ms: int, end_ms: int) -> Entry | None:
-        """See ``Calendar.conflict``."""
+        """Return the earliest entry that overlaps ``[start_ms, end_ms)``, or None if that window is free."""
         return next((entry for entry in self if entry.start_ms < end_ms and entry.end_ms > start_ms), None)
 
     def next_start(self, from_ms: int) -> int | None:
-        """See ``Calendar.next_start``."""
+        """Return the start of the earliest entry that starts at ``from_ms`` or later, or None."""
         return next((entry.start_ms for entry in self if entry.start_ms >= from_ms), None)
 
     def next_free(self, from_ms: int, length_ms: int) -> Window:
-        """See ``Calendar.next_free``."""
+        """Return the earliest free window of at least ``length_ms`` that starts at ``from_ms`` or later."""
         for entry in self:
             if entry.end_ms > from_ms:
                 if entry.start_ms >= from_ms + length_ms:
@@ -85,7 +85,7 @@ class Overlapping(Calendar):
         return Window(from_ms, from_ms + length_ms)
 
     def entries_from(self, from_ms: int) -> Iterator[Entry]:
-        """See ``Calendar.entries_from``."""
+        """Return the reservations that end after ``from_ms``, as entries sorted by start."""
         entries = (Entry(held.start_ms, held.end_ms, held.id) for held in self._held.values())
         return iter(sorted(entry for entry in entries if entry.end_ms > from_ms))
 

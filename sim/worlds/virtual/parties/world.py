@@ -43,7 +43,10 @@ class VirtualWeb:
     """The parties' servers, by origin."""
 
     async def request(self, asked: WebRequest) -> WebResponse:
-        """See ``Web.request``."""
+        """Pass a request to the simulated party at the URL's origin, and return the response.
+
+        A call by a process that has lost its lock is reported.
+        """
         if self.host.is_superseded:
             self.host.report_act("called an outside party")
         if self.host.is_retired:
@@ -51,7 +54,7 @@ class VirtualWeb:
         return await self.servers[origin_of(asked.url)].serve(asked)
 
     async def close(self) -> None:
-        """See ``Web.close``."""
+        """Do nothing: the port holds no connections."""
 
 
 class OutsideParties:
