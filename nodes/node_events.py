@@ -85,12 +85,12 @@ class NodeBusListener:
         self._clock = clock
 
     def will(self) -> Message:
-        """See ``BusListener.will``."""
+        """Return the death message that the broker publishes if the next connection breaks."""
         assert self._publisher is not None
         return self._publisher.will()
 
     def on_connected(self) -> None:
-        """See ``BusListener.on_connected``."""
+        """Note the connection, republish this node's state, and doubt the view: messages may have been lost."""
         assert self._publisher is not None
         self._point_index.connected = True
         self._publisher.on_connected()
@@ -99,14 +99,17 @@ class NodeBusListener:
         self._membership.begin_meeting()
 
     def on_disconnected(self) -> None:
-        """See ``BusListener.on_disconnected``."""
+        """Tell the point index, the view and the publisher that the broker is disconnected."""
         assert self._publisher is not None
         self._point_index.connected = False
         self._view.is_connected = False
         self._publisher.on_disconnected()
 
     def on_message(self, message: Message) -> None:
-        """See ``BusListener.on_message``. Messages that only event streams need are ignored while no stream is open."""
+        """Pass a message to the view, the membership and the event stream.
+
+        Messages that only event streams need are ignored while no stream is open.
+        """
         if is_watched(message.topic) and not len(self._event_stream):
             return
         if not message.payload and self._publisher is not None:

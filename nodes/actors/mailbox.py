@@ -147,7 +147,10 @@ class Mailbox(Generic[M]):
 
 
 class PointLock:
-    """A point's row lock, for ``strategies.RowLock``. The point's mailbox is paused while the lock is held."""
+    """A point's row lock, for ``strategies.RowLock``. The point's mailbox is paused while the lock is held.
+
+    Implements ``Backpressure``.
+    """
 
     def __init__(self, backpressure: Backpressure, call_soon: Callable[[Callable[[], None]], object]) -> None:
         self.is_held = False
@@ -157,11 +160,11 @@ class PointLock:
 
     @property
     def has_room(self) -> bool:
-        """See ``Backpressure``."""
+        """Whether the lock is free and the wrapped resource has room."""
         return not self.is_held and self._backpressure.has_room
 
     def when_room(self, callback: Callable[[], None]) -> None:
-        """See ``Backpressure``."""
+        """Call back once when the lock is released or, if the lock is free, when the wrapped resource has room."""
         if self.is_held:
             self._waiting.append(callback)
         else:
@@ -182,7 +185,10 @@ class PointLock:
 
 
 class InjectedBackpressure:
-    """Fault injection: reports that there is no room for one turn of the event loop. Simulation only."""
+    """Fault injection: reports that there is no room for one turn of the event loop. Simulation only.
+
+    Implements ``Backpressure``.
+    """
 
     def __init__(
         self, backpressure: Backpressure, call_soon: Callable[[Callable[[], None]], object], buggify: Buggify
@@ -193,11 +199,11 @@ class InjectedBackpressure:
 
     @property
     def has_room(self) -> bool:
-        """See ``Backpressure``."""
+        """Whether the wrapped resource has room and no fault is injected this time."""
         return self._backpressure.has_room and not self._buggify("journal.no_room")
 
     def when_room(self, callback: Callable[[], None]) -> None:
-        """See ``Backpressure``."""
+        """Call back in the next loop turn after an injected fault, or else when the wrapped resource has room."""
         if self._backpressure.has_room:
             self._call_soon(callback)
         else:

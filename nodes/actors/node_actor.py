@@ -80,11 +80,11 @@ class NodeActor:
         self.start_repeated: Observers[[Point]] = Observers()
         """Called when a driver starts the session that a point already has."""
         self.booking_over: Observers[[Point, Reservation | Session, bool]] = Observers()
-        """See ``ActorContext.on_over``."""
+        """Called within the transaction in which a reservation or session ends, or an ended session changes."""
         self.booked: Observers[[Point, Reservation]] = Observers()
-        """See ``ActorContext.on_booked``."""
+        """Called within the transaction in which a reservation gets its window, if the waiting line has entries."""
         self.relocating: Observers[[Reservation, ReservationReleased]] = Observers()
-        """See ``ActorContext.on_relocating``."""
+        """Called within the transaction that cancels a reservation so that its driver gets another point."""
         self.line = Line()
         self.walk_ins = WalkIns()
         self.used_days = UsedDays()

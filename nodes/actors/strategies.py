@@ -34,6 +34,8 @@ class RowLock:
     """Pessimistic locking, like ``SELECT … FOR UPDATE SKIP LOCKED``: a request for a locked row is refused at once.
 
     The lock is held from the read until the commit is on disk, as in a transaction.
+
+    Implements ``Transactions``.
     """
 
     def __init__(self, store: Store, journal: Journal, limits: Limits) -> None:
@@ -42,7 +44,7 @@ class RowLock:
         self._journal = journal
 
     async def take(self, actor: PointActor, envelope: Envelope) -> None:
-        """See ``Transactions.take``."""
+        """Execute a request under the point's row lock. Raises ``PointBusy`` if the lock is held."""
         lock = actor.lock
         assert lock is not None, "a node of this strategy gives every point a lock"
         if lock.is_held:
@@ -61,6 +63,8 @@ class Optimistic:
 
     A write during another request's commit waits for that commit, as in a database, and then has an outdated version.
     After ``optimistic_tries`` reads the request is refused.
+
+    Implements ``Transactions``.
     """
 
     def __init__(self, store: Store, journal: Journal, limits: Limits) -> None:
@@ -69,7 +73,10 @@ class Optimistic:
         self._tries = limits.optimistic_tries
 
     async def take(self, actor: PointActor, envelope: Envelope) -> None:
-        """See ``Transactions.take``."""
+        """Read the point's version, and execute the request if the version is current.
+
+        Raises ``PointBusy`` if the version is outdated in every try.
+        """
         for _ in range(self._tries):
             version, _ = await self._store.read(in_force, actor.point.id)
             if version == actor.point.seq or envelope.reply.done():

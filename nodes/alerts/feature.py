@@ -48,19 +48,19 @@ class AlertsFeature(AlertMonitor, Feature):
         history.eraser.text_rewriters.append(self._rewrite_texts)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for alerts and for testing webhooks."""
         from nodes.alerts.routes import alerts_router
 
         return [alerts_router(handler, self)]
 
     def metrics(self) -> "Iterable[Metric]":
-        """See ``Feature.metrics``."""
+        """Return the metrics of alerts, webhooks and disks."""
         from nodes.alerts.metrics import alert_metrics
 
         return alert_metrics(self)
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Stop changing alerts and sending webhooks."""
         self.stop()
 
     def _on_serving(self, receivers: Sequence[Receiver], folders: Mapping[str, Path]) -> None:

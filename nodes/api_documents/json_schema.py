@@ -21,7 +21,7 @@ class DescribedJsonSchema(GenerateJsonSchema):
     """
 
     def model_schema(self, schema: ModelSchema) -> JsonSchemaValue:
-        """See ``GenerateJsonSchema.model_schema``."""
+        """Return a model's JSON schema, with the docstring of each field that has no description."""
         made = super().model_schema(schema)
         model = schema["cls"]
         for name, field in model.model_fields.items():

@@ -36,14 +36,14 @@ class KeySource(Protocol):
 
 
 class FixedKeys:
-    """Fixed keys: a JWK Set as text."""
+    """Fixed keys: a JWK Set as text. Implements ``KeySource``."""
 
     def __init__(self, text: str, signer: Signer) -> None:
         """Parse the keys. Raises ``ConfigError``."""
         self._keys = _own_keys(text, "the keys", signer)
 
     def keys(self) -> KeySet:
-        """See ``KeySource.keys``."""
+        """Return the fixed keys."""
         return self._keys
 
     reload = keys
@@ -53,6 +53,8 @@ class KeyFile:
     """Keys in a file, which is reread after each change, so that keys can be added and removed without a restart.
 
     A change that cannot be parsed (partly written, or wrong) is ignored and logged once.
+
+    Implements ``KeySource``.
     """
 
     def __init__(self, path: Path, clock: Clock, signer: Signer) -> None:
@@ -65,13 +67,13 @@ class KeyFile:
         self._keys = _own_keys(_read(path), str(path), signer)
 
     def keys(self) -> KeySet:
-        """See ``KeySource.keys``."""
+        """Return the keys, after checking the file for a change if the last check is old enough."""
         if self._clock.monotonic_s() - self._checked_s >= _CHECK_INTERVAL_S:
             self.reload()
         return self._keys
 
     def reload(self) -> KeySet:
-        """See ``KeySource.reload``."""
+        """Reread the file now if the file has changed, and return the keys."""
         self._checked_s = self._clock.monotonic_s()
         state = _state_of(self._path)
         if state != self._seen:

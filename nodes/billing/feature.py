@@ -25,25 +25,25 @@ class BillingFeature(Billing, Feature):
         super().__init__(core.actor, core.store, core.clock, sites, stations, tariffs.find, core.fan_out, ask)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for bills, charges, totals and figures."""
         from nodes.billing.routes import bills_router
 
         return [bills_router(handler, self)]
 
     def metrics(self) -> "Iterable[Metric]":
-        """See ``Feature.metrics``."""
+        """Return the metrics of bills."""
         from nodes.billing.metrics import bill_metrics
 
         return bill_metrics(self.issuer)
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Begin to issue due bills."""
         self.issuer.start()
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Stop issuing due bills. The remaining bills stay due for the next start."""
         self.issuer.halt()
 
     async def on_stop(self) -> None:
-        """See ``Feature.on_stop``."""
+        """Stop issuing due bills, and wait until the issuer's task has ended."""
         await self.issuer.stop()

@@ -33,7 +33,10 @@ class FiguresQuery:
     now_ms: int
 
     def periods(self) -> tuple[Period, Period]:
-        """See ``compared_periods``."""
+        """Return the requested period and the preceding period, in the query's time zone.
+
+        Raises ``ValueError`` for a period in the future. ``compared_periods`` has the rules.
+        """
         zone = UTC if self.time_zone == "UTC" else ZoneInfo(self.time_zone)
         return compared_periods(self.kind, self.day, self.now_ms, zone)
 

@@ -97,7 +97,7 @@ class BillIssuer:
             self._task.cancel()
 
     async def stop(self) -> None:
-        """As ``halt``, and wait until the task has ended."""
+        """Stop issuing due bills, and wait until the task has ended."""
         self.halt()
         await end(self._task)
 

@@ -37,25 +37,25 @@ class OtherItems(ItemSource):
         self.sources: list[ItemSource] = []
 
     def covers(self, owner: str, query: BillQuery, caller: Caller | None) -> bool:
-        """See ``ItemSource.covers``."""
+        """Whether any source supplies a driver's items at the node ``owner``."""
         return any(source.covers(owner, query, caller) for source in self.sources)
 
     async def bills(self, query: BillQuery) -> list[Json]:
-        """See ``ItemSource.bills``."""
+        """Return the bills of all sources that match a query's filters."""
         bills = []
         for source in self.sources:
             bills += await source.bills(query)
         return bills
 
     async def receipt(self, bill_id: str, driver_id: str | None) -> Receipt | None:
-        """See ``ItemSource.receipt``."""
+        """Return a bill's receipt from the first source that has the bill, or None."""
         for source in self.sources:
             if (receipt := await source.receipt(bill_id, driver_id)) is not None:
                 return receipt
         return None
 
     async def charges(self, query: ChargeQuery) -> tuple[list[Json], list[Json]]:
-        """See ``ItemSource.charges``."""
+        """Return the matching charges of all sources, and ``missing`` entries for companies that didn't respond."""
         charges = []
         missing = []
         for source in self.sources:

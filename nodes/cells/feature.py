@@ -56,13 +56,13 @@ class CellsFeature(Feature):
         core.events.durable.add(self.summaries.on_durable)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for forwarded searches and for the summaries of map cells."""
         from nodes.cells.routes import cells_router
 
         return [cells_router(handler, self.summaries)]
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Take the first sample for deciding which cells this node holds."""
         self.holding.start()
 
     async def on_drained(self) -> None:

@@ -28,7 +28,7 @@ _CURRENCY = re.compile(CURRENCY_PATTERN)
 _DEGREES = r"[+-]?\d{1,3}(?:[.,]\d{1,15})?"
 _POSITION = re.compile(rf"({_DEGREES})\s*[,; ]\s*({_DEGREES})", re.ASCII)
 _OTHER_POSITION = re.compile(rf"({_DEGREES}?)\s*[,; ]\s*({_DEGREES})", re.ASCII)
-"""Like ``_POSITION``, but prefers the shorter latitude.
+"""Matches a latitude and a longitude, and prefers the shorter latitude, unlike ``_POSITION``.
 
 Detects ambiguous input: 8,34,87 may have latitude 8 or 8.34.
 """

@@ -131,12 +131,12 @@ class LeasedPeers:
         self._lease = lease
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``. Also raises ``Draining``."""
+        """Send a request to a peer, and return the response. Also raises ``Draining``, without the lease."""
         self._lease.check()
         return await self._peers.ask(node_id, url, request, timeout_ms)
 
     async def close(self) -> None:
-        """See ``Peers.close``."""
+        """Close the connections to all peers."""
         await self._peers.close()
 
 
@@ -148,15 +148,15 @@ class LeasedBus:
         self._lease = lease
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
-        """See ``Bus.start``."""
+        """Start the wrapped bus, with or without the lease."""
         await self._bus.start(listener, subscriptions)
 
     async def publish(self, *messages: Message) -> None:
-        """See ``Bus.publish``."""
+        """Publish messages on the wrapped bus. Raises ``BusError`` if the lease has run out."""
         if not self._lease.is_valid:
             raise BusError("the lease has run out")
         await self._bus.publish(*messages)
 
     async def stop(self) -> None:
-        """See ``Bus.stop``."""
+        """Stop the wrapped bus."""
         await self._bus.stop()

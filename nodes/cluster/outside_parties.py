@@ -27,17 +27,17 @@ class NoOutsideParties:
     """The ``OutsideParties`` of a node without OCPI."""
 
     def has_parties(self) -> bool:
-        """See ``OutsideParties.has_parties``."""
+        """Return False: a node without OCPI has no outside parties."""
         return False
 
     def describe(self, _name: str, /) -> Json | None:
-        """See ``OutsideParties.describe``."""
+        """Return None: there is no OCPI connection to describe."""
         return None
 
     def cdrs_of_bills(self, _name: str, _bill_ids: Sequence[str], /) -> Awaitable[list[Json]] | None:
-        """See ``OutsideParties.cdrs_of_bills``."""
+        """Return None: a node without OCPI has no CDRs."""
         return None
 
     def complete_bill(self, entry: PartnerBill, /) -> PartnerBill:
-        """See ``OutsideParties.complete_bill``."""
+        """Return the bill unchanged: no bill needs data for a CDR."""
         return entry

@@ -53,41 +53,41 @@ class NoRoaming:
     """The ``Roaming`` of a node without agreements: a token is valid only at its own nodes, and guests are refused."""
 
     def has_terms(self, _node_id: str, /) -> bool:
-        """See ``Roaming.has_terms``."""
+        """Return False: a node without agreements has stated no terms."""
         return False
 
     def has_partners(self) -> bool:
-        """See ``Roaming.has_partners``."""
+        """Return False: a node without agreements has no partners."""
         return False
 
     def usable_nodes(self, caller: Caller | None, /) -> frozenset[str] | None:
-        """See ``Roaming.usable_nodes``."""
+        """Return the nodes at which the caller's token is valid, or None if the caller can book at all nodes."""
         return None if caller is None else caller.principal.nodes
 
     def nodes_of_trip(self, caller: Caller, _plan: PlanTrip, /) -> frozenset[str] | None:
-        """See ``Roaming.nodes_of_trip``."""
+        """Return the nodes at which the caller's token is valid, or None if the trip may use all nodes."""
         return caller.principal.nodes
 
     def nodes_with_bookings(self, _caller: Caller | None, _driver_id: str | None, /) -> list[str]:
-        """See ``Roaming.nodes_with_bookings``."""
+        """Return an empty list: there is no partner at which a driver may have booked."""
         return []
 
     def nodes_with_contract(self, _driver_id: str, /) -> Container[str]:
-        """See ``Roaming.nodes_with_contract``."""
+        """Return no nodes: without partners, a driver has no contracts."""
         return ()
 
     def vouches_for(self, _request: Request, _sender: str | None, /) -> bool:
-        """See ``Roaming.vouches_for``."""
+        """Return False: a node without partners vouches for nobody."""
         return False
 
     def relay(self, _request: Request, _owner: str, _sender: str | None, /) -> Awaitable[Answer] | None:
-        """See ``Roaming.relay``."""
+        """Return None, so that the dispatcher forwards the request unchanged."""
         return None
 
     def guest_of(self, _credential: str, _sender: str, /) -> Caller | None:
-        """See ``Roaming.guest_of``."""
+        """Return None: without partners, no credential names a contract."""
         return None
 
     async def check_agreement(self, home: str, _key: str | None, /) -> None:
-        """See ``Roaming.check_agreement``."""
+        """Raise ``NoAgreement``: no driver of another company may book here."""
         raise NoAgreement(f"this node has no agreement with {home}")

@@ -53,7 +53,7 @@ class JsonTable(Table):
             )
 
     def place(self, line: int) -> str:
-        """See ``Table.place``."""
+        """Return an object's place as named in warnings: ``entry 3``."""
         return f"entry {line}"
 
     def problem(self, line: int, column: int | str | None, message: str) -> Problem:

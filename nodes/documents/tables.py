@@ -96,7 +96,7 @@ class Table:
     titles: tuple[list[str], ...] = field(default=(), kw_only=True, compare=False)
     """The cells of the rows above the header."""
     broken: dict[int, Problem] | None = field(default=None, kw_only=True, compare=False)
-    """See ``without_broken_rows``."""
+    """The problems of skipped rows of invalid CSV, by line. None unless ``without_broken_rows`` made the table."""
 
     def without_broken_rows(self) -> Self:
         """Return a table whose ``rows()`` skips invalid CSV, and collects the problems in ``broken``, by line."""

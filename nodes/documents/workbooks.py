@@ -44,7 +44,7 @@ class _Sheet(Table):
                 yield Row(line, cells)
 
     def place(self, line: int) -> str:
-        """See ``Table.place``."""
+        """Return a row's place as named in warnings: ``row 3``."""
         return f"row {line}"
 
     def problem(self, line: int, column: int | str | None, message: str) -> Problem:

@@ -15,7 +15,10 @@ While the field is None, it is left out of a request's fingerprint, because stor
 older versions.
 """
 _NEED = Layout(since=8)
-"""Like ``LATER``, for the needs that a driver may state: the departure, and the energy wanted of the whole session."""
+"""Marks the needs that a driver may state: the departure, and the energy wanted of the whole session.
+
+As with ``LATER``, such a field is left out of a request's fingerprint while the field is None.
+"""
 
 
 @statically_frozen
@@ -265,7 +268,7 @@ class BeginTransaction:
     replaces_card: bool = False
     """Whether this card takes over a transaction that had no card, or whose card hasn't charged."""
     start_key: str | None = None
-    """See ``Session.start_key``."""
+    """Digest of the ``StartTransaction`` of OCPP 1.6, which tells a repetition from another start with the same id."""
     reuses_id: bool = False
     """Whether this is a new transaction that reuses the id of a closed transaction."""
     tariff_id: str | None = None

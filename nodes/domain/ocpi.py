@@ -168,7 +168,7 @@ class PartySession:
     """A session that a party has authorised with a ``Pass``."""
 
     id: str
-    """See ``party_session_id``."""
+    """The session's id in OCPI, which ``party_session_id`` derives from the ids of the session and the pass."""
     partner: str
     session_id: str
     pass_id: str

@@ -24,18 +24,18 @@ class DriversFeature(Blocks, Feature):
         core.events.member_changed.add(self.wake)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for signing in, and for drivers and their invitations, devices and blocks."""
         from nodes.drivers.routes.accounts import drivers_router
         from nodes.drivers.routes.sign_in import session_router
 
         return [session_router(handler, self), drivers_router(handler, self)]
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Begin to pass notices about drivers on to other nodes."""
         self.start()
 
     async def on_stop(self) -> None:
-        """See ``Feature.on_stop``."""
+        """Stop passing notices on, and wait until the task has ended."""
         await self.stop()
 
     def _on_keys(self, authenticator: "Authenticator") -> None:

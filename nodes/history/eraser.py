@@ -131,7 +131,7 @@ class Eraser:
             self._task.cancel()
 
     async def stop(self) -> None:
-        """As ``halt``, and wait until the task has ended."""
+        """Cancel the background task, and wait until the task has ended."""
         self.halt()
         await end(self._task)
 

@@ -55,28 +55,28 @@ class HistoryFeature(Feature):
         core.replication.removed_ver.register(lambda: self.archiver.state.removed_ver)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes that export and erase a driver's data."""
         from nodes.history.routes import privacy_router
 
         return [privacy_router(handler, self.eraser, self._blocks, self._stations.registry)]
 
     def metrics(self) -> "Iterable[Metric]":
-        """See ``Feature.metrics``."""
+        """Return the metrics of the archive."""
         from nodes.history.metrics import archive_metrics
 
         return archive_metrics(self.archiver)
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Resume the unfinished erasures, and start the archiver."""
         self.eraser.start()
         self.archiver.start()
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Cancel the background tasks of the eraser and the archiver."""
         self.eraser.halt()
         self.archiver.halt()
 
     async def on_stop(self) -> None:
-        """See ``Feature.on_stop``."""
+        """Stop the archiver and the eraser, and wait until their tasks have ended."""
         await self.archiver.stop()
         await self.eraser.stop()

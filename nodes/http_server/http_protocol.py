@@ -88,7 +88,7 @@ class CoalescingTransport(asyncio.Transport):
         self.is_closing = transport.is_closing  # type: ignore[method-assign] # uvicorn and this protocol ask five times a request
 
     def write(self, data: bytes | bytearray | memoryview) -> None:
-        """See ``asyncio.WriteTransport.write``."""
+        """Hold the first write back, and send it together with the second. Later writes are sent at once."""
         if self._held is None:
             held = self._held = bytes(data)
             # Such a head needs no callback: its body follows, or else the protocol sends it when the response is complete.
@@ -105,28 +105,28 @@ class CoalescingTransport(asyncio.Transport):
         return self._transport
 
     def close(self) -> None:
-        """See ``asyncio.BaseTransport.close``. Data already written is still sent."""
+        """Close the connection. Data already written is still sent."""
         self._send()
         self._transport.close()
 
     def get_write_buffer_size(self) -> int:
-        """See ``asyncio.WriteTransport.get_write_buffer_size``."""
+        """Return the number of unsent bytes, including the bytes held back."""
         return self._transport.get_write_buffer_size() + len(self._held or b"")
 
     def abort(self) -> None:
-        """See ``asyncio.WriteTransport.abort``."""
+        """Close the connection at once, without sending buffered data."""
         self._transport.abort()
 
     def get_extra_info(self, name: str, default: Any = None) -> Any:
-        """See ``asyncio.BaseTransport.get_extra_info``."""
+        """Return information about the wrapped transport, such as the peer's address."""
         return self._transport.get_extra_info(name, default)
 
     def pause_reading(self) -> None:
-        """See ``asyncio.ReadTransport.pause_reading``."""
+        """Stop reading from the connection until ``resume_reading``."""
         self._transport.pause_reading()
 
     def resume_reading(self) -> None:
-        """See ``asyncio.ReadTransport.resume_reading``."""
+        """Resume reading from the connection."""
         self._transport.resume_reading()
 
     def _send(self) -> None:
@@ -187,7 +187,10 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         return type("BoundedHttp", (cls,), {"limits": limits, "connection_counter": ConnectionCounter(limits)})
 
     def connection_made(self, transport: asyncio.Transport) -> None:  # type: ignore[override] # as in uvicorn: a narrower type than BaseProtocol's
-        """See ``asyncio.BaseProtocol``. Over the limit, the connection gets a 503 and is closed."""
+        """Wrap the transport to join writes, and count the connection.
+
+        Over the limit, the connection gets a 503 and is closed.
+        """
         coalescing = CoalescingTransport(transport, self.loop)
         self._send_held = coalescing._send  # noqa: SLF001 - this module's own
         super().connection_made(coalescing)
@@ -200,14 +203,14 @@ class LimitedHttpProtocol(HttpToolsProtocol):
                 self._close(_TOO_MANY)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """See ``asyncio.BaseProtocol``."""
+        """Remove the connection from the count, and let uvicorn clean up."""
         if self.address is not None:
             self.connection_counter.remove(self.address)
             self.address = None
         super().connection_lost(exc)
 
     def data_received(self, data: bytes) -> None:
-        """See ``asyncio.Protocol``.
+        """Parse received data in pieces, and close the connection if a request's head is too large.
 
         Bytes count towards ``head_bytes_max`` only if the request is still incomplete afterwards; ``on_body`` subtracts
         the bytes of the body.
@@ -257,7 +260,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         return b"\r\n".join([line, *headers, b"", b""])
 
     def handle_websocket_upgrade(self) -> None:
-        """See ``HttpToolsProtocol``. From now on the connection belongs to the configuration's WebSocket protocol."""
+        """Hand the connection over to the configuration's WebSocket protocol, which owns it from now on."""
         address = self.address
         self.address = None
         assert address is not None
@@ -276,14 +279,14 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         super().handle_websocket_upgrade()
 
     def send_400_response(self, msg: str) -> None:
-        """See ``HttpToolsProtocol``. Only closes if the client would take the 400 for an earlier request's response."""
+        """Respond with 400, or only close if the client would take the 400 for an earlier request's response."""
         if self._may_answer():
             super().send_400_response(msg)
         else:
             self.transport.close()
 
     def on_message_begin(self) -> None:
-        """See ``httptools.HttpRequestParser``."""
+        """Begin a request: reset the counts of bytes and trailers, and start the timeout."""
         self._framing_bytes = 0
         self._trailers = 0
         self._in_head = True
@@ -291,7 +294,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
         HttpToolsProtocol.on_message_begin(self)
 
     def on_header(self, name: bytes, value: bytes) -> None:
-        """See ``httptools.HttpRequestParser``.
+        """Collect a header, and close the connection if there are too many headers or trailers.
 
         Trailers, which follow the body, are dropped: authentication has already read the headers, so a trailer must not
         change the headers.
@@ -306,7 +309,7 @@ class LimitedHttpProtocol(HttpToolsProtocol):
             self._close(_TOO_LARGE)
 
     def on_headers_complete(self) -> None:
-        """See ``httptools.HttpRequestParser``."""
+        """Start handling a request, unless the request exceeds a limit or asks for an unsupported upgrade."""
         if len(self.pipeline) >= self.limits.pipelined_max:
             self._close(b"")
         elif len(self.url.partition(b"?")[2]) > self.limits.query_bytes_max:
@@ -334,20 +337,20 @@ class LimitedHttpProtocol(HttpToolsProtocol):
                 self._close(_TOO_MANY)
 
     def on_body(self, body: bytes) -> None:
-        """See ``httptools.HttpRequestParser``."""
+        """Pass a piece of the body to the application. The piece doesn't count towards ``head_bytes_max``."""
         self._framing_bytes -= len(body)
         if not self.transport.is_closing():
             HttpToolsProtocol.on_body(self, body)
 
     def on_message_complete(self) -> None:
-        """See ``httptools.HttpRequestParser``."""
+        """End the request's timeout, and tell the application that the body is complete."""
         self._awaited_s = None
         self._in_body = False
         if not self.transport.is_closing() and not self._declines_upgrade:
             HttpToolsProtocol.on_message_complete(self)
 
     def on_response_complete(self) -> None:
-        """See ``HttpToolsProtocol``.
+        """Send the data held back, and go on with the next request or note that the connection is idle.
 
         In the usual case the base method only sets a timer for keep-alive, which ``check_timeouts`` replaces.
         """

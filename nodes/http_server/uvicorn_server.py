@@ -49,7 +49,7 @@ class InsistsOnTls:
         self._app = app
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """See ASGI."""
+        """Run the application, and add the HSTS header to an HTTP response unless the host is ``localhost``."""
 
         async def send_with_hsts(message: Message) -> None:
             if message["type"] == "http.response.start":
@@ -133,11 +133,11 @@ class HttpServer(uvicorn.Server):
 
     @contextlib.contextmanager
     def capture_signals(self) -> Generator[None, None, None]:
-        """See ``uvicorn.Server``."""
+        """Install no signal handlers."""
         yield
 
     async def startup(self, sockets: list[socket.socket] | None = None) -> None:
-        """See ``uvicorn.Server``.
+        """Listen on the given sockets, and set ``listening``.
 
         With TLS, ``TlsListener`` accepts the connections and counts each before the handshake. uvicorn's own listener
         would count only after the handshake, and allows the handshake a minute.
@@ -158,7 +158,7 @@ class HttpServer(uvicorn.Server):
         self.listening.set()
 
     async def main_loop(self) -> None:
-        """See ``uvicorn.Server``. Meanwhile the timeouts of connections are checked."""
+        """Run uvicorn's main loop until the server is to stop, and check the timeouts of connections meanwhile."""
         checking = asyncio.create_task(close_idle_connections(self.server_state.connections))
         ticking = asyncio.create_task(super().main_loop())
         ticking.add_done_callback(lambda _: self.stop())
@@ -171,7 +171,7 @@ class HttpServer(uvicorn.Server):
             ticking.result()  # raises its error
 
     async def on_tick(self, counter: int) -> bool:
-        """See ``uvicorn.Server``; called ten times a second. Renews the certificate after a change or SIGHUP."""
+        """Renew the certificate after a change or SIGHUP, and run uvicorn's tick. Called ten times a second."""
         if self._listeners and counter % 5 == 0 and (now := (Hangups.count, versions_of(self._files))) != self._loaded:
             self._loaded = now
             try:

@@ -74,7 +74,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._has_failed = False
 
     def data_received(self, data: bytes) -> None:
-        """See ``asyncio.Protocol``."""
+        """Parse received data, within the limits on the size of messages and on frames per second."""
         self._silent_since_s = None
         self._is_trusted = self._trust["is_trusted"]()
         name = "max_message_size" if hasattr(self.conn, "max_message_size") else "max_size"  # before websockets 16
@@ -92,7 +92,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
                 self.handle_parser_exception()
 
     def handle_events(self) -> None:
-        """See ``WebSocketsSansIOProtocol``. Counts the frames."""
+        """Count the frames that are subject to the rate limit, note pongs, and let uvicorn handle the events."""
         for event in self.conn.events:
             if isinstance(event, Frame):
                 is_tiny = not event.fin and len(event.data) < _TINY_BYTES
@@ -143,7 +143,10 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         self._silent_s_max = 2 * PING_S
 
     async def run_asgi(self) -> None:
-        """See ``WebSocketsSansIOProtocol``, which tells the application nothing about a client's certificate."""
+        """Run the application, with the client's address, certificate names and trust extension in the scope.
+
+        uvicorn tells the application nothing about a client's certificate.
+        """
         if certificate := self.transport.get_extra_info("peercert"):  # empty unless it was verified
             names = [value for part in certificate["subject"] for key, value in part if key == "commonName"]
             self.scope.setdefault("extensions", {})[CLIENT_CERTIFICATE] = {"common_names": names}
@@ -152,7 +155,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
         await super().run_asgi()
 
     async def send(self, message: Any) -> None:
-        """See ASGI."""
+        """Send an ASGI message of the application. Before a close, read the data that has already arrived."""
         if message["type"] == "websocket.close":
             self._read_rest()
         await super().send(message)
@@ -174,7 +177,7 @@ class LimitedWebSocket(WebSocketsSansIOProtocol):
             self.data_received(own.recv(MESSAGE_BYTES_MAX if self._is_trusted else UNTRUSTED_BYTES_MAX))
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """See ``asyncio.BaseProtocol``."""
+        """Remove the connection from the count, read the remaining data, and notify the application."""
         self._leave()
         self._read_rest()
         if self._has_failed and (close := self.conn.close_sent) is not None:

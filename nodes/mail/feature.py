@@ -69,7 +69,7 @@ class MailFeature(Feature):
             self.sender.on_records(self._node_actor.line.of_driver(driver_id))
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for drivers' contacts and for the preview of a driver import."""
         from nodes.driver_import.routes import import_router
         from nodes.mail.routes import contacts_router
 
@@ -79,17 +79,17 @@ class MailFeature(Feature):
         ]
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Start the task that sends mail, if the node has a mailer."""
         if self.sender is not None:
             self._task = asyncio.create_task(self.sender.run())
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Cancel the task that sends mail."""
         if self._task is not None:
             self._task.cancel()
 
     async def on_stop(self) -> None:
-        """See ``Feature.on_stop``."""
+        """End the task that sends mail, and wait until the task has ended."""
         await end(self._task)
 
     def _erase(self, person: Person) -> None:

@@ -77,11 +77,14 @@ class PartyCards:
 
     @property
     def has_partners(self) -> bool:
-        """See ``OtherCards.has_partners``."""
+        """Whether the node has any outside party."""
         return bool(self._parties.by_name)
 
     def card(self, id_tag: str, station_id: str | None) -> Card | None:
-        """See ``OtherCards.card``. The card of a running charge stays known through a restart."""
+        """Return a card as last decided for a station, or None if no party claims the card.
+
+        The card of a running charge stays known through a restart.
+        """
         if not self._parties.by_name:
             return None
         if (station_id, id_tag) not in self._decided:
@@ -96,7 +99,7 @@ class PartyCards:
         return Card(id_tag=id_tag, driver_id=driver_id, expires_ms=cached_ms, parent=parent_of(driver_id), created_ms=0)
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
-        """See ``OtherCards.check``."""
+        """Decide about a card by a start by app, an open pass or a pushed token, and remember the decision."""
         if self._parties.by_name:
             presentation = CardPresentation(id_tag, has_begun, point_id, station_id)
             if (started := await self._start_by_app(presentation)) is not None:
@@ -302,11 +305,11 @@ class AskedCards:
         self._cards = cards
 
     def card(self, id_tag: str, station_id: str | None) -> Card | None:
-        """See ``OtherCards.card``."""
+        """Return a card as last decided for a station, or None if no party claims the card."""
         return self._cards.card(id_tag, station_id)
 
     async def check(self, id_tag: str, has_begun: bool, point_id: str | None, station_id: str | None) -> None:
-        """See ``OtherCards.check``."""
+        """Ask all parties that send drivers about a card, and remember the decision."""
         await self._cards.ask_all(CardPresentation(id_tag, has_begun, point_id, station_id))
 
 

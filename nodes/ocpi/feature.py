@@ -56,14 +56,14 @@ class OcpiFeature(Ocpi, Feature):
         partners.books.on_change.add(self.on_bill)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes with which an operator connects outside parties and publishes locations."""
         from nodes.ocpi.routes.connections import connections_router
         from nodes.ocpi.routes.locations import locations_router
 
         return [connections_router(handler, self), locations_router(handler, self.publication)]
 
     def applications(self) -> "Mapping[str, Callable[[], ASGIApp]]":
-        """See ``Feature.applications``."""
+        """Return the factory of the application that serves the OCPI modules under ``/ocpi/``."""
 
         def create() -> "ASGIApp":
             from nodes.ocpi.routes.modules import ocpi_application
@@ -73,18 +73,18 @@ class OcpiFeature(Ocpi, Feature):
         return {"/ocpi/": create}
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Start the tasks, and send each party all possibly missing data."""
         self.start()
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Cancel all tasks, so that no party is called any more."""
         self.halt()
 
     async def on_stop(self) -> None:
-        """See ``Feature.on_stop``."""
+        """End all tasks, and wait until they have ended."""
         for task in list(self.tasks):
             await end(task)
 
     async def on_drained(self) -> None:
-        """See ``Feature.on_drained``."""
+        """Close the client's connections to the parties."""
         await self.client.close()

@@ -145,7 +145,7 @@ class Publication:
         return {price.for_party(catalog, name): max(since_ms, self._renewed_ms) for price, since_ms in prices}
 
     def prices_at(self, key: str, name: str) -> dict[Price, int]:
-        """Like ``prices_for``, but only for the points of one location."""
+        """Return the prices for a party's drivers at one location, each with the time for ``last_updated``."""
         public = dict.fromkeys(self._states[evse.point_id].price for evse in self.locations[key].evses)
         catalog = self._tariffs.catalog
         return {price.for_party(catalog, name): max(self._price_ms[price], self._renewed_ms) for price in public}

@@ -38,7 +38,10 @@ _SWEEP_S = 86_400
 
 
 class Ocpi:
-    """Builds the OCPI components and runs their background tasks. Stays idle until the node has a party."""
+    """Builds the OCPI components and runs their background tasks. Stays idle until the node has a party.
+
+    Implements ``OutsideParties``.
+    """
 
     def __init__(
         self,
@@ -135,15 +138,15 @@ class Ocpi:
                     break
 
     def has_parties(self) -> bool:
-        """See ``OutsideParties.has_parties``."""
+        """Whether the node has any outside party, whatever the state of the connection."""
         return bool(self.parties.by_name)
 
     def complete_bill(self, entry: PartnerBill) -> PartnerBill:
-        """See ``OutsideParties.complete_bill``."""
+        """Return an outside party's new bill with the location and time of its CDR, and other bills unchanged."""
         return self.cdrs.completed(entry)
 
     def describe(self, name: str) -> Json | None:
-        """See ``OutsideParties.describe``."""
+        """Return the connection with a party as operators see it, or None if no party has this name."""
         if (party := self.parties.by_name.get(name)) is None:
             return None
         is_registered = party.state in (PartyState.CONNECTED, PartyState.ENDED)
@@ -162,7 +165,7 @@ class Ocpi:
         }
 
     def cdrs_of_bills(self, name: str, bill_ids: Sequence[str]) -> Awaitable[list[Json]] | None:
-        """See ``OutsideParties.cdrs_of_bills``."""
+        """Return the awaitable CDRs of a party's bills, or None if no party has this name."""
         return self._cdrs_of(name, bill_ids) if name in self.parties.by_name else None
 
     async def _cdrs_of(self, name: str, bill_ids: Sequence[str]) -> list[Json]:

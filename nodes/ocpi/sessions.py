@@ -78,7 +78,7 @@ class Sessions:
         ]
 
     def on_records(self, records: Sequence[object]) -> None:
-        """See ``Journal.on_records``. Notes a change for each event of a session and for each of its bills."""
+        """Note a change for each event of a session and for each of its bills. Observes ``Journal.on_records``."""
         for record in records:
             if (session_id := getattr(record, "session_id", None)) is not None:
                 self._note(session_id, getattr(record, "driver_id", None) or self._driver_of(session_id))

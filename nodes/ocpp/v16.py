@@ -52,7 +52,7 @@ class Dialect16(Dialect):
     from_station = frozenset(_NOTICES) | _ANSWERED | _OF_TRANSACTIONS
 
     def read(self, action: str, payload: Json, now_ms: int) -> StationMessage:
-        """See ``Dialect.read``."""
+        """Translate a station's call into a ``StationMessage``. Raises ``CallFailed`` for other actions."""
         match action:
             case "MeterValues":
                 transaction_id = payload.get("transactionId")
@@ -91,50 +91,50 @@ class Dialect16(Dialect):
         raise CallFailed(ErrorCode.NOT_SUPPORTED, f"{action} is sent by the central system")
 
     def authorized(self, card: CardAnswer) -> Json:
-        """See ``Dialect.authorized``."""
+        """Return the response to ``Authorize``, with the card's ``idTagInfo``."""
         return {"idTagInfo": _tag_info(card)}
 
     def recorded(self, report: TransactionReport, answer: TransactionAnswer) -> Json:
-        """See ``Dialect.recorded``."""
+        """Return the response to ``StartTransaction``, ``MeterValues`` or ``StopTransaction``."""
         if report.phase is Phase.UPDATED:
             return {}
         info = {} if answer.card is None else {"idTagInfo": _tag_info(answer.card)}
         return info if report.phase is Phase.ENDED else info | {"transactionId": int(answer.transaction_id)}
 
     def start(self, connector: int, card: Card, number: int) -> Call:
-        """See ``Dialect.start``."""
+        """Return the ``RemoteStartTransaction`` call that starts a transaction for a card at a connector."""
         del number  # 1.6 has no place for it
         return "RemoteStartTransaction", {"connectorId": connector, "idTag": card.id_tag}
 
     def stop(self, transaction_id: str) -> Call:
-        """See ``Dialect.stop``."""
+        """Return the ``RemoteStopTransaction`` call that stops a transaction."""
         return "RemoteStopTransaction", {"transactionId": int(transaction_id)}
 
     def reserve(self, connector: int, card: Card, number: int, until_ms: int) -> Call:
-        """See ``Dialect.reserve``."""
+        """Return the ``ReserveNow`` call that reserves a connector for a card and the card's group, if any."""
         parent = {} if card.parent is None else {"parentIdTag": _parent_tag(card.parent)}
         wanted = {"connectorId": connector, "expiryDate": time_text(until_ms), "idTag": card.id_tag}
         return "ReserveNow", wanted | {"reservationId": number} | parent
 
     def set_available(self, connector: int, *, is_available: bool) -> Call:
-        """See ``Dialect.set_available``."""
+        """Return the ``ChangeAvailability`` call that takes a connector out of service, or back into service."""
         kind = "Operative" if is_available else "Inoperative"
         return "ChangeAvailability", {"connectorId": connector, "type": kind}
 
     def ask_status(self, connector: int) -> Call:
-        """See ``Dialect.ask_status``."""
+        """Return the ``TriggerMessage`` call that makes the station report a connector's state."""
         return "TriggerMessage", {"requestedMessage": "StatusNotification", "connectorId": connector}
 
     def restart(self) -> Call:
-        """See ``Dialect.restart``."""
+        """Return the ``Reset`` call for a soft restart."""
         return "Reset", {"type": "Soft"}
 
     def set_password(self, password: str) -> Call:
-        """See ``Dialect.set_password``: the key is sent in hexadecimal."""
+        """Return the ``ChangeConfiguration`` call that sets the password. The key is sent in hexadecimal."""
         return "ChangeConfiguration", {"key": "AuthorizationKey", "value": in_hexadecimal(password)}
 
     def password_in(self, action: str, payload: Json) -> str | None:
-        """See ``Dialect.password_in``."""
+        """Return the ``AuthorizationKey`` that a call sets, as sent, or None if the call sets no password."""
         is_it = action == "ChangeConfiguration" and payload["key"].lower() == "authorizationkey"
         return payload["value"] if is_it else None
 

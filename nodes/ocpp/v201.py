@@ -65,7 +65,7 @@ class Dialect201(Dialect):
         self.version = version
 
     def read(self, action: str, payload: Json, now_ms: int) -> StationMessage:
-        """See ``Dialect.read``."""
+        """Translate a station's call into a ``StationMessage``. Raises ``CallFailed`` for unsupported actions."""
         match action:
             case "TransactionEvent":
                 return _transaction(payload, now_ms)
@@ -106,11 +106,11 @@ class Dialect201(Dialect):
         raise CallFailed(ErrorCode.NOT_SUPPORTED, f"{action} is not supported here, or sent by the central system")
 
     def authorized(self, card: CardAnswer) -> Json:
-        """See ``Dialect.authorized``."""
+        """Return the response to ``Authorize``, with the card's ``idTokenInfo``."""
         return {"idTokenInfo": _token_info(card)}
 
     def recorded(self, report: TransactionReport, answer: TransactionAnswer) -> Json:
-        """See ``Dialect.recorded``."""
+        """Return the response to a transaction's report, with the cost and the card's status if they are known."""
         response: Json = {}
         # To a station, a cost of 0 says that charging is free (I03.FR.04)
         if answer.cost is not None and (answer.cost[0] or report.phase is Phase.ENDED):
@@ -119,41 +119,41 @@ class Dialect201(Dialect):
         return response if answer.card is None else response | {"idTokenInfo": _token_info(answer.card)}
 
     def start(self, connector: int, card: Card, number: int) -> Call:
-        """See ``Dialect.start``."""
+        """Return the ``RequestStartTransaction`` call that starts a transaction for a card at an EVSE."""
         return "RequestStartTransaction", {"evseId": connector, "remoteStartId": number, "idToken": _token(card)}
 
     def stop(self, transaction_id: str) -> Call:
-        """See ``Dialect.stop``."""
+        """Return the ``RequestStopTransaction`` call that stops a transaction."""
         return "RequestStopTransaction", {"transactionId": transaction_id}
 
     def reserve(self, connector: int, card: Card, number: int, until_ms: int) -> Call:
-        """See ``Dialect.reserve``."""
+        """Return the ``ReserveNow`` call that reserves an EVSE for a card and the card's group, if any."""
         wanted = {"id": number, "evseId": connector, "expiryDateTime": time_text(until_ms), "idToken": _token(card)}
         return "ReserveNow", wanted if card.parent is None else wanted | {"groupIdToken": _group(card.parent)}
 
     def set_available(self, connector: int, *, is_available: bool) -> Call:
-        """See ``Dialect.set_available``."""
+        """Return the ``ChangeAvailability`` call that takes an EVSE out of service, or back into service."""
         status = "Operative" if is_available else "Inoperative"
         return "ChangeAvailability", {"evse": {"id": connector}, "operationalStatus": status}
 
     def ask_status(self, connector: int) -> Call:
-        """See ``Dialect.ask_status``.
+        """Return the ``TriggerMessage`` call that makes the station report the state of an EVSE's first connector.
 
         The call must name a connector of the EVSE, or stations reject it (F06.FR.12).
         """
         return "TriggerMessage", {"requestedMessage": "StatusNotification", "evse": {"id": connector, "connectorId": 1}}
 
     def restart(self) -> Call:
-        """See ``Dialect.restart``."""
+        """Return the ``Reset`` call that restarts the station once the station is idle."""
         return "Reset", {"type": "OnIdle"}
 
     def set_password(self, password: str) -> Call:
-        """See ``Dialect.set_password``."""
+        """Return the ``SetVariables`` call that sets the station's ``BasicAuthPassword``."""
         where = {"component": {"name": "SecurityCtrlr"}, "variable": {"name": "BasicAuthPassword"}}
         return "SetVariables", {"setVariableData": [where | {"attributeValue": password}]}
 
     def password_in(self, action: str, payload: Json) -> str | None:
-        """See ``Dialect.password_in``."""
+        """Return the ``BasicAuthPassword`` that a call sets, or None if the call sets no password."""
         if action != "SetVariables":
             return None
         of_password = (

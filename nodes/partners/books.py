@@ -66,7 +66,7 @@ class Books:
         return await self._store.read(query, *arguments)
 
     async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
-        """As ``read``, for a query that may take long."""
+        """Run a query that may take long, after all writes so far have been committed."""
         await self._journal.flushed()
         return await self._store.read_long(query, *arguments)
 

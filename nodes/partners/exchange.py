@@ -99,7 +99,7 @@ class Exchange:
             task.cancel()
 
     async def stop(self) -> None:
-        """As ``halt``, and wait until the tasks have ended."""
+        """Cancel all exchanges, start no new ones, and wait until the tasks have ended."""
         self.halt()
         for task in self._tasks.values():
             await end(task)

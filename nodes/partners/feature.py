@@ -71,22 +71,22 @@ class PartnersFeature(Partners, Feature):
         billing.issuer.on_numbered.add(self.books.enter)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for agreements with partners, roaming and monthly statements."""
         from nodes.partners.routes.partners import partners_router
         from nodes.partners.routes.statements import statements_router
 
         return [partners_router(handler, self, self._tariffs), statements_router(handler, self, self._billing.lists)]
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Start the exchanges that catch up with all partners."""
         self.exchange.start()
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Cancel all exchanges with partners, and start no new ones."""
         self.exchange.halt()
 
     async def on_stop(self) -> None:
-        """See ``Feature.on_stop``."""
+        """Cancel all exchanges with partners, and wait until their tasks have ended."""
         await self.exchange.stop()
 
     def _with_coordinator(self, request: Request) -> Request:

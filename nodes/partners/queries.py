@@ -138,7 +138,10 @@ def list_same_booking(connection: Connection, authorization: Authorization, rese
 
 
 def list_usable(connection: Connection, contract_id: str, point_id: str, from_ms: int) -> list[Authorization]:
-    """Like ``list_authorizations``, but without authorizations for trips that were refused or got another point."""
+    """Return a contract's authorizations for this point or for any point that end at or after ``from_ms``.
+
+    Authorizations for trips that were refused or got another point are left out.
+    """
 
     def is_usable(authorization: Authorization) -> bool:
         trip = None if authorization.trip_id is None else find_trip(connection, authorization.trip_id)

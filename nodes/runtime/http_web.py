@@ -21,13 +21,13 @@ _HEADERS: Mapping[str, str] = {"User-Agent": f"recarga/{VERSION}", "Accept-Encod
 
 
 class HttpWeb:
-    """See ``Web``."""
+    """The ``Web`` port on aiohttp: sends HTTP requests to other companies' servers."""
 
     def __init__(self) -> None:
         self._session: aiohttp.ClientSession | None = None
 
     async def request(self, asked: WebRequest) -> WebResponse:
-        """See ``Web.request``."""
+        """Send a request, and return the response or the reason why there is none. No redirect is followed."""
         import aiohttp
 
         try:
@@ -48,7 +48,7 @@ class HttpWeb:
             return WebResponse(error=f"no valid response ({type(error).__name__})")  # its text may quote the address
 
     async def close(self) -> None:
-        """See ``Web.close``."""
+        """Close the HTTP session and its connections."""
         if self._session is not None:
             await self._session.close()
 

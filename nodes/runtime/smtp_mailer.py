@@ -28,7 +28,7 @@ _OF_SETTINGS = re.compile(r"(?i)\b5\.(1\.[78]|[357]\.\d+)\b|sender|relay(?! reci
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class SmtpMailer:
-    """See ``Mailer``."""
+    """The ``Mailer`` port over SMTP, with a new connection for each mail."""
 
     host: str
     port: int
@@ -48,7 +48,7 @@ class SmtpMailer:
     tls_context: ssl.SSLContext = field(default_factory=ssl.create_default_context)
 
     async def send(self, letter: Letter) -> MailFailure | None:
-        """See ``Mailer.send``."""
+        """Hand a mail to the SMTP server in one attempt. Returns the failure, or None if the mail is accepted."""
         client = aiosmtplib.SMTP(
             hostname=self.host,
             port=self.port,

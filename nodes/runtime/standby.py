@@ -92,7 +92,10 @@ class Standby:
 
     @property
     def follows_serving(self) -> bool:
-        """See ``LockSession.follows_serving``."""
+        """Whether the lock's previous holder was serving, and this process has watched the database ever since.
+
+        In that case the database is not an outdated copy. See ``LockSession.follows_serving``.
+        """
         return self._session.follows_serving
 
     def empty_store(self) -> SqlStore:
@@ -152,7 +155,7 @@ class Standby:
         return [_LeasedReceiver(receiver, self.lease) for receiver in receivers]
 
     async def __call__(self, scope: Scope, receive: Receive, send: Send) -> None:
-        """See ASGI."""
+        """Pass a request to the node while the lease is valid, and otherwise respond as a standby."""
         if self._app is None or not self.lease.is_valid:
             await self._response(scope)(scope, receive, send)
         elif scope["path"] == _AVAILABLE:
@@ -207,7 +210,7 @@ class _LeasedReceiver:
         self._lease = lease
 
     async def post(self, message_id: str, body: str) -> Outcome:
-        """See ``Receiver.post``."""
+        """Post a webhook to the wrapped ``Receiver``, or return a failure if the lease isn't valid."""
         if not self._lease.is_valid:
             return Outcome(None, "this process doesn't serve")
         return await self._receiver.post(message_id, body)

@@ -76,7 +76,10 @@ class Traces:
 
 
 class _TracedPeers:
-    """See ``Peers``. Pings monitor nodes and belong to no request, and so get no spans."""
+    """The ``Peers`` port with a span for each request to another node.
+
+    Pings monitor nodes and belong to no request, and so get no spans.
+    """
 
     def __init__(self, peers: Peers, traces: Traces) -> None:
         self._peers = peers

@@ -20,7 +20,7 @@ _ADVICE = 'make one with: echo "whsec_$(openssl rand -base64 32)"'
 
 
 class HttpReceiver:
-    """See ``Receiver``."""
+    """The ``Receiver`` port over HTTP: posts signed webhooks to one URL."""
 
     def __init__(self, url: URL, number: int, signers: Sequence[Webhook], timeout_s: float) -> None:
         self.key = sha256(str(url).encode()).hexdigest()[:16]
@@ -31,7 +31,7 @@ class HttpReceiver:
         self._timeout_s = timeout_s
 
     async def post(self, message_id: str, body: str) -> Outcome:
-        """See ``Receiver.post``. The response's body isn't read."""
+        """Sign and post a message once, and return the outcome. The response's body isn't read."""
         now = datetime.now(UTC)  # the receiver compares it with its own clock, so never a laboratory's time
         headers = {
             "Content-Type": "application/json",

@@ -33,7 +33,7 @@ class ClientLink(Link):
                 self.slot.change(default_w=None)
 
     def send(self, counts: dict[str, Count], now_ms: int) -> None:
-        """See ``Link.send``."""
+        """Put the point's pending default or grant into the allotment, if it fits within the site's limits."""
         slot = self.slot
         if slot.state not in REACHABLE:
             return

@@ -52,21 +52,21 @@ class PowerFeature(PowerControl, Feature):
         core.events.durable.add(self.on_durable)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for sites, grid limits and meter values."""
         from nodes.sites.routes import sites_router
 
         return [sites_router(handler, self._sites, self)]
 
     def metrics(self) -> "Iterable[Metric]":
-        """See ``Feature.metrics``."""
+        """Return the metrics of the sites' power."""
         from nodes.sites.metrics import site_metrics
 
         return site_metrics(self)
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Start the sites' controllers, continuing with what the previous process has granted."""
         self.start()
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Stop the sites' controllers. Stations keep their limits."""
         self.stop()

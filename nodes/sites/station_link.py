@@ -107,7 +107,7 @@ class StationLink(Link):
             self._site.must_decide |= slot.keep(safety.after_end(slot.allotment, lambda name: name not in running))
 
     def send(self, counts: dict[str, Count], now_ms: int) -> None:
-        """See ``Link.send``."""
+        """Start the next call that the station needs: set the default, set the session's limit, or clear a grant."""
         slot = self.slot
         is_due = self.due_ms is not None and self.due_ms <= now_ms
         if slot.state is not State.READY and not (slot.state is State.FAILED and is_due):

@@ -141,7 +141,10 @@ class StationHost(Protocol):
 
 
 class StationActor:
-    """Handles one station's calls, and holds its runtime state: the connection and the states of the connectors."""
+    """Handles one station's calls, and holds its runtime state: the connection and the states of the connectors.
+
+    Implements the ``Observer`` of the station's connection.
+    """
 
     def __init__(  # noqa: PLR0915 - the docstrings of attributes count
         self,
@@ -270,7 +273,7 @@ class StationActor:
             self.connection.close(1000, "the station has connected again", keeps_calls=True)
 
     def on_sent(self, action: str, payload: Json) -> None:
-        """See ``Observer.on_sent``."""
+        """Note which messages an outgoing call requests from the station."""
         self._requested.update(_REQUESTED_BY.get(action, ()))
         if action in _TRIGGERS:
             name = payload["requestedMessage"]
@@ -279,14 +282,14 @@ class StationActor:
             )
 
     def on_refused(self, error: CallFailed) -> None:
-        """See ``Observer.on_refused``."""
+        """Record that a message of the station was refused, and raise a warning and an alert about the loss."""
         self.heard_ms = self._clock.now_ms()
         self.recorder.add(EventKind.MESSAGE, "unreadable", error.description)
         self.warnings.warn_of_message(f"a message was refused, and what it reports is lost: {error.description}")
         self.warnings.alert(_LOST, self.id)
 
     def tolerates(self, action: str, response: object, error: CallFailed) -> bool:
-        """See ``Observer.tolerates``."""
+        """Whether a response's violation of the schema is harmless. If so, warns unless the station is lenient."""
         readable = repair(self.dialect.version, action, response, is_response=True)
         if readable is None or not readable.is_harmless:
             return False

@@ -95,7 +95,7 @@ class StationCalls:
             return f"error {error.code}" if isinstance(error, CallFailed) else None
 
     def send_later(self, station_id: str, call: Call) -> None:
-        """See ``StationHost.send_later``."""
+        """Send a call to a station in a background task. Implements ``StationHost.send_later``."""
 
         async def send() -> None:
             await self.call(station_id, call)

@@ -205,7 +205,7 @@ class _WebSocketLink:
         self._has_more = asyncio.Event()
 
     def send(self, text: str) -> None:
-        """See ``Link.send``."""
+        """Queue a text message. If the queue is full, drop the queued messages and close the connection."""
         if len(self._unsent) >= _UNSENT_MAX:
             self._unsent.clear()
             self.close(_REFUSED, "the station doesn't read")
@@ -213,7 +213,7 @@ class _WebSocketLink:
             self._put({"type": "websocket.send", "text": text})
 
     def close(self, code: int, reason: str) -> None:
-        """See ``Link.close``."""
+        """Queue the closing of the connection, with the reason cut to 100 characters."""
         self._put({"type": "websocket.close", "code": code, "reason": reason[:100]})
 
     async def send_all(self) -> None:

@@ -40,20 +40,20 @@ class StationsFeature(StationGateway, Feature):
         blocks.cards.register(self.registry.cards.values)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for stations, cards, and sessions' readings and signed values."""
         from nodes.stations.routes.readings import readings_router
         from nodes.stations.routes.stations import stations_router
 
         return [stations_router(handler, self), readings_router(handler, self)]
 
     def metrics(self) -> "Iterable[Metric]":
-        """See ``Feature.metrics``."""
+        """Return the metrics of stations."""
         from nodes.stations.metrics import station_metrics
 
         return station_metrics(self.registry)
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Start the gateway. Stations get time to connect, and drivers who had started by app get time to plug in."""
         self.start()
 
     def on_halt(self) -> None:
@@ -61,5 +61,5 @@ class StationsFeature(StationGateway, Feature):
         self.history.save()
 
     def on_hang_up(self) -> None:
-        """See ``Feature.on_hang_up``."""
+        """Close the connections of all stations, and cancel the background calls."""
         self.close()

@@ -60,6 +60,8 @@ class StationGateway(StationCalls):
 
     Stations' reports become commands to points (``StationActor``), and so do conclusions from missing reports
     (``ForgottenCharges``, ``StationStates``). Events of points become calls to stations (``Instructions``).
+
+    Implements ``StationHost``.
     """
 
     def __init__(
@@ -132,12 +134,12 @@ class StationGateway(StationCalls):
         return None if controller is None else controller.limits.site.id
 
     def limit_w(self, point_id: str) -> int | None:
-        """See ``StationHost.limit_w``."""
+        """Return the power that a point's site grants the point now, or None if the point is in no site."""
         slot = self.profiles.slot_of(point_id)
         return None if slot is None else slot.share(self._clock.now_ms()).power_w
 
     def on_report(self, actor: StationActor, report: TransactionReport, payload: Json) -> None:
-        """See ``StationHost.on_report``."""
+        """Pass the readings, charging state or end in a station's report to the power control of the point's site."""
         if self._power is None or not self._power.by_point:
             return
         for connector in actor.record.connectors:
@@ -161,12 +163,12 @@ class StationGateway(StationCalls):
                 self._power.on_car_stopped(connector.point_id)
 
     def on_car_stopped(self, point_id: str) -> None:
-        """See ``StationHost.on_car_stopped``."""
+        """Tell the power control that the car at a point draws no power although allowed to."""
         if self._power is not None:
             self._power.on_car_stopped(point_id)
 
     def repeat_limit(self, point_id: str) -> None:
-        """See ``StationHost.repeat_limit``."""
+        """Have the power control send the limit of a point's session again."""
         if self._power is not None:
             self._power.repeat(point_id)
 
@@ -189,7 +191,7 @@ class StationGateway(StationCalls):
                 self.later(0, partial(self._report_silence, self.actor(self.registry.connectors[point_id][0])))
 
     def close(self) -> None:
-        """See ``StationCalls.close``."""
+        """Write the waiting records of the stations' history, close all connections, and cancel the tasks."""
         self.history.close()
         super().close()
 
@@ -356,7 +358,7 @@ class StationGateway(StationCalls):
         self._on_link(station)
 
     def on_boot(self, station: Station) -> None:
-        """See ``StationHost.on_boot``."""
+        """Pass a station's boot on to the components: the station may have forgotten transactions and settings."""
         self.actor(station.id).connectors.on_boot()
         self._sampling.on_boot(station.id)
         self._states.on_reported(station.id)
@@ -405,7 +407,7 @@ class StationGateway(StationCalls):
         return point.session.id_tag == canonical_tag(id_tag) and not is_over
 
     def on_status(self, point_id: str) -> None:
-        """See ``StationHost.on_status``."""
+        """Pass a connector's new state to the components that track charges, power, states and instructions."""
         if (place := self._connector_of(point_id)) is not None:
             self._forgotten.on_status(*place)
             if self._power is not None and (watch := self._power.watch(point_id)) is not None:
@@ -414,7 +416,7 @@ class StationGateway(StationCalls):
         self.instructions.on_status(point_id)
 
     def check_history(self) -> None:
-        """See ``StationHost.check_history``."""
+        """Raise ``TryLater`` if the node's data is outdated, and so may lack transactions that stations have begun."""
         try:
             self._check_history()
         except RequestError as error:

@@ -76,7 +76,10 @@ class Profiles:
         self._known: dict[str, _Known] = {}
 
     def place_of(self, point_id: str) -> tuple[str, int] | None:
-        """See ``Stations.place_of``. A station that may not charge any more may still be charging."""
+        """Return the station and connector of a point, or None for a point without a station.
+
+        A station that may not charge any more is returned too, because it may still be charging.
+        """
         if point_id in self._registry.connectors or point_id not in self._registry.closed:
             return self._registry.connectors.get(point_id)
         stations = self._registry.stations.values()
@@ -84,12 +87,12 @@ class Profiles:
         return next(((name, connector.connector) for name, connector in places if connector.point_id == point_id), None)
 
     def is_ready(self, station_id: str) -> bool:
-        """See ``Stations.is_ready``."""
+        """Whether a station is connected and takes calls."""
         actor = self._actors.get(station_id)
         return actor is not None and actor.connection is not None and actor.is_ready
 
     def warn(self, station_id: str, text: str | None, former: str | None) -> None:
-        """See ``Stations.warn``."""
+        """Withdraw the warning ``former`` about a station, and add the warning ``text``. Either may be None."""
         if (actor := self._actors.get(station_id)) is not None:
             if former is not None:
                 actor.warnings.withdraw(former)
@@ -97,18 +100,21 @@ class Profiles:
                 actor.warnings.warn(text)
 
     def authorized_ms(self, slot: Slot) -> int:
-        """See ``Stations.authorized_ms``."""
+        """Return when the station was last told that a card may charge, if no transaction has followed; else 0."""
         actor = self._actors.get(_place(slot)[0])
         return 0 if actor is None else actor.authorized_ms
 
     def forget(self, slot: Slot) -> None:
-        """See ``Stations.forget``."""
+        """Forget the station's units and sampling settings, so that the next default sets them up again."""
         known = self._known_of(slot)
         known.units = known.sampling_since_ms = None
         self._sampling.forget(_place(slot)[0])
 
     async def set_default(self, slot: Slot, power_w: int) -> Outcome:
-        """See ``Stations.set_default``."""
+        """Set the power that a connector offers without a grant, and set up the station's sampling if necessary.
+
+        Unless the allotment ``is_cleared``, also make sure that no foreign profile overrides this default.
+        """
         known = self._known_of(slot)
         async with known.turn:
             if (link := self._link(_place(slot)[0])) is None:
@@ -130,7 +136,7 @@ class Profiles:
             return outcome
 
     async def set_grant(self, slot: Slot, session: Session, grant: Grant) -> Outcome:
-        """See ``Stations.set_grant``."""
+        """Set a session's limit as a transaction profile, or as the default if the station takes no such profile."""
         station_id, connector = _place(slot)
         if (link := self._link(station_id)) is None or session.transaction_id is None:
             return Outcome.NOT_SENT
@@ -154,7 +160,7 @@ class Profiles:
         return outcome
 
     async def clear_grant(self, slot: Slot) -> Outcome:
-        """See ``Stations.clear_grant``."""
+        """Clear the profile of a connector's transaction, or restore the default if the grant was set as a default."""
         station_id, connector = _place(slot)
         if (link := self._link(station_id)) is None:
             return Outcome.NOT_SENT
@@ -163,7 +169,7 @@ class Profiles:
         return await self._set_as_default(link, slot, Share.of(slot.next_default_w))
 
     async def ask_power(self, slot: Slot) -> bool:
-        """See ``Stations.ask_power``."""
+        """Ask the station to report a connector's power now, and return whether the station accepted."""
         station_id, connector = _place(slot)
         outcome = Outcome.NOT_SENT if (link := self._link(station_id)) is None else await link.trigger_sample(connector)
         if outcome in (Outcome.ACCEPTED, Outcome.REFUSED) and slot.session is not None:
@@ -171,7 +177,7 @@ class Profiles:
         return outcome is Outcome.ACCEPTED
 
     async def release(self, station_id: str, connector: int) -> Outcome:
-        """See ``Stations.release``."""
+        """Clear the default and the transaction profile of a connector, unless the connector is in a site again."""
         async with self._known.setdefault(station_id, _Known()).turn:
             if (link := self._link(station_id)) is None:
                 return Outcome.NOT_SENT

@@ -102,12 +102,12 @@ class Recorder:
         self._history.add(self._connectors.id, kind, shown_text(code[:_TEXT_CHARS]), detail, connector=connector)
 
     def on_frame(self, data: str | bytes, is_sent: bool) -> None:
-        """See ``_Tap.on_frame``."""
+        """Add a sent or received message to the station's recorded messages."""
         stations = len(self._registry.stations) + len(self._registry.unknown)
         self.messages.add(self._clock.now_ms(), data, is_sent, stations or 1)
 
     def on_call_ended(self, action: str, payload: Json, outcome: object) -> None:
-        """See ``_Tap.on_call_ended``."""
+        """Record an event with the reason if an outgoing call has failed."""
         match outcome:
             case dict() if status_in(outcome) in _NO_FAILURE:
                 return

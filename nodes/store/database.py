@@ -85,7 +85,7 @@ class Database:
         self._writer: BatchWriter | None = None
 
     def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
-        """See ``Store.open``."""
+        """Open or create the database, raise the epoch, and return the current state. Raises ``StoreError``."""
         medium = self.medium
         try:
             connection = medium.open(self._holder)
@@ -106,7 +106,7 @@ class Database:
         return recovered
 
     def append(self, batch: Batch) -> None:
-        """See ``Store.append``."""
+        """Pass a batch's rows to the batch writer, as one transaction. Raises ``StoreError``."""
         if self._writer is None:
             raise StoreFailed(self.medium.name, "the store is closed")
         try:
@@ -134,7 +134,7 @@ class Database:
             yield from export_lines(connection, wanted, now_ms, position)
 
     def close(self) -> None:
-        """See ``Store.close``."""
+        """Close the medium's connections and release its lock."""
         self._writer = None
         self.medium.close()
 

@@ -20,6 +20,8 @@ class SqlStore:
 
     A separate process writes to SQLite, and a thread writes to PostgreSQL. Threads do the reading. The event loop never
     blocks.
+
+    Implements ``Store``.
     """
 
     def __init__(
@@ -43,7 +45,7 @@ class SqlStore:
         self._is_exporting = False
 
     def open(self, now_ms: int, loaders: Sequence[Loader]) -> Recovered:
-        """See ``Store.open``."""
+        """Open the database and return its current state, or return the state that ``open_ahead`` has read."""
         recovered = self._recovered
         self._recovered = None
         return recovered or self._database.open(now_ms, loaders)
@@ -64,7 +66,7 @@ class SqlStore:
             self._watch.start()
 
     async def append(self, batch: Batch) -> None:
-        """See ``Store.append``."""
+        """Write a batch durably and atomically, in the writer process or thread. Raises ``StoreError``."""
         if self._is_closed:
             raise StoreFailed(self._database.medium.name, "the store is closed")
         if self._process is not None:
@@ -85,15 +87,18 @@ class SqlStore:
             self._watch.resume()
 
     async def read(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
-        """See ``Store.read``."""
+        """Run a query in a reading thread."""
         return await self._run(self._reader, self._database.read, query, *arguments)
 
     async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
-        """See ``Store.read_long``."""
+        """Run a slow query in separate threads, so that the query doesn't hold up ``read``."""
         return await self._run(self._slow_reader, self._database.read, query, *arguments)
 
     async def wipe(self) -> bool:
-        """See ``Store.wipe``. Does nothing on PostgreSQL, whose files the node can't reach."""
+        """Remove the remains of former rows from SQLite's files. Returns False if the wipe must be tried again.
+
+        Does nothing on PostgreSQL, whose files the node can't reach.
+        """
         try:
             return self._process is None or await self._process.wipe()
         except self._database.medium.errors as error:
@@ -131,7 +136,7 @@ class SqlStore:
             self._is_exporting = False
 
     async def close(self) -> None:
-        """See ``Store.close``."""
+        """Finish the calls in progress, and close the database and the writer process, if any."""
         self._is_closed = True
         if self._watch is not None:
             self._watch.stop()

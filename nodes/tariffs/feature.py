@@ -22,7 +22,7 @@ class TariffsFeature(TariffCatalog, Feature):
         sites.settled.register(self.settled)  # a site may bring a tariff for its points
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for quotes, tariffs, groups of drivers and the company."""
         from nodes.tariffs.routes.groups import groups_router
         from nodes.tariffs.routes.quotes import quotes_router
         from nodes.tariffs.routes.tariffs import company_router, tariffs_router
@@ -35,5 +35,5 @@ class TariffsFeature(TariffCatalog, Feature):
         ]
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Give the points the current tariff versions and prices."""
         await self.start()

@@ -40,28 +40,28 @@ class TripsFeature(Trips, Feature):
         core.events.durable.add(self.in_doubt.on_durable)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for trips, and for the two-phase commit of their stops."""
         from nodes.trips.routes import stops_router, trips_router
 
         return [stops_router(handler), trips_router(handler)]
 
     def metrics(self) -> "Iterable[Metric]":
-        """See ``Feature.metrics``."""
+        """Return the metrics of trips."""
         from nodes.trips.metrics import trip_metrics
 
         return trip_metrics(self)
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Resume the trips and stops that the previous process left unfinished."""
         self.start()
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Start the task that stops accepting trips and waits for the trips in flight."""
         if self._stopping is None:
             self._stopping = asyncio.create_task(self.stop())
 
     async def on_stop(self) -> None:
-        """See ``Feature.on_stop``."""
+        """Wait for the task of ``on_halt``, and so for the trips in flight."""
         assert self._stopping is not None, "the node halts first"
         await self._stopping
 

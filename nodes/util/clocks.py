@@ -32,14 +32,17 @@ class CivilTime(Protocol):
 
 
 class MachineTime:
-    """The machine's UTC."""
+    """The machine's UTC. Implements ``CivilTime``."""
 
     def now_ms(self) -> int:
-        """See ``CivilTime.now_ms``."""
+        """Return the machine's time in milliseconds since the Unix epoch."""
         return time.time_ns() // 1_000_000
 
     def seconds_until(self, when_ms: int) -> float:
-        """See ``CivilTime.seconds_until``. Long waits are taken in steps, so that a jump of the time is noticed."""
+        """Return how long to wait before checking again whether ``when_ms`` has come.
+
+        Long waits are taken in steps, so that a jump of the time is noticed.
+        """
         return min(_TIMER_WAIT_MAX_S, max(0, when_ms - self.now_ms()) / 1000)
 
 
@@ -67,6 +70,8 @@ class LaboratoryTime:
     """A laboratory's civil time, defined by the ``ClockRate`` at ``path``.
 
     Raises ``ConfigError`` for an invalid file.
+
+    Implements ``CivilTime``.
     """
 
     def __init__(self, path: Path) -> None:
@@ -75,14 +80,17 @@ class LaboratoryTime:
         self._rate = self._read()
 
     def now_ms(self) -> int:
-        """See ``CivilTime.now_ms``."""
+        """Return the laboratory's time in milliseconds since the Unix epoch.
+
+        While the time stands still, the file is read again at intervals.
+        """
         if self._rate.factor == 0 and time.monotonic() - self._read_s > _LAB_READ_S:
             self._read_again()
         passed_ms = max(0.0, time.time_ns() / 1e6 - self._rate.wall_ms)
         return self._rate.civil_ms + int(passed_ms * self._rate.factor)
 
     def seconds_until(self, when_ms: int) -> float:
-        """See ``CivilTime.seconds_until``."""
+        """Return how many real seconds to wait before checking again whether ``when_ms`` has come; 0 if it has."""
         left_ms = max(0, when_ms - self.now_ms())
         if self._rate.factor == 0:
             return _LAB_READ_S if left_ms else 0.0
@@ -112,21 +120,21 @@ class LiveClock:
         self.runs_in_process_time = isinstance(self._civil, MachineTime)
 
     def call_at_ms(self, when_ms: int, callback: Callable[[], None]) -> Timer:
-        """See ``Clock.call_at_ms``."""
+        """Call back when civil time reaches ``when_ms``, or earlier: the callback must check the clock."""
         return self._loop.call_later(self._civil.seconds_until(when_ms), callback)
 
     def monotonic_s(self) -> float:
-        """See ``Clock.monotonic_s``."""
+        """Return the event loop's time in seconds."""
         return self._loop.time()
 
     def stopwatch_s(self) -> float:
-        """See ``Clock.stopwatch_s``: the loop's own time has whole milliseconds only, with uvloop."""
+        """Return the performance counter in seconds: with uvloop, the loop's time has whole milliseconds only."""
         return time.perf_counter()
 
     def call_later_s(self, delay_s: float, callback: Callable[[], None]) -> Timer:
-        """See ``Clock.call_later_s``."""
+        """Call back after ``delay_s`` of the event loop's time."""
         return self._loop.call_later(delay_s, callback)
 
     async def sleep_s(self, delay_s: float) -> None:
-        """See ``Clock.sleep_s``."""
+        """Wait for ``delay_s`` of the event loop's time."""
         await asyncio.sleep(delay_s)

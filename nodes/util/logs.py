@@ -53,7 +53,7 @@ class OnceAMinute(logging.Filter):
         self._logged_s: dict[str, float] = {}
 
     def filter(self, record: logging.LogRecord) -> bool:
-        """See ``logging.Filter.filter``."""
+        """Whether to log a record: only if the same message hasn't been logged within a minute."""
         is_due = abs(record.created - self._logged_s.get(record.msg, 0)) >= 60
         if is_due:
             self._logged_s[record.msg] = record.created
@@ -82,7 +82,7 @@ class JsonLines(logging.Formatter):
         self._members = members
 
     def format(self, record: logging.LogRecord) -> str:
-        """See ``logging.Formatter.format``."""
+        """Return a record as one line of JSON."""
         line: dict[str, Any] = {
             "time": datetime.fromtimestamp(record.created, UTC).isoformat(timespec="milliseconds"),
             "level": record.levelname.lower(),

@@ -48,24 +48,24 @@ class WaitingFeature(Entries, Feature):
         self._node_actor.used_days.forget(person.name or "")
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for the waiting list, and for reservations on several days or at several points."""
         from nodes.waiting.routes import reservations_router, waiting_router
 
         return [reservations_router(handler, self._sites), waiting_router(handler, self)]
 
     def metrics(self) -> "Iterable[Metric]":
-        """See ``Feature.metrics``."""
+        """Return the number of waiting entries as a gauge."""
         from nodes.metrics import gauge
 
         return [gauge("recarga_waiting_entries", "Entries that wait for a point", len(self.line.entries))]
 
     async def on_start(self) -> None:
-        """See ``Feature.on_start``."""
+        """Cancel the entries of blocked drivers, start the expiry timers, and serve the entries that fit by now."""
         self._on_blocks()
         self.start()
 
     def on_halt(self) -> None:
-        """See ``Feature.on_halt``."""
+        """Stop expiring and cancelling entries."""
         self.halt()
 
     def _on_blocks(self) -> None:

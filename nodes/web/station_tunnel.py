@@ -76,13 +76,13 @@ class StationTunnel(asyncio.StreamReaderProtocol):
         self._stalled_timeout_s = stalled_timeout_s
 
     def connection_made(self, transport: asyncio.BaseTransport) -> None:
-        """See ``asyncio.BaseProtocol``."""
+        """Register the station's connection, and start the stream that tunnels its data."""
         self._station = transport
         self._connections.add(self)
         super().connection_made(transport)
 
     def connection_lost(self, exc: Exception | None) -> None:
-        """See ``asyncio.BaseProtocol``.
+        """Unregister the station's connection, and end the stream normally.
 
         The error is withheld, or the reader would drop received data such as a last stop.
         """

@@ -36,6 +36,8 @@ class MqttBus:
     """A bus over an MQTT broker that reconnects whenever the connection ends or the broker is silent for too long.
 
     With several addresses, each new connection goes to the next member of the cluster.
+
+    Implements ``Bus``, ``ReportsRefusals`` and ``Resubscribes``.
     """
 
     def __init__(
@@ -77,17 +79,17 @@ class MqttBus:
 
     @property
     def refusal(self) -> BrokerRefusal | None:
-        """See ``ReportsRefusals``."""
+        """The broker's current refusal, or None if no refusal is known."""
         return self._refusals.refusal
 
     async def start(self, listener: BusListener, subscriptions: Sequence[str]) -> None:
-        """See ``Bus.start``."""
+        """Start the task that connects, subscribes and reconnects. Doesn't wait for the broker."""
         self._refusals.on_started(subscriptions)
         self._wanted = subscriptions
         self._task = asyncio.create_task(self._run(listener))
 
     async def set_subscriptions(self, subscriptions: Sequence[str]) -> None:
-        """See ``Resubscribes.set_subscriptions``."""
+        """Replace the topic filters, at the broker too if connected. If subscribing fails, abort the connection."""
         self._wanted = subscriptions
         if (connection := self._connection) is not None:
             try:
@@ -96,7 +98,10 @@ class MqttBus:
                 connection.abort()
 
     async def publish(self, *messages: Message) -> None:
-        """See ``Bus.publish``. If the broker is silent instead of confirming, the connection is replaced."""
+        """Send messages to the broker. Raises ``BusError`` unless the broker confirms all messages.
+
+        If the broker is silent instead of confirming, the connection is replaced.
+        """
         connection = self._connection
         if connection is None:
             raise BusError("not connected")
@@ -111,7 +116,7 @@ class MqttBus:
             raise BusError(str(error)) from error
 
     async def stop(self) -> None:
-        """See ``Bus.stop``."""
+        """End the task that keeps the connection to the broker."""
         await end(self._task)
 
     async def _run(self, listener: BusListener) -> None:

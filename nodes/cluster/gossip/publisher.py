@@ -166,7 +166,10 @@ class GossipPublisher:
         return self._node_message(Kind.DEATH, {"life": self._life, "reason": "connection lost"})
 
     def on_connected(self) -> None:
-        """See ``BusListener.on_connected``. The broker may have lost the retained messages."""
+        """Publish the birth and all points again on a new connection to the broker.
+
+        The broker may have lost the retained messages. See ``BusListener.on_connected``.
+        """
         self.connected = True
         self.republish()
 

@@ -32,7 +32,10 @@ _log = logging.getLogger(__name__)
 
 
 class Membership:
-    """The membership of this node's cluster. Works without a broker, but a broker makes detection of changes faster."""
+    """The membership of this node's cluster. Works without a broker, but a broker makes detection of changes faster.
+
+    Implements ``Fence``.
+    """
 
     def __init__(
         self,
@@ -229,15 +232,15 @@ class Membership:
 
     @property
     def epoch(self) -> int:
-        """See ``Fence``."""
+        """The epoch of this process."""
         return self.members.claim.epoch
 
     def met(self, node_id: str) -> int:
-        """See ``Fence``."""
+        """Return the highest epoch at which a node was in direct contact, or 0 if the node never was."""
         return self.members.met(node_id)
 
     def supersede(self, peer: str, url: str, epoch: int, vouched: bool) -> NotServing:
-        """See ``Fence``.
+        """Record a peer's statement that it has met this node at a higher epoch, and return the error to raise.
 
         The node stops serving once the statements weigh enough (``rollback_detection.weight``). Until then, the node
         pings all other nodes, which may confirm the statement.

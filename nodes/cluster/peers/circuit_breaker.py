@@ -138,7 +138,7 @@ class CircuitBreakerPeers:
         self._guarded: dict[str, _Guarded] = {}
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``.
+        """Send a request to a peer, and record the outcome in the peer's breaker.
 
         While the peer's breaker is open, raises ``PeerUnreachable`` at once, until the next trial.
         """
@@ -172,7 +172,7 @@ class CircuitBreakerPeers:
             guarded.breaker.retry_now()
 
     async def close(self) -> None:
-        """See ``Peers.close``."""
+        """Close the connections to all peers."""
         await self._peers.close()
 
     def states(self) -> Iterator[tuple[str, BreakerState, int, int]]:

@@ -72,7 +72,7 @@ class FencedPeers:
         self._fence = fence
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``.
+        """Send a request with the epochs of both sides to a peer, and check the epoch of the response.
 
         Raises ``NotServing`` when the peer refuses because this process was superseded, and ``PeerTimeout`` when the
         responding process was superseded.
@@ -99,5 +99,5 @@ class FencedPeers:
         return replaced(answer, epoch=None)
 
     async def close(self) -> None:
-        """See ``Peers.close``."""
+        """Close the connections to all peers."""
         await self._peers.close()

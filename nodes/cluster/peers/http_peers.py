@@ -79,6 +79,8 @@ class HttpPeers:
     adds headers, such as a trace id. If a URL in ``configured`` has a user and password, for a proxy, the login is sent
     unless there is a token. The rest of the node shows and passes on addresses, and so knows the URL only
     ``without_login``.
+
+    Implements ``Peers``.
     """
 
     def __init__(
@@ -99,7 +101,7 @@ class HttpPeers:
         self._session: aiohttp.ClientSession | None = None
 
     async def ask(self, node_id: str, url: str, request: Request, timeout_ms: int) -> Answer:
-        """See ``Peers.ask``.
+        """Send a request to a peer over HTTP, within the limit of requests in flight, and return the response.
 
         Pings don't count against the limit: the failure detector needs pings most when requests hang.
         """
@@ -109,7 +111,7 @@ class HttpPeers:
             return await self._ask(node_id, url, request, timeout_ms)
 
     async def close(self) -> None:
-        """See ``Peers.close``."""
+        """Close the HTTP session and its connections."""
         if self._session is not None:
             await self._session.close()
 

@@ -70,7 +70,10 @@ class Partner:
 
     @property
     def offline_cards_ms(self) -> int:
-        """See ``Terms.offline_cards_s``."""
+        """How long after its last check a card is accepted while the card's home node is down.
+
+        The lower ``Terms.offline_cards_s`` of the two sides applies.
+        """
         return 1000 * min((side or Terms()).offline_cards_s for side in (self.own, self.theirs))
 
     def is_of_company(self, other: "Partner") -> bool:

@@ -33,13 +33,13 @@ class DirectoryFeature(BookingDirectory, Feature):
         core.driver_bookings.fan_out.locate.register(self.locate)
 
     def routers(self, handler: "RequestHandler") -> "Iterable[APIRouter]":
-        """See ``Feature.routers``."""
+        """Return the routes for the messages of the booking directory."""
         from nodes.drivers.directory.routes import directory_router
 
         return [directory_router(handler)]
 
     async def on_drained(self) -> None:
-        """See ``Feature.on_drained``."""
+        """End the tasks that call other nodes in the background."""
         await self.calls.stop()
 
     def _await_registration(self, request: Request) -> Awaitable[None] | None:

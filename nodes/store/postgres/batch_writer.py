@@ -45,7 +45,7 @@ class PostgresBatchWriter:
         self._cursor = connection.cursor()
 
     def write(self, rows: Rows) -> None:
-        """See ``BatchWriter.write``."""
+        """Send all rows to the server in one call, which is one transaction, and check the commit."""
         batch = [_json(statement, rows[statement]) if rows.get(statement) else None for statement in STATEMENTS]
         self._cursor.execute(_CALL, (self._node_id, self._epoch, batch), prepare=True)
         self._check_commit()

@@ -92,7 +92,7 @@ class LockSession:
         In that case the database is not an outdated copy.
         """
         self.admission = ""
-        """See ``PostgresSchema``."""
+        """The query that each new session of ``PostgresSchema`` runs. Returns no row if the process lost its lease."""
         self._schema = PostgresSchema(url, node_id)
         self.name = self._schema.name
         self.connection = connection
@@ -116,7 +116,10 @@ class LockSession:
         return (await self.one(sql) or (None,))[0]
 
     async def value_or(self, sql: str, substitute: str) -> Any:
-        """Like ``value``, but runs ``substitute`` once the server has refused ``sql``, as managed services may do."""
+        """Return the first value of ``sql``, or of ``substitute`` once the server has refused ``sql``.
+
+        Managed services may refuse a statement.
+        """
         if sql not in self._refused:
             try:
                 return await self.value(sql)
@@ -151,14 +154,14 @@ class LockSession:
         await self._commit()
 
     async def renew(self) -> None:
-        """See ``Lock.renew``."""
+        """Confirm with a commit that this session still holds the lock. Raises ``StoreError`` otherwise."""
         try:
             await self._commit()
         except psycopg.Error as error:
             raise self._schema.error(error) from error
 
     async def release(self) -> None:
-        """See ``Lock.release``."""
+        """Close the session, which releases the lock."""
         await self.connection.close()
 
     async def _commit(self) -> None:

@@ -126,7 +126,7 @@ class PostgresSchema:
         self._is_unreplicated = False
 
     def open(self, holder: str) -> Connection:
-        """See ``Medium.open``."""
+        """Connect to the server, take the node's advisory lock, and return the writing connection."""
         if self._engine is not None:
             raise StoreHeld(self.name, holder)
         self._place = {}
@@ -144,7 +144,10 @@ class PostgresSchema:
         return self._connection
 
     def check(self, connection: Connection) -> set[str]:
-        """See ``Medium.check``. Whether the server's disk really syncs can't be checked."""
+        """Check the server's settings, and return the names of the schema's tables and views.
+
+        Whether the server's disk really syncs can't be checked.
+        """
         self.check_server(connection.exec_driver_sql(SERVER_SAYS).one())
         found = connection.exec_driver_sql(
             "select relname from pg_class where relnamespace = to_regnamespace(%s) and relkind in ('r','p','v','m','f')",
@@ -153,13 +156,13 @@ class PostgresSchema:
         return set(found.scalars())
 
     def make_room(self, connection: Connection) -> None:
-        """See ``Medium.make_room``: create the schema, unless an administrator has already done so."""
+        """Create the schema, unless an administrator has already done so."""
         name = f'"{self._schema}"'
         if connection.exec_driver_sql("select to_regnamespace(%s)::text", (name,)).scalar() is None:
             connection.exec_driver_sql(f"create schema {name}")
 
     def batches(self, connection: Connection, node_id: str, epoch: int) -> PostgresBatchWriter:
-        """See ``Medium.batches``."""
+        """Switch the writing connection to autocommit, and return a batch writer on that connection."""
         del connection
         own = self._own()
         self._epoch = epoch
@@ -169,13 +172,13 @@ class PostgresSchema:
         return writer
 
     def reading(self) -> AbstractContextManager[Connection]:
-        """See ``Medium.reading``."""
+        """Return a pooled connection for reading. Raises ``StoreFailed`` when closed."""
         if self._engine is None:
             raise StoreFailed(self.name, "the store is closed")
         return self._engine.connect()
 
     def error(self, error: Exception) -> StoreError:
-        """See ``Medium.error``."""
+        """Return the ``StoreError`` for an exception's SQLSTATE, with the password removed from the text."""
         cause = error.orig if isinstance(error, DBAPIError) else error
         state = getattr(cause, "sqlstate", None) or ""
         words = getattr(getattr(cause, "diag", None), "message_primary", None) or str(cause)
@@ -188,7 +191,7 @@ class PostgresSchema:
         return kind(self.name, f"{meaning} ({text})")
 
     def check_health(self) -> None:
-        """See ``Medium.check_health``."""
+        """Check that the writing connection works, that the epoch is still this process's, and that fsync is on."""
         row = self._own().execute("select (select epoch from node), current_setting('fsync')").fetchone()
         assert row is not None
         epoch, fsync = row
@@ -198,11 +201,14 @@ class PostgresSchema:
             raise StoreFailed(self.name, _NO_FSYNC)
 
     def socket(self) -> int | None:
-        """See ``Medium.socket``."""
+        """Return the writing connection's file descriptor, or None when closed."""
         return None if self._connection is None else self._own().fileno()
 
     def close(self) -> None:
-        """See ``Medium.close``. Unlocks explicitly, because the server may notice a closed connection only later."""
+        """Release the lock, and close all connections.
+
+        Unlocks explicitly, because the server may notice a closed connection only later.
+        """
         if self._connection is not None:
             with suppress(*self.errors):
                 self._connection.rollback()

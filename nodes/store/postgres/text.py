@@ -36,11 +36,11 @@ class PlainText(TypeDecorator[str]):
     cache_ok = True
 
     def process_bind_param(self, value: str | None, dialect: Dialect) -> str | None:
-        """See ``TypeDecorator``."""
+        """Return a text as it is stored, with NUL escaped."""
         del dialect
         return None if value is None else to_plain(value)
 
     def process_result_value(self, value: Any, dialect: Dialect) -> str | None:
-        """See ``TypeDecorator``."""
+        """Return the original of a stored text, with NUL restored."""
         del dialect
         return None if value is None else from_plain(value)

@@ -13,7 +13,7 @@ class SqliteBatchWriter:
         self._connection = connection
 
     def write(self, rows: Rows) -> None:
-        """See ``BatchWriter.write``."""
+        """Execute ``STATEMENTS`` with these rows in one transaction. Does nothing without rows."""
         if not rows:
             return
         connection = self._connection

@@ -63,7 +63,7 @@ class SqliteFile:
         self._connection: Connection | None = None
 
     def open(self, holder: str) -> Connection:
-        """See ``Medium.open``."""
+        """Create the folder if necessary, lock the database, and return the writing connection."""
         folder = self._path.parent
         try:
             folder.mkdir(parents=True, exist_ok=True)
@@ -79,8 +79,9 @@ class SqliteFile:
         return self._connection
 
     def check(self, connection: Connection) -> set[str]:
-        """See ``Medium.check``. A large file gets a full check only if it is marked as damaged.
+        """Check the file for damage, and return the names of the existing tables.
 
+        A large file gets a full check only if it is marked as damaged.
         Otherwise only the pages that are read are checked.
         """
         if self._path.stat().st_size <= _CHECKED_BYTES_MAX or self._damage_mark.exists():
@@ -94,7 +95,10 @@ class SqliteFile:
         """Do nothing: a new file is ready for tables."""
 
     def batches(self, connection: Connection, node_id: str, epoch: int) -> SqliteBatchWriter:
-        """See ``Medium.batches``. Nobody else writes while the lock is held, so epochs need not be compared."""
+        """Return a batch writer, after starting the ``writer`` if there is one.
+
+        Nobody else writes while the lock is held, so epochs need not be compared.
+        """
         del node_id, epoch
         if self._writer is None:
             return SqliteBatchWriter(driver_connection(connection))
@@ -102,13 +106,13 @@ class SqliteFile:
         return SqliteBatchWriter(self._writer)
 
     def reading(self) -> AbstractContextManager[Connection]:
-        """See ``Medium.reading``."""
+        """Return a connection for reading. Raises ``StoreFailed`` when closed."""
         if self._engine is None:
             raise StoreFailed(self.name, "the store is closed")
         return self._engine.connect()
 
     def error(self, error: Exception) -> StoreError:
-        """See ``Medium.error``."""
+        """Return the ``StoreError`` for an exception's SQLite code. Corruption marks the open file as damaged."""
         cause = error.orig if isinstance(error, DBAPIError) else error
         code = getattr(cause, "sqlite_errorcode", None)
         text = f"{cause}"
@@ -124,11 +128,11 @@ class SqliteFile:
         """Do nothing: an open file stays writable."""
 
     def socket(self) -> int | None:
-        """See ``Medium.socket``: a file is no connection."""
+        """Return None: a file has no connection that can be lost."""
         return None
 
     def close(self) -> None:
-        """See ``Medium.close``."""
+        """End the writer, close all connections, and release the lock."""
         if self._writer is not None:
             self._writer.end()
         if self._connection is not None:

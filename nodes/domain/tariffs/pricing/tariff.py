@@ -203,7 +203,10 @@ class Tariff:
         return self._index.holding(moment) if self.needs_curve else -1
 
     def first(self, dimension: Dimension, holding: int, state: str) -> tuple[int, Component] | None:
-        """As ``match``, among the elements of ``holding``."""
+        """Return the index and component of the first element that prices a dimension in a period with ``state``.
+
+        Only the elements in the bit set ``holding`` are considered. Returns None if no such element has a price.
+        """
         for reservation in _RESERVATIONS_BY_STATE.get(state, (None,)):
             elements, components = self._candidates.get((dimension, reservation), (0, {}))
             if found := elements & holding:
