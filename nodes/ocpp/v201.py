@@ -94,7 +94,7 @@ class Dialect201(Dialect):
                 return _needs(payload["evseId"], payload["chargingNeeds"])
             case "NotifyEVChargingSchedule":
                 schedule = payload["chargingSchedule"]
-                most = max(period["limit"] for period in schedule["chargingSchedulePeriod"])
+                most = max(map(_planned_rate, schedule["chargingSchedulePeriod"]))
                 planned_w = int(most) if schedule["chargingRateUnit"] == "W" else 0  # amperes aren't checked
                 return ChargingNeeds(payload["evseId"], planned_w, partial(_offer, payload["evseId"]))
             case "SignCertificate":
@@ -159,9 +159,14 @@ class Dialect201(Dialect):
         of_password = (
             variable_data
             for variable_data in payload["setVariableData"]
-            if variable_data["variable"]["name"] == "BasicAuthPassword"
+            if variable_data["variable"]["name"].lower() == "basicauthpassword"  # OCPP ignores the case of names
         )
         return next((variable_data["attributeValue"] for variable_data in of_password), None)
+
+
+def _planned_rate(period: Json) -> float:
+    """Return the rate that a car plans for a period. In OCPP 2.1 a period may have a setpoint instead of a limit."""
+    return float(period.get("limit", period.get("setpoint", 0)))
 
 
 def _transaction(payload: Json, now_ms: int) -> TransactionReport:
