@@ -59,7 +59,7 @@ _OWN_SUMMARY = TypeAdapter(_OwnSummary)
 
 
 class Summaries:
-    """Computes and caches the summaries of this node's points and of the network's points."""
+    """Computes and caches the map's overview, for this node and for the network: groups of points with counts."""
 
     def __init__(self, node_actor: NodeActor, fan_out: FanOut, clock: Clock) -> None:
         self._node_actor = node_actor

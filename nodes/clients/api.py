@@ -69,7 +69,7 @@ class StopRequest:
     near: Json | None = None
 
     def body(self) -> Json:
-        """Return the JSON object that the API expects."""
+        """Return this stop of a trip as the JSON object that the API expects."""
         window: Json = {"start_ms": self.start_ms, "end_ms": self.end_ms}
         if self.near is not None:
             return window | {"near": self.near}

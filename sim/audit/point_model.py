@@ -187,7 +187,7 @@ class PointState:
         return anomalies
 
     def present_point(self) -> PointRow | None:
-        """Return the point with the version of the last event."""
+        """Return the point's current row, with the version of the last event. None if no event has created the point."""
         if self.point is None or self.changed is None:
             return None
         last = self.changed

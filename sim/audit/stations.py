@@ -46,7 +46,7 @@ class Transaction(NamedTuple):
     unasked_from: Witness | None = None
     """Version of the point at the beginning of the last ten minutes in which energy flowed, and the node asked for no stop."""
     stops_before: int = 0
-    """Number of times that the node had asked for a stop before ``unasked_from``."""
+    """Number of the node's requests to stop this transaction, before the quiet period that ``unasked_from`` begins."""
     connector: int | None = None
     is_confirmed: bool | None = None
     """Whether the node answered the message about its end. None: the file doesn't say."""

@@ -57,7 +57,7 @@ class Listener:
         """Receive a warning. Each warning is passed only once."""
 
     def begin(self, limits: Sequence[str]) -> None:
-        """Receive the limits, before the first step."""
+        """Receive the texts of the limits that each step must meet, before the first step."""
 
     def progress(self, rate: float, progress: Progress) -> None:
         """Receive the progress of the step at ``rate`` vehicles a second."""

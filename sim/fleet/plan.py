@@ -73,7 +73,7 @@ class Plan:
     stream: str | None = None
     """Identity of the vehicle's random streams; None: its number."""
     leaves_s: float | None = None
-    """When the driver needs the vehicle, instead of after ``stay_s``; counts as ``arrival_s`` does."""
+    """When the driver needs the vehicle, on the same clock as ``arrival_s``. If set, this time replaces ``stay_s``."""
     leaves_when_full: bool = True
     connectors: frozenset[Connector] | None = None
     """Connectors that the vehicle can use; None: all."""

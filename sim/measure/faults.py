@@ -103,7 +103,7 @@ _DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
 _REQUEST_S_MAX = 120
 """Longest duration of a request: clients time out after 60 s at most."""
 _CONVERGING_MS = 60_000
-"""How long after a fault views are evaluated: several rounds of anti-entropy."""
+"""How long after a fault's end the nodes' outdated views still count towards the fault: several rounds of repair."""
 _REASONS_MAX = 4
 _MEMBERS = frozenset({"kind", "node", "at_s", "for_s"})
 """Fault parameters that are reported separately, and so left out of ``Fault.parameters``."""

@@ -1,4 +1,7 @@
-"""Plays a control run and audits it for double bookings, in the calling process or in a worker process."""
+"""Plays a control run and audits it for double bookings, in the calling process or in a worker process.
+
+A control run repeats a scenario without concurrency control, to show that its drivers really race for points.
+"""
 
 import gc
 from collections.abc import Sequence
