@@ -166,7 +166,8 @@ class Dialect201(Dialect):
 
 def _planned_rate(period: Json) -> float:
     """Return the rate that a car plans for a period. In OCPP 2.1 a period may have a setpoint instead of a limit."""
-    return float(period.get("limit", period.get("setpoint", 0)))
+    rate: float = period["limit"] if "limit" in period else period.get("setpoint", 0)
+    return rate
 
 
 def _transaction(payload: Json, now_ms: int) -> TransactionReport:

@@ -5,7 +5,7 @@ instance gets a ``read`` that calls the method in place of the query.
 """
 
 import warnings
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from functools import cache, partial, partialmethod
 from inspect import Parameter, currentframe, getattr_static, iscoroutinefunction, signature
 from itertools import takewhile
@@ -82,7 +82,8 @@ class _DefaultLoaders:
     def __iter__(self) -> Iterator[Any]:
         message = f"{self._function_name}() without loaders is deprecated: pass nodes.node.LOADERS"
         warnings.warn(message, DeprecationWarning, stacklevel=_level_of_program())
-        return iter(resolve_name("nodes.node:LOADERS"))
+        loaders: Iterable[Any] = resolve_name("nodes.node:LOADERS")
+        return iter(loaders)
 
 
 def _level_of_program() -> int:
