@@ -2,11 +2,14 @@
 
 from collections.abc import AsyncIterator, Iterator
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
 
+from nodes.cluster.lease import Lease
 from nodes.runtime import assembly
 from tests.nodes.running import Client, running_node
+from tests.nodes.stations.virtual_site import VirtualSite
 from tests.nodes.threaded_store import ThreadedStore
 
 _ABOUT_STORAGE = {"deprecated", "history", "runtime", "store"}
@@ -26,3 +29,24 @@ def _threaded_stores(request: pytest.FixtureRequest) -> Iterator[None]:
 async def client(tmp_path: Path) -> AsyncIterator[Client]:
     async with running_node(tmp_path) as client:
         yield client
+
+
+class _SwitchedLease(Lease):
+    """A lease without a database, which is valid until a test sets ``is_valid`` to False."""
+
+    is_valid = True
+
+    def __init__(self):
+        self.lock = SimpleNamespace(has_standby=False)
+        self.is_released = False
+
+    async def release(self):
+        self.is_released = True
+
+
+@pytest.fixture
+def lease(monkeypatch):
+    """The lease that nodes in virtual time are built with."""
+    switched = _SwitchedLease()
+    monkeypatch.setattr(VirtualSite, "lease", switched)
+    return switched

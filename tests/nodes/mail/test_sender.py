@@ -2,7 +2,6 @@
 
 import asyncio
 from itertools import pairwise
-from types import SimpleNamespace
 
 import pytest
 
@@ -149,13 +148,12 @@ def test_a_mail_that_is_cancelled_during_the_wait_for_the_disk_does_not_leave_in
     play(tmp_path, story)
 
 
-def test_a_process_whose_lease_is_valid_sends(tmp_path, mailer):
+def test_a_process_whose_lease_is_valid_sends(tmp_path, mailer, lease):
     async def story(place):
         await booked_from_line(place)
-        place.node.lease = SimpleNamespace(is_valid=True)
+        assert place.node.lease is lease
         give_address(place)
         await asyncio.sleep(1)
-        place.node.lease = None
         assert mailer.kinds == ["booked"]
 
     play(tmp_path, story)
@@ -190,18 +188,17 @@ def test_a_mail_waits_for_the_disk_and_is_checked_again(tmp_path, mailer, is_can
 
 
 @pytest.mark.parametrize("reason", ["no lease", "fenced", "forked"])
-def test_a_node_that_may_not_act_sends_nothing(tmp_path, mailer, reason):
+def test_a_node_that_may_not_act_sends_nothing(tmp_path, mailer, lease, reason):
     async def story(place):
         give_address(place)
         await place.ask(ReserveNow("ana", 3_600))
         if reason == "no lease":
-            place.node.lease = SimpleNamespace(is_valid=False)
+            lease.is_valid = False
         elif reason == "fenced":
             place.node.events.fenced()
         else:
             place.node.events.forked("a restored backup")
         await asyncio.sleep(600)
-        place.node.lease = None
         assert mailer.attempts == []
 
     play(tmp_path, story)

@@ -1,7 +1,6 @@
 """What a party must not get done, and what it must not hear of too early."""
 
 import asyncio
-from types import SimpleNamespace
 
 import pytest
 
@@ -163,27 +162,25 @@ async def test_nothing_is_told_before_it_is_on_disk(quay, what):
 
 @pytest.mark.parametrize("reason", ["no lease", "fenced", "forked"])
 @at_quay
-async def test_a_node_that_may_not_act_calls_nobody(quay, reason):
+async def test_a_node_that_may_not_act_calls_nobody(quay, lease, reason):
     north = quay.north
     north.failures["cdrs"] = DOWN
     await quay.charge(await with_card(quay), "CARD")
     if reason == "no lease":
-        quay.node.lease = SimpleNamespace(is_valid=False)
+        lease.is_valid = False
     elif reason == "fenced":
         quay.node.events.fenced()
     else:
         quay.node.events.forked("a restored backup")
     north.called.clear()
     await asyncio.sleep(1_000)
-    quay.node.lease = None
     assert north.called == []
 
 
 @at_quay
-async def test_a_process_whose_lease_is_valid_calls(quay):
-    quay.node.lease = SimpleNamespace(is_valid=True)
+async def test_a_process_whose_lease_is_valid_calls(quay, lease):
+    assert quay.node.lease is lease
     await quay.charge(await with_card(quay), "CARD")
-    quay.node.lease = None
     assert len(quay.north.cdrs) == 1
 
 

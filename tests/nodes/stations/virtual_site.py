@@ -13,6 +13,7 @@ from unittest.mock import patch
 import orjson
 from simpy import Environment
 
+from nodes.cluster.lease import Lease
 from nodes.config import NodeConfig
 from nodes.domain.point import Location, PointSpec
 from nodes.domain.stations.station import Card, Registration
@@ -52,6 +53,7 @@ class VirtualSite:
     operator: StationOperator
     mailer: Mailer | None = None
     web: Web | None = None
+    lease: Lease | None = None
 
     def __init__(self, loop: VirtualLoop, folder: Path, start_ms: int) -> None:
         self.clock = VirtualClock(loop, start_ms, Random(1))
@@ -70,6 +72,7 @@ class VirtualSite:
             url="http://server1",
             mailer=self.mailer,
             web=self.web,
+            lease=self.lease,
         )
         self.operator = StationOperator(self.node.stations, self.node.actor, self.clock)
         is_new = not self.node.actor.points()
