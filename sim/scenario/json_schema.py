@@ -8,7 +8,8 @@ import json
 import sys
 from typing import Any
 
-from nodes.api_documents.json_schema import DescribedJsonSchema, attribute_docstrings
+from nodes.api_documents.json_schema import DescribedJsonSchema
+from nodes.domain.fields import members
 from nodes.domain.point import TERMS_RANGES, Terms
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario, TermsModel, Time
@@ -24,13 +25,14 @@ def scenario_json_schema() -> dict[str, Any]:
         "description": "Path of a scenario file, relative to this one, or the name of a scenario that comes with Recarga. Its "
         "settings are the defaults of this one: mappings are merged, all else is replaced.",
     }
-    # The model of the terms derives from the nodes' record, whose docstrings pydantic doesn't see.
+    # The model of the terms derives from the nodes' record, which has the descriptions, ranges and defaults.
     terms = schema["$defs"][TermsModel.__name__]["properties"]
-    for name, description in attribute_docstrings(Terms).items():
-        low, high = TERMS_RANGES[name]
-        terms[name] = {
-            "default": getattr(Terms(), name),
-            "description": description,
+    for term in members(Terms):
+        low, high = TERMS_RANGES[term.name]
+        description = term.value.description or ""
+        terms[term.name] = {
+            "default": term.default,
+            "description": f"{description[:1].upper()}{description[1:]}.",
             "maximum": high,
             "minimum": low,
             "type": ["integer", "null"],

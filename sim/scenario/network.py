@@ -37,8 +37,7 @@ class PointKind(ChargerKind):
 
 def _terms_field(member: Member) -> tuple[Any, Any]:
     """Return type and default of a field of ``TermsModel``: optional, as the node has defaults."""
-    description = member.value.description or ""
-    return member.type | None, Field(default=None, description=f"{description[:1].upper()}{description[1:]}.")
+    return member.type | None, None
 
 
 class TermsModel(ModelOf[ScenarioModel, Terms, _terms_field]):

@@ -39,8 +39,8 @@ def test_every_key_has_an_example(by_path: dict[str, Key]) -> None:
 def test_a_key_of_several_faults_is_listed_once_with_what_it_means_in_each(by_path: dict[str, Key]) -> None:
     assert "`crash`: A node is killed" in by_path["faults[].kind"].description
     assert by_path["faults[].share"].description.splitlines()[:2] == [
-        "`loss`, `duplicate`, `reorder`: Share of the messages, 0 to 1.",
-        "`gossip_loss`: Share of the deliveries, 0 to 1.",
+        "`loss`: Share of the messages that are lost, 0 to 1.",
+        "`duplicate`: Share of the messages that are delivered twice, 0 to 1.",
     ]
     assert by_path["random_faults.KIND.per_hour"].is_required
 

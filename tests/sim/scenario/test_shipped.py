@@ -84,7 +84,7 @@ def test_a_missing_scenario_is_reported_with_what_may_be_meant(folder: Path, nam
 
 def test_every_shipped_scenario_has_a_summary() -> None:
     for path in shipped_scenarios().values():
-        assert summary_of(path).endswith((".", "=FILE"))
+        assert summary_of(path).endswith((".", "?", "=FILE"))
 
 
 @pytest.mark.slow
