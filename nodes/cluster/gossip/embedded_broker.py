@@ -51,7 +51,7 @@ class EmbeddedBroker:
 
 
 class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
-    """amqtt 0.12 with a size limit for packets, and without delivery to clients that haven't subscribed."""
+    """amqtt 0.12 with a size limit for packets, and with corrections to its sessions and its delivery of messages."""
 
     async def stream_connected(
         self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter, listener_name: str
@@ -73,6 +73,24 @@ class _Broker(Broker):  # type: ignore[misc] # amqtt has no types
             session.parent = 0
             session.clean_session = False
         return handler, session
+
+    async def _client_message_loop(self, client_session: Session, handler: Any) -> None:
+        """Serve a client's packets, and handle a DISCONNECT only after the messages that came before it.
+
+        amqtt acknowledges a message when it queues the message, but drops the queue on DISCONNECT. A stopping node's
+        last messages would be lost.
+        """
+        wait_disconnect = handler.wait_disconnect
+        queue = client_session.delivered_message_queue
+
+        async def wait_disconnect_and_delivery() -> object:
+            packet = await wait_disconnect()
+            while packet is not None and handler.session is not None and not queue.empty():  # noqa: ASYNC110 - the queue has no event for being empty
+                await asyncio.sleep(0)
+            return packet
+
+        handler.wait_disconnect = wait_disconnect_and_delivery
+        await super()._client_message_loop(client_session, handler)
 
     async def _publish_retained_messages_for_subscription(
         self, subscription: tuple[str, int], session: Session

@@ -7,6 +7,7 @@ import pytest
 
 from nodes.cluster.gossip.embedded_broker import EmbeddedBroker
 from sim.worlds.process import free_port
+from tests.support.waiting import until
 
 
 def length(number: int) -> bytes:
@@ -116,3 +117,31 @@ async def test_a_packet_that_is_too_long_or_malformed_ends_the_connection_at_onc
     async with asyncio.timeout(30):
         assert await client.reader.read() == b""
     client.writer.close()
+
+
+async def test_messages_that_wait_behind_a_subscription_survive_the_disconnect(port):
+    """The library queues a client's messages until the client has acknowledged the retained messages."""
+    topics = [f"last/{number}" for number in range(5)]
+    reader = await Client().connect(port, "reader")
+    await reader.subscribe("last/#")
+    leaving = await Client().connect(port, "leaving")
+    leaving._send(0x33, text("kept") + b"\x00\x01" + b"x")  # retained, with QoS 1
+    await leaving._until(0x40)
+    await leaving.heard()
+    leaving._send(0x82, b"\x00\x02" + text("kept") + b"\x01")
+    await leaving._until(0x90)
+    _, size = await leaving.reader.readexactly(2)
+    packet_id = (await leaving.reader.readexactly(size))[len(text("kept")) :][:2]
+
+    leaving.writer.write(b"".join(retained(topic.encode(), b"x") for topic in topics))
+    leaving._send(0x40, packet_id)
+    await leaving.leave()
+
+    heard = []
+
+    async def has_all():
+        heard.extend(await reader.heard())
+        return heard == topics
+
+    await until(has_all)
+    await reader.leave()
