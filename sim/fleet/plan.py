@@ -102,8 +102,8 @@ class Plan:
     watches: bool = False
     """Whether the driver waits for a taken point to be freed, instead of trying another point or time."""
     asks_for: str = "point"
-    """What the driver asks the node for: a specific ``point``, any point of the point's ``site``, or any point of the
-    site and otherwise a place in ``line``.
+    """The kind of the driver's request: for a specific ``point``, for any point of the point's ``site``, or for any
+    point of the site and otherwise a place in ``line``.
     """
 
     def own_record(self) -> dict[str, str | float] | None:
