@@ -11,11 +11,10 @@ network:
   points_per_node: 4
 fleet:
   vehicles: 60
+  crowds_per_hour: 30 # several drivers ask for one point at once
   classes:
     - stay_s: {uniform: [300, 600]}
       lead_s: {uniform: [0, 600]}
-virtual:
-  crowds_per_hour: 30 # several drivers ask for one point at once
 slo:
   # Not strict: with real processes (--mode local), latency depends on the machine.
   - {limit: p99(reserve.latency_ms) < 250, strict: false}

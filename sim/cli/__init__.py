@@ -16,7 +16,7 @@ from nodes.command_line import run_program
 _COMMANDS = {
     "init": (
         "sim.cli.init:init",
-        "Write a small scenario of your own: a site with its chargers and customers, with comments, to edit.",
+        "Write a small scenario of your own, with comments: a test of contention, or a site to plan.",
     ),
     "scenarios": ("sim.cli.scenarios:scenarios", "List the scenarios that come with Recarga."),
     "run": ("sim.cli.run:run", "Run a scenario, audit every response, and write a report."),
@@ -158,8 +158,8 @@ The path names a function or a ``typer.Typer`` with further subcommands; the sum
 """
 
 _GROUPS = {
-    "For planners: simulate sites and networks": "init scenarios validate show run sweep compare report",
-    "For testers: find limits and bugs": "capacity calibrate explore replay audit trace",
+    "Test contention: write a scenario, run it, read the report": "init run scenarios validate show report",
+    "Go further: compare settings, find limits and bugs": "sweep compare capacity calibrate explore replay audit trace",
     "For everybody: try a network, and use it": "up charger client version",
     "For operators: run a charging company": (
         "station card driver tariff group price bills partner location statement site alerts"
@@ -206,10 +206,13 @@ def _empty_application() -> typer.Typer:
         no_args_is_help=True,
         add_completion=False,
         pretty_exceptions_enable=False,
-        help="A network of EV-charging servers (nodes), and a simulator that tests them under load. The simulator also finds "
-        "double bookings in a reservation server of your own: recarga init --from adapter.\n\n"
-        "Try first: 'recarga run city_evening' simulates an evening in a city and writes a report. "
-        "'recarga init my_site' writes a scenario of your own, and 'recarga up' starts a network to click through.",
+        help="Test contention under load: simulated drivers race for the charging points of a network of servers (nodes), "
+        "nodes crash, and an audit checks every answer. The same nodes can be deployed.\n\n"
+        "Try first: 'recarga run contention' plays races and a crash, and writes a report. "
+        "'recarga init my_test --from contention' writes such a scenario for you to edit, and 'recarga up' starts a "
+        "network to click through.\n\n"
+        "Also: 'recarga init --from adapter' tests a reservation server of your own, and 'recarga init my_site' plans a "
+        "site.",
     )
 
 

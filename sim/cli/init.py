@@ -36,8 +36,8 @@ def init(
         typer.Option(
             "--from",
             metavar="NAME",
-            help="The scenario to copy; `recarga scenarios` lists the names. `adapter`: write a Python adapter for "
-            "testing your own reservation server.",
+            help="The scenario to copy, such as `contention`; `recarga scenarios` lists the names. `adapter`: write a "
+            "Python adapter for testing your own reservation server.",
         ),
     ] = "supermarket",
     json: JsonOption = False,
@@ -50,7 +50,7 @@ def init(
         ),
     ] = None,
 ) -> None:
-    """Write a small scenario of your own: a site with its chargers and customers, with comments, to edit.
+    """Write a small scenario of your own, with comments: a test of contention, or a site to plan.
 
     Existing files are never overwritten. The JSON Schema is written beside the scenario, for completion in editors.
     """
@@ -87,6 +87,9 @@ def init(
         mode = " --mode model" if re.search(r"(?m)^ +power:", text) else ""  # with nodes, sharing power takes a minute
         mode += " --target URL" if re.search(r"(?m)^race:", text) else ""
         commands = {f"recarga run {quoted}{mode}": "simulate it, and write a report"}
+        if source == "contention":
+            commands[f"recarga run {quoted} --control"] = "also run it without the mailbox, to see double bookings"
+            commands[f"recarga run {quoted} --mode local"] = "run it on real processes, with a real kill"
         if re.search(r"(?m)^sweep:", text):
             commands[f"recarga sweep {quoted} --mode model"] = "compare the settings listed at its end"
         commands["recarga show --keys WORD"] = "search the keys that a scenario can have"

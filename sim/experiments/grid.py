@@ -11,6 +11,8 @@ import orjson
 
 from nodes.documents import DocumentError, Plain, parse_document
 from sim.errors import BadSweep
+from sim.scenario.durations import unit_of_key, with_plain_durations
+from sim.scenario.fleet import other_name_of
 from sim.scenario.load import LoadedScenario, load_scenario
 from sim.scenario.sweep import spread
 
@@ -52,8 +54,9 @@ def read_axis(text: str) -> Axis:
         raise BadSweep(f"--set {text}: expected path.to.key=value,value,… or path.to.key=from..to:step")
     try:
         data = parse_document(f"[{values}]", "--set").data
-        assert isinstance(data, list)
-        return Axis(path, spread(data))
+        plain_values = with_plain_durations(data, unit_of_key(path))
+        assert isinstance(plain_values, list)
+        return Axis(path, spread(plain_values))
     except DocumentError as error:
         raise BadSweep(f"--set {text}: {error.problems[0].message}") from error
     except ValueError as error:
@@ -74,6 +77,7 @@ def axes_of(section: Mapping[str, Any], options: Sequence[str]) -> list[Axis]:
         path: Axis(path, list(values))
         for path, values in section.items()
         if not any(_is_within(path, other) or _is_within(other, path) for other in given)
+        and other_name_of(path) not in given
     }
     return list((found | given).values())
 

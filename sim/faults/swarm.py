@@ -61,6 +61,7 @@ from sim.engine.randomness import Randomness
 from sim.faults.plan import plan_faults
 from sim.scenario.companies import Lie
 from sim.scenario.faults import STANDBY_KINDS, plain_fault
+from sim.scenario.fleet import CROWD_KEYS
 from sim.scenario.parties import PartyFault
 from sim.scenario.quantities import BROKER, NOT_NODES
 from sim.scenario.random_faults import RandomFaults
@@ -215,8 +216,10 @@ def swarm(data: Json, seed: int) -> Json:
         world["archive_fault_share"] = randomness.stream("swarm", "archive_faults").choice(_ARCHIVE_FAULT_SHARES)
         for name, values in _ARCHIVE_LIMITS.items():
             world["limits"][name] = randomness.stream("swarm", name).choice(values)
+    given_crowd_keys = scenario.fleet.model_fields_set.intersection(CROWD_KEYS)
     for name, value in world.items():
-        virtual.setdefault(name, value)
+        if name not in given_crowd_keys:
+            virtual.setdefault(name, value)
     if scenario.virtual.cores is None:
         virtual.setdefault("cpu", "none")  # tiny limits fill the queues, and the planted bugs' budgets rely on them
     faults = [plain_fault(fault) for fault in plan_faults(scenario)]

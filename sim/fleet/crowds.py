@@ -43,10 +43,10 @@ class Crowds(BackgroundClient):
     @classmethod
     def of_scenario(cls, client: FleetClient) -> "Crowds":
         """Return the crowds that the client's scenario asks for."""
-        virtual = client.scenario.virtual
-        until_s = client.scenario.time.duration_s
+        scenario = client.scenario
+        until_s = scenario.time.duration_s
         rng = client.randomness.stream("crowds")
-        return cls(client, rng, per_hour=virtual.crowds_per_hour, size=virtual.crowd_size, until_s=until_s)
+        return cls(client, rng, per_hour=scenario.crowds_per_hour, size=scenario.crowd_size, until_s=until_s)
 
     def _act(self) -> Generator[Event, Any, None]:
         """Run one crowd: its drivers all want the same point, and the same window or consecutive ones."""

@@ -63,8 +63,8 @@ def _races(races: Races) -> Challenge:
     A race for a time that was already taken can't end in a double booking, so at least one race must have a winner.
     """
     if races.count and not races.won:
-        return Challenge("race with a winner", 0, "virtual.crowds_per_hour")
-    return Challenge("race", races.count, "virtual.crowds_per_hour")
+        return Challenge("race with a winner", 0, "fleet.crowds_per_hour")
+    return Challenge("race", races.count, "fleet.crowds_per_hour")
 
 
 def _lies(lies: int, roaming_charges: int) -> Challenge:
@@ -89,7 +89,7 @@ def _forwarded(operations: Operations) -> int:
 
 
 def challenge_words(promise: Promise, mode: str) -> str:
-    """Describe a promise's challenge: ``58 races``, or ``no race: set virtual.crowds_per_hour``.
+    """Describe a promise's challenge: ``58 races``, or ``no race: set fleet.crowds_per_hour``.
 
     Empty if the promise wasn't checked.
     """

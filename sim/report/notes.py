@@ -52,9 +52,9 @@ def control_notes(control: Control | None) -> Iterator[Note]:
     if control is not None and not control.double_bookings:
         text = (
             "The control run has no double booking, so this run doesn't show that concurrency control works. "
-            "Add races with virtual.crowds_per_hour, or watch_share in fleet.classes."
+            "Add races with fleet.crowds_per_hour, or watch_share in fleet.classes."
         )
-        yield Note(key="virtual.crowds_per_hour", text=text)
+        yield Note(key="fleet.crowds_per_hour", text=text)
 
 
 def input_notes(files: RunFiles) -> Iterator[Note]:

@@ -260,7 +260,7 @@ class LocalRun:
         In a run with only stations, remote nodes needn't have points for vehicles.
         """
         city = self._fleet.city
-        has_only_stations = city.stations and not self._fleet.numbers and not self._scenario.virtual.crowds_per_hour
+        has_only_stations = city.stations and not self._fleet.numbers and not self._scenario.crowds_per_hour
         return [*(() if has_only_stations else city.points), *city.station_points]
 
     def _phases(
@@ -274,7 +274,7 @@ class LocalRun:
         limits.start()
         crowds = Crowds.of_scenario(client)
         environment.process(crowds.run())
-        last_crowd = environment.timeout(time_spec.duration_s if self._scenario.virtual.crowds_per_hour else 0)
+        last_crowd = environment.timeout(time_spec.duration_s if self._scenario.crowds_per_hour else 0)
         yield (fleet & last_crowd) | end
         if (left_s := self._scenario.stations_until_s - environment.now) > 0:
             yield limits.or_aborted(environment.timeout(left_s))

@@ -80,7 +80,7 @@ class RemoteRun:
         self._folder.write_scenario(self._loaded.resolved)
         scenario = self._loaded.scenario
         has_drivers = scenario.fleet.mean_vehicles(scenario.time.duration_s) or scenario.network.sites
-        needs_points = has_drivers or scenario.fleet.replay or scenario.virtual.crowds_per_hour
+        needs_points = has_drivers or scenario.fleet.replay or scenario.crowds_per_hour
         changes = [*self._changes, *(await self._points() if needs_points else ())]
         async with guest_stations(scenario, world, self._warn) as stations:
             await self._play(changes, stations)

@@ -4,13 +4,24 @@ from typing import Annotated
 
 from pydantic import Field, model_validator
 
-from sim.scenario.quantities import ScenarioModel, Seconds
+from sim.scenario.quantities import PerHour, ScenarioModel, Seconds
 from sim.scenario.ramp import RATE_PER_S_MAX, RampPoint, vehicles_of_ramp
 from sim.scenario.replay import Replay
 from sim.scenario.vehicle_class import VehicleClass
 from sim.scenario.week import ByTime
 
 VEHICLES_MAX = 10_000_000
+
+CROWD_KEYS = ("crowds_per_hour", "crowd_size")
+"""Keys of ``fleet`` that are also accepted under ``virtual``."""
+CrowdSize = Annotated[int, Field(ge=2, le=1_000)]
+
+
+def other_name_of(path: str) -> str:
+    """Return the second path of a setting that has two, such as ``fleet.crowd_size``; otherwise an empty string."""
+    section, _, key = path.partition(".")
+    other_section = {"fleet": "virtual", "virtual": "fleet"}.get(section)
+    return f"{other_section}.{key}" if other_section and key in CROWD_KEYS else ""
 
 
 class RateStep(ScenarioModel):
@@ -38,6 +49,14 @@ class Fleet(ScenarioModel):
     arrivals: list[RateStep] | ByTime = [RateStep(from_s=0, weight=1)]
     """Arrival rate over time, in relative weights: by weekday and clock time, such as ``{Mo-Fr 07:00-09:00: 3, Sa: 1}``,
     or in steps by seconds after the start. Within a step arrivals are uniformly distributed."""
+    crowds_per_hour: PerHour = 0
+    """How often a crowd of drivers requests the same point at the same moment, for the same window or consecutive
+    windows. Crowds make the races that put P1 to the test, in every mode with nodes.
+
+    Drivers who get a reservation cancel it. The time to the next crowd counts from when the previous crowd has left.
+    """
+    crowd_size: CrowdSize = 8
+    """Number of drivers in a crowd, who come in addition to ``vehicles``."""
     popularity_zipf_s: Annotated[float, Field(ge=0, le=10)] = 1.0
     """Exponent of Zipf's law for the popularity of points.
 

@@ -6,19 +6,23 @@ is up to date.
 
 import json
 import sys
+from copy import deepcopy
 from typing import Any
 
 from nodes.api_documents.json_schema import DescribedJsonSchema
 from nodes.domain.fields import members
 from nodes.domain.point import TERMS_RANGES, Terms
+from sim.scenario.distribution import Distribution
+from sim.scenario.durations import DURATION_PATTERN, unit_of_key
 from sim.scenario.random_faults import RandomFaults
 from sim.scenario.schema import Scenario, TermsModel, Time
 
 DATE_PATTERN = r"^\d{4}-\d\d-\d\d"
+_TIME_DISTRIBUTION = "DistributionOfDurations"
 
 
-def scenario_json_schema() -> dict[str, Any]:
-    """Return the schema of a scenario file, including ``extends``."""
+def plain_json_schema() -> dict[str, Any]:
+    """Return the schema of a scenario file whose durations are plain numbers, including ``extends``."""
     schema = Scenario.model_json_schema(by_alias=True, schema_generator=DescribedJsonSchema)
     schema["properties"]["extends"] = {
         "type": "string",
@@ -45,6 +49,34 @@ def scenario_json_schema() -> dict[str, Any]:
     schema["title"] = "Recarga scenario"
     schema.pop("required", None)  # a file with ``extends`` may omit required keys
     return schema
+
+
+def scenario_json_schema() -> dict[str, Any]:
+    """Return the schema of a scenario file, in which the keys that want a duration also accept text such as ``1h30m``."""
+    schema = plain_json_schema()
+    models = schema["$defs"]
+    for model in (schema, *models.values()):
+        for name, key in properties_of(model).items():
+            if unit_of_key(name):
+                _accept_durations(key)
+    models[_TIME_DISTRIBUTION] = deepcopy(models[Distribution.__name__])
+    for parameter in properties_of(models[_TIME_DISTRIBUTION]).values():
+        _accept_durations(parameter)
+    _accept_durations(models[_TIME_DISTRIBUTION]["anyOf"][0])
+    return schema
+
+
+def _accept_durations(value: dict[str, Any]) -> None:
+    """Let the schema of a value accept a duration wherever the schema accepts a number."""
+    for part in (*value.get("anyOf", ()), *value.get("prefixItems", ())):
+        _accept_durations(part)
+    if value.get("$ref") == f"#/$defs/{Distribution.__name__}":
+        value["$ref"] = f"#/$defs/{_TIME_DISTRIBUTION}"
+    kind = value.get("type", [])
+    kinds = [kind] if isinstance(kind, str) else kind
+    if "number" in kinds or "integer" in kinds:
+        value["type"] = [*kinds, "string"]
+        value["pattern"] = DURATION_PATTERN
 
 
 def properties_of(model: dict[str, Any]) -> dict[str, Any]:

@@ -13,7 +13,7 @@ from nodes.documents import Plain, read_document
 from nodes.documents.validation import with_whole_numbers
 from nodes.series.series_file import SeriesFile
 from sim.scenario.distribution import VALUE_MAX, Distribution
-from sim.scenario.json_schema import DATE_PATTERN, properties_of, scenario_json_schema
+from sim.scenario.json_schema import DATE_PATTERN, plain_json_schema, properties_of
 from sim.scenario.power import FILE_KEYS
 from sim.scenario.schema import Scenario
 from sim.scenario.shipped import shipped_scenarios
@@ -102,7 +102,7 @@ class _Part:
 
 def sections() -> list[Section]:
     """Return all sections of a scenario file, each followed by its nested sections."""
-    schema = scenario_json_schema()
+    schema = plain_json_schema()
     schema["required"] = [name for name, model_field in Scenario.model_fields.items() if model_field.is_required()]
     reference = _Reference(schema["$defs"], _examples())
     quantity = schema["$defs"][Distribution.__name__]
@@ -116,11 +116,11 @@ def sections() -> list[Section]:
 
 def paths_of(name: str) -> list[str]:
     """Return the paths of the keys with this name."""
-    return [path for path in _paths() if path.endswith(f".{name}")]
+    return [path for path in all_paths() if path.endswith(f".{name}")]
 
 
 @cache
-def _paths() -> tuple[str, ...]:
+def all_paths() -> tuple[str, ...]:
     """Return the paths of all keys. Cached, because a file may have many unknown keys, and ``sections`` is slow."""
     return tuple(key.path for section in sections() for key in section.keys)
 

@@ -1,6 +1,5 @@
 """Loads scenario files: merges ``extends``, applies ``--set``, then validates against the schema."""
 
-import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
@@ -25,6 +24,8 @@ from nodes.documents import Path as DataPath
 from nodes.documents.parsing import START
 from nodes.documents.problems import WHOLE_DOCUMENT, dotted, one_line
 from sim.scenario.cpu import NAMED_PROFILES, read_profile
+from sim.scenario.durations import with_plain_durations
+from sim.scenario.fleet import other_name_of
 from sim.scenario.plausibility import probable_mistakes
 from sim.scenario.power import FILE_KEYS, with_files_in
 from sim.scenario.quantities import ScenarioModel
@@ -77,7 +78,7 @@ class LoadedScenario:
 
 def scenario_from_data(data: dict[str, Any], name: str) -> LoadedScenario:
     """Validate plain data as a scenario. ``name`` stands for the file in error messages. Raises ``DocumentError``."""
-    data = _mapping(_with_tariff_files(parse_document("{}", name).with_data(data)))
+    data = _mapping(_normalised(parse_document("{}", name).with_data(data)))
     scenario = check(Scenario, data)
     if isinstance(scenario, list):
         raise DocumentError(
@@ -95,18 +96,22 @@ def load_scenario(path: Path, overrides: Sequence[str] = ()) -> LoadedScenario:
     notes: list[str] = []
     path = _found(path, notes)
     document = _read_with_extends(path, (), notes)
-    stages = [_with_tariff_files(document)]
+    stages = [_normalised(document)]
     for text in overrides:
         data = _override(_mapping(stages[-1]), text)
-        stages.append(_with_tariff_files(_OverriddenDocument(document, data, overrides[: len(stages)])))
+        stages.append(_normalised(_OverriddenDocument(document, data, overrides[: len(stages)])))
     try:
         scenario = _validate(stages)
     except DocumentError as error:
-        raise DocumentError(map(_with_place_of_key, error.problems)) from error
+        from sim.scenario.key_hints import with_hint  # reads the schema, which takes time
+
+        raise DocumentError(map(with_hint, error.problems)) from error
     return _completed(LoadedScenario(scenario, path, _mapping(stages[-1]), stages[-1], tuple(notes)))
 
 
-def _with_tariff_files(document: Document) -> Document:
+def _normalised(document: Document) -> Document:
+    """Return the document with numbers in place of durations, and with the contents of its tariff files."""
+    document.data = with_plain_durations(document.data)
     document.data = with_tariff_files(document)
     return document
 
@@ -136,22 +141,6 @@ def _with_profile(loaded: LoadedScenario) -> LoadedScenario:
     return replace(loaded, scenario=scenario.model_copy(update={"virtual": virtual}), resolved=resolved)
 
 
-_UNKNOWN_KEY = re.compile(r"(unknown key '(\w+)'); known keys: .*")
-
-
-def _with_place_of_key(problem: Problem) -> Problem:
-    """Extend the message about an unknown key with the key's proper path, if the key belongs elsewhere in the file."""
-    match = _UNKNOWN_KEY.fullmatch(problem.message)
-    if match is None:
-        return problem
-    from sim.scenario.keys import paths_of  # reads the schema, which takes time
-
-    paths = paths_of(match[2])
-    if re.sub(r"\[\d+\]", "[]", problem.path) in paths:  # a key of other faults
-        return problem
-    return replace(problem, message=f"{match[1]}; did you mean {' or '.join(paths)}?") if paths else problem
-
-
 class _SweepSection(ScenarioModel):
     sweep: Sweep | None = None
 
@@ -159,7 +148,8 @@ class _SweepSection(ScenarioModel):
 def load_sweep(path: Path) -> Sweep:
     """Load only the section ``sweep`` of a scenario file. The rest may be valid only with the sweep's settings."""
     document = _read_with_extends(_found(path, []), (), [])
-    section = document.with_data({"sweep": _mapping(document).get("sweep")}).validate(_SweepSection)
+    data = with_plain_durations({"sweep": _mapping(document).get("sweep")})
+    section = document.with_data(data).validate(_SweepSection)
     return section.sweep or Sweep()
 
 
@@ -243,7 +233,7 @@ def _read_with_extends(path: Path, chain: tuple[Path, ...], notes: list[str]) ->
     if base_file.warning:
         notes.append(str(document.problem(("extends",), base_file.warning)))
     base = _read_with_extends(base_file.path, (*chain, path.resolve()), notes)
-    return document.with_data(_merged(_mapping(base), data), base)
+    return document.with_data(_merged(_without_replaced(_mapping(base), data), data), base)
 
 
 def _mapping(document: Document) -> dict[str, Plain]:
@@ -261,6 +251,17 @@ def _merged(base: dict[str, Plain], over: dict[str, Plain]) -> dict[str, Plain]:
     return merged
 
 
+def _without_replaced(base: dict[str, Plain], over: dict[str, Plain]) -> dict[str, Plain]:
+    """Return ``base`` without the keys that ``over`` sets under their other name, so that the later value counts."""
+    kept = dict(base)
+    for name, section in over.items():
+        for key in section if isinstance(section, dict) else ():
+            other_name = other_name_of(f"{name}.{key}").partition(".")[0]
+            if isinstance(other := kept.get(other_name), dict):
+                kept[other_name] = {other_key: value for other_key, value in other.items() if other_key != key}
+    return kept
+
+
 def _override(data: dict[str, Plain], text: str) -> dict[str, Plain]:
     """Return the data with one ``a.b=c`` applied."""
     name, equals, value = text.partition("=")
@@ -271,6 +272,9 @@ def _override(data: dict[str, Plain], text: str) -> dict[str, Plain]:
         parsed = parse_document(value, "--set").data if value.strip() else ""
     except DocumentError as error:
         raise _override_error(text, f"the value: {error.problems[0].message}") from error
+    if len(keys) <= 2:
+        setting = parsed if len(keys) == 1 else {keys[1]: parsed}
+        data = _without_replaced(data, {keys[0]: setting})
     changed = _replaced(data, keys, parsed, text)
     assert isinstance(changed, dict)
     return with_absolute_paths(changed, Path.cwd())

@@ -4,6 +4,7 @@ from collections.abc import Iterator
 
 from nodes.documents import Path
 from nodes.points.draft import USUAL_POWER_W_MIN
+from sim.scenario.fleet import CROWD_KEYS
 from sim.scenario.limits import SCALARS, Comparison, Figure, Number
 from sim.scenario.schema import Scenario
 from sim.scenario.tariffs import tariff_mistakes, tariffs_of
@@ -36,6 +37,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from _powers(scenario)
     yield from _schedulers(scenario)
     yield from _durations(scenario)
+    yield from _crowds(scenario)
     yield from _places(scenario)
     yield from _beside_replay(scenario)
     yield from tariff_mistakes(scenario)
@@ -127,6 +129,16 @@ def _durations(scenario: Scenario) -> Iterator[Finding]:
         _, patience_s = kind.patience_s.parameter_range()
         if 0 < patience_s < _SHORT_S:
             yield ("fleet", "classes", number, "patience_s"), f"drivers wait for {count(patience_s, 'second')} at most"
+
+
+def _crowds(scenario: Scenario) -> Iterator[Finding]:
+    in_fleet = scenario.fleet.model_fields_set
+    in_virtual = scenario.virtual.model_fields_set
+    for key in CROWD_KEYS:
+        if key in in_fleet and key in in_virtual:
+            yield ("fleet", key), f"has no effect, because virtual.{key} is the same setting; remove one of the two"
+    if "crowd_size" in in_fleet and "crowds_per_hour" not in in_fleet | in_virtual:
+        yield ("fleet", "crowd_size"), "no crowd comes; set fleet.crowds_per_hour"
 
 
 def _places(scenario: Scenario) -> Iterator[Finding]:

@@ -170,6 +170,19 @@ class Scenario(ScenarioModel):
         return data | {"fleet": {"vehicles": None} | fleet | {"classes": visitors}}
 
     @property
+    def crowds_per_hour(self) -> float:
+        """Number of crowds per hour, from either of the two keys that can give the number."""
+        return self._section_with("crowds_per_hour").crowds_per_hour
+
+    @property
+    def crowd_size(self) -> int:
+        """Number of drivers in a crowd, from either of the two keys that can give the number."""
+        return self._section_with("crowd_size").crowd_size
+
+    def _section_with(self, crowd_key: str) -> Fleet | Virtual:
+        return self.virtual if crowd_key in self.virtual.model_fields_set else self.fleet
+
+    @property
     def arrival_steps(self) -> list[Step]:
         """Weights of the arrivals of ``fleet.vehicles`` or ``fleet.rate_per_h``, by seconds after the start."""
         arrivals = self.fleet.arrivals

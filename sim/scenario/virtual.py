@@ -10,6 +10,7 @@ from nodes.documents.problems import suggestion
 from nodes.util.fault_points import FAULT_POINTS
 from sim.scenario.cpu import CpuProfile, Microseconds, default_profile, read_profile
 from sim.scenario.distribution import Distribution, DurationMs, DurationS
+from sim.scenario.fleet import CrowdSize
 from sim.scenario.quantities import Hosts, PerHour, ScenarioModel, Seconds, Share
 
 _LIMIT_TYPES: dict[str, type] = {
@@ -34,10 +35,7 @@ class Link(ScenarioModel):
 
 
 class Virtual(ScenarioModel):
-    """The simulated world of a virtual run.
-
-    Local and remote runs use only the crowds of this section, and list the ignored keys.
-    """
+    """The simulated world of a virtual run. Local and remote runs list the keys that they ignore."""
 
     cpu: Annotated[str, Field(min_length=1)] | CpuProfile = "default"
     """CPU cost of the nodes' work: ``default`` for the profile that comes with Recarga, a file written by ``recarga
@@ -89,13 +87,9 @@ class Virtual(ScenarioModel):
     repeat_share: Share = 0.0
     """Share of the vehicles' requests that are sent twice at once, as if duplicated by the network."""
     crowds_per_hour: PerHour = 0
-    """How often a crowd of drivers requests the same point at the same moment, for the same window or consecutive
-    windows.
-
-    Drivers who get a reservation cancel it. The time to the next crowd counts from when the previous crowd has left.
-    """
-    crowd_size: Annotated[int, Field(ge=2, le=1_000)] = 8
-    """Number of drivers in a crowd."""
+    """Another name of ``fleet.crowds_per_hour``. If a file has both keys, this key counts."""
+    crowd_size: CrowdSize = 8
+    """Another name of ``fleet.crowd_size``. If a file has both keys, this key counts."""
     operator_acts_per_hour: PerHour = 0
     """How often the operator changes a price, or takes a point out of service for a while."""
     retirements_per_hour: PerHour = 0

@@ -55,6 +55,21 @@ def test_any_shipped_scenario_can_be_copied() -> None:
     assert "did you mean 'rush_hour'?" in said.err
 
 
+@pytest.mark.parametrize(
+    "mode", [pytest.param("virtual", marks=pytest.mark.slow), pytest.param("local", marks=pytest.mark.long)]
+)
+def test_the_contention_scenario_is_short_and_passes_with_races_and_a_crash(folder: Path, mode: str) -> None:
+    assert recarga("init", "mine", "--from", "contention").code == 0
+    assert len((folder / "mine.yaml").read_text().splitlines()) <= 30
+    # A busy test machine may make the load generator late, which says nothing about the scenario.
+    patient = ("--set", "generator={late_ms_p99_max: 10s, begun_share_max: 1}", "--set", "slo=[]")
+    said = recarga("run", "mine.yaml", "--mode", mode, "--out", "run", *(patient if mode == "local" else ()))
+    assert said.code == 0, said.out
+    promises = json.loads((folder / "run/report.json").read_text())["promises"]
+    assert promises["P1"]["challenge"]["count"] >= 10
+    assert promises["P2"]["challenge"]["count"] == 1
+
+
 def test_existing_files_stay(folder: Path) -> None:
     (folder / "my_site.yaml").write_text("mine")
     (folder / "scenario.schema.json").write_text("{}")

@@ -130,7 +130,7 @@ def test_races_that_nobody_could_win_test_nothing(tmp_path: Path) -> None:
     run = MadeRun()
     run.refused(1.0)
     run.refused(1.001)
-    assert "no race with a winner: set virtual.crowds_per_hour" in _printed(tmp_path, run, KEPT, terminal=False)
+    assert "no race with a winner: set fleet.crowds_per_hour" in _printed(tmp_path, run, KEPT, terminal=False)
 
 
 def test_the_summary_of_real_servers_has_their_latency_and_no_table_of_requests(reported: Reported) -> None:

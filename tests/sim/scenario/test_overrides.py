@@ -54,7 +54,7 @@ def test_changes_apply_after_extends_and_before_the_schema(tmp_path: Path) -> No
     [
         ("time.duration_s=abc", "--set time.duration_s=abc:1:1: time.duration_s: expected a number, found 'abc'"),
         ("time.duration_s='60'", "--set time.duration_s='60':1:1: time.duration_s: expected a number, found '60'; write it without quotes"),
-        ("time.duration_s=60s", "--set time.duration_s=60s:1:1: time.duration_s: expected a number, found '60s'; write the number alone, in the unit that the key names"),
+        ("time.duration_s=60x", "--set time.duration_s=60x:1:1: time.duration_s: expected a number, found '60x'; write the number alone, in the unit that the key names"),
         ("time.duratoin_s=60", "--set time.duratoin_s=60:1:1: time.duratoin_s: unknown key 'duratoin_s'; did you mean 'duration_s'?"),
         ("network.nodes=two", "--set network.nodes=two:1:1: network.nodes: expected a whole number or a list, found 'two'"),
         ("fleet=5", "--set fleet=5:1:1: fleet: expected a mapping, found 5"),

@@ -1,0 +1,88 @@
+"""Hints for unknown keys of a scenario: the key that was probably meant, also for the words of k6, Locust and Gatling."""
+
+import re
+from dataclasses import replace
+from difflib import get_close_matches
+
+from nodes.documents import Problem
+from sim.scenario.keys import all_paths
+
+_UNKNOWN_KEY = re.compile(r"(unknown key '([\w-]+)'); (?:known keys: .*|did you mean '(\w+)'\?)")
+_UNIT_SUFFIX = re.compile(r"_(us|ms|s|min|h|w|wh|m)$")
+_TYPO_SIMILARITY = 0.78
+"""Least similarity of a misspelt key and the real key. ``duration`` and ``description`` have 0.63."""
+
+_SYNONYMS = {
+    "time.duration_s": "duration maxduration runtime during length",
+    "time.drain_s": "gracefulstop gracefulrampdown stoptimeout",
+    "network.nodes": "servers replicas instances",
+    "network.points_per_node": "points chargers chargingpoints",
+    "fleet.vehicles": "vus maxvus preallocatedvus users iterations rampusers drivers cars clients",
+    "fleet.rate_per_h": "rate rps spawnrate hatchrate arrivalrate constantuserspersec throttle throughput",
+    "fleet.ramp": "stages rampup rampuserspersec inject injection shape executor",
+    "fleet.crowds_per_hour": "crowd crowds races contention spike burst",
+    "fleet.crowd_size": "atonceusers concurrency",
+    "fleet.classes": "scenarios tasks userclasses",
+    "fleet.classes[].think_s": "waittime thinktime sleep pause pace",
+    "fleet.classes[].share": "weight",
+    "fleet.ramp[].at_s": "duration during at time",
+    "fleet.ramp[].rate_per_s": "target rate users vus",
+    "faults": "chaos failures crash crashes kill",
+    "faults[].kind": "type fault action",
+    "faults[].at_s": "time when start starttime",
+    "faults[].for_s": "duration during length",
+    "faults[].node": "server target",
+    "client.timeout_ms": "timeout",
+    "slo": "thresholds threshold assertions checks limits sla slos",
+    "the option --target URL": "host hosts url baseurl target",
+}
+"""The words that people try for each key, in lower case, without underscores and without a unit."""
+
+
+def with_hint(problem: Problem) -> Problem:
+    """Return the problem with the best hint if the problem is an unknown key, and otherwise unchanged."""
+    match = _UNKNOWN_KEY.fullmatch(problem.message)
+    if match is None:
+        return problem
+    complaint, key, similar_key = match.groups()
+    path = re.sub(r"\[\d+\]", "[]", problem.path)
+    is_key_of_other_faults = path in all_paths()
+    is_misspelt = similar_key is not None and _is_misspelling(key, similar_key)
+    if is_key_of_other_faults or is_misspelt:
+        return problem
+    section = path.rpartition(".")[0]
+    meant = _paths_for_synonym(key, section) or _paths_with_name(key, section)
+    if meant:
+        return replace(problem, message=f"{complaint}; did you mean {' or '.join(meant)}?")
+    if similar_key is not None and not section:
+        known = ", ".join(path for path in all_paths() if "." not in path)
+        return replace(problem, message=f"{complaint}; known keys: {known}")
+    return problem
+
+
+def _is_misspelling(key: str, real_key: str) -> bool:
+    return bool(get_close_matches(key.lower(), [real_key], cutoff=_TYPO_SIMILARITY))
+
+
+def _plain_word(key: str) -> str:
+    """Return a key without its unit and its style of spelling: ``maxduration`` for ``max_duration_s`` and ``maxDuration``."""
+    return re.sub(r"[_-]", "", _UNIT_SUFFIX.sub("", key.lower()))
+
+
+def _paths_for_synonym(key: str, section: str) -> list[str]:
+    """Return the key for which people try this word, preferably a key of the section in which the word stands."""
+    if section.startswith(("race", "sweep", "network.sites")):  # the same words mean other things there
+        return []
+    paths = [path for path, words in _SYNONYMS.items() if _plain_word(key) in words.split()]
+    outside_lists = [path for path in paths if "[]" not in path]
+    return (_in_section(paths, section) or outside_lists or paths)[:1]
+
+
+def _paths_with_name(key: str, section: str) -> list[str]:
+    """Return the keys of the same name, with or without a unit, preferably those of the section."""
+    paths = [path for path in all_paths() if _plain_word(path.rpartition(".")[2]) == _plain_word(key)]
+    return _in_section(paths, section) or paths
+
+
+def _in_section(paths: list[str], section: str) -> list[str]:
+    return [path for path in paths if section and path.rpartition(".")[0] == section]

@@ -1,0 +1,37 @@
+"""Hints for the keys that users of other load generators try."""
+
+import pytest
+
+from sim.scenario import key_hints
+from sim.scenario.keys import all_paths
+from tests.sim.scenario.scenario_files import refusal_of
+
+
+@pytest.mark.parametrize(
+    ("text", "hint"),
+    [
+        ("duration: 10m", "did you mean time.duration_s?"),
+        ("run-time: 10m", "did you mean time.duration_s?"),
+        ("servers: 2", "did you mean network.nodes?"),
+        ("network: {servers: 2}", "did you mean network.nodes?"),
+        ("limits: []", "did you mean slo?"),
+        ("thresholds: {}", "did you mean slo?"),
+        ("assertions: []", "did you mean slo?"),
+        ("vus: 10", "did you mean fleet.vehicles?"),
+        ("fleet: {spawn_rate: 10}", "did you mean fleet.rate_per_h?"),
+        ("fleet: {atOnceUsers: 10}", "did you mean fleet.crowd_size?"),
+        ("stages: []", "did you mean fleet.ramp?"),
+        ("fleet: {ramp: [{at_s: 0, rate_per_s: 1, target: 9}]}", "did you mean fleet.ramp[].rate_per_s?"),
+        ("faults: [{kind: broker_crash, at_s: 1, duration: 9}]", "did you mean faults[].for_s?"),
+        ("host: http://localhost", "did you mean the option --target URL?"),
+        ("race: {adapter: a.py, server: []}", "did you mean 'servers'?"),
+        ("descriptor: a", "did you mean 'description'?"),
+        ("direction: a", "known keys: name, description, "),
+    ],
+)
+def test_an_unknown_key_gets_the_key_that_was_meant(tmp_path, text, hint):
+    assert hint in refusal_of(tmp_path, f"name: small\ntime: {{duration_s: 60}}\n{text}\n")
+
+
+def test_every_hint_names_a_key_that_exists():
+    assert [path for path in key_hints._SYNONYMS if path not in all_paths()] == ["the option --target URL"]
