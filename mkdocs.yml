@@ -46,8 +46,10 @@ nav:
       - tutorials/plan_a_site.md
       - tutorials/run_a_company.md
   - Guides:
-      - Plan sites:
+      - Begin:
+          - guides/install.md
           - guides/write_a_scenario.md
+      - Plan sites:
           - guides/size_a_grid_connection.md
           - guides/add_solar_and_a_battery.md
           - guides/charge_a_fleet_by_timetable.md

@@ -61,6 +61,16 @@ def test_output_that_is_gone_is_found() -> None:
     assert missing("PASS: 5 of 1,200 … charged\nno overlap", "PASS:  7 of 9 cars charged") == ["no overlap"]
 
 
+@pytest.mark.slow
+def test_the_readmes_scenario_passes_with_races_and_a_crash() -> None:
+    [scenario] = [text for kind, text in blocks("../../README.md") if kind == "yaml"]
+    Path("rush.yaml").write_text(scenario)
+    printed = follow(
+        "recarga run rush.yaml", "P1 No double booking PASS 9 races\nP2 Acknowledged means durable PASS 1 crash"
+    )
+    assert "WARNING" not in printed
+
+
 @pytest.mark.long
 def test_find_a_race() -> None:
     *race, (capacity, shown) = steps("find_a_race.md")
