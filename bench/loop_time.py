@@ -16,7 +16,7 @@ from bench.node import node
 from bench.release import unpack
 from bench.result import Options, Result, Row
 
-RELEASE = "d02b74d3"
+RELEASE = "71965d8b"
 CONNECTIONS = (32, 256)
 
 
