@@ -1,7 +1,8 @@
 """A Recarga node: a server that owns charging points, takes reservations and sessions over HTTP and gossips over MQTT.
 
-Dependencies point one way: ``api -> node -> actors -> domain``; ``domain`` imports only the standard library.
-Nothing in this package imports ``sim``.
+Dependencies point one way: ``runtime -> application -> node -> features -> api -> core -> cluster -> actors -> store ->
+domain``. The features are packages such as ``billing`` and ``sites``, and ``pyproject.toml`` lists all layers.
+``domain`` imports only the standard library. Nothing in this package imports ``sim``.
 """
 
 from nodes.deprecated import import_hook

@@ -21,13 +21,6 @@ _NAME = re.compile(r"`([A-Za-z_][\w.]*)(?:\([^`]*\))?`")
 _CODE_WORD = re.compile(r"\w*_\w*|[A-Z]\w+")
 _MEMBER = re.compile(r"\b([A-Z][a-z]\w+)\.(?!js\b)([a-z_]\w*)")
 _PAGE = re.compile(r"\bdocs/[\w/]+\.md")
-_RELEASED_PAGES = """
-    alerts audit bills capacity cluster compatibility concurrency deploy economics experiments history kubernetes
-    ocpp points_files postgresql problems python readings remote_runs report scenario_reference scenarios
-    schedulers security session_files simulated_charger site_power smart_charging standby station_load tables
-    tariffs
-"""
-"""The pages directly in ``docs`` that the messages and files of 0.3.0 name."""
 _PRODUCT = ("nodes", "sim", "recarga", "bench", "docker", "scenarios")
 _NOT_IN_THE_CODE = {
     "use_a_broker_cluster.md": {"max_mqueue_len", "rabbitmq_web_mqtt"},
@@ -126,10 +119,6 @@ def test_pages_that_the_product_names_exist() -> None:
     named = {path for text in _sources(for_contributors=False).values() for path in _PAGE.findall(text)}
     assert [path for path in named if not (ROOT / path).exists()] == []
     assert len(named) > 20
-
-
-def test_paths_that_released_versions_name_lead_on() -> None:
-    assert [name for name in _RELEASED_PAGES.split() if not (ROOT / f"docs/{name}.md").exists()] == []
 
 
 def test_names_that_are_gone_are_found() -> None:

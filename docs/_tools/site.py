@@ -60,9 +60,8 @@ def _copy(file: Path) -> None:
 
 
 def _is_published(file: Path) -> bool:
-    """Pages directly in ``docs``, except the index, only lead from a released path to the new one."""
-    is_old_path = file.parent == DOCS and file.suffix == ".md" and file.name != "index.md"
-    return file.is_file() and not is_old_path and not file.is_relative_to(DOCS / "_tools")
+    """Whether a file in ``docs`` belongs on the site. The tools that write the manual don't."""
+    return file.is_file() and not file.is_relative_to(DOCS / "_tools")
 
 
 def main() -> int:
