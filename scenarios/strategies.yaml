@@ -4,11 +4,10 @@ name: strategies
 description: >-
   Compares the concurrency strategies (docs/explanation/concurrency.md). Two nodes with two points each; crowds of drivers want one
   point at the same moment, half of them for the same window, half for consecutive windows, which could all be granted.
-  Vary network.strategy and virtual.crowd_size.
 seed: 1
 time:
   start: 2026-05-04T17:00:00Z
-  duration_s: 1800
+  duration_s: 900
   drain_s: 1800
 network:
   nodes: 2
@@ -18,7 +17,8 @@ network:
     - {max_power_w: 120000, connector: IEC_62196_T2_COMBO, price_per_kwh_minor: 219}
   terms: {no_show_s: 300, early_start_s: 300, late_stop_s: 300, cancel_until_s: 0, min_window_s: 60}
 fleet:
-  vehicles: 20
+  vehicles: 10
+  look_radius_m: 20000
   # Nearly all crowds want the same point.
   popularity_zipf_s: 3
   classes:
@@ -26,6 +26,7 @@ fleet:
       lead_s: {uniform: [0, 600]}
       stay_s: {uniform: [300, 900]}
       cancel_share: 0
+      lateness_s: 0
 client: {timeout_ms: 10000}
 virtual:
   # From a local NVMe disk to the network disk of a rented server.

@@ -162,13 +162,12 @@ def _table(changes: "list[Change]") -> "Table":
 
     from sim.experiments.comparison_page import result_words
     from sim.experiments.figures import format_difference, format_value
-    from sim.experiments.model import Interval
+    from sim.experiments.summary import interval_of
 
     table = Table("", "figure", "before", "after", "difference", "", box=None)
     for change in changes:
         measure = change.measure
-        found = change.difference
         values = (format_value(measure, change.before), format_value(measure, change.after))
-        size = Interval(found.value, None, None, found.half_width, found.count)
+        size = interval_of(change.difference)
         table.add_row(change.cell, measure.title, *values, format_difference(measure, size), result_words(change))
     return table

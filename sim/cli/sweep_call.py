@@ -1,6 +1,6 @@
 """A call of ``recarga sweep``: shows the progress, prints the result, and returns the exit code."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 
@@ -10,13 +10,13 @@ from rich.text import Text
 from sim.cli.progress import SweepDisplay
 from sim.cli.terminal import CommandError, ExitCode, console, say, stopping_in_order, warn
 from sim.experiments.figures import format_estimate, format_range
-from sim.experiments.measuring import OF_BOOKINGS, REVENUE, TOO_DEAR, Measure
+from sim.experiments.measuring import OF_BOOKINGS, OF_CONTENTION, REVENUE, TOO_DEAR, Measure
 from sim.experiments.model import SweepReport
 from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.payback import Ranking, ranking
 from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
-from sim.experiments.setting_names import value_words
+from sim.experiments.setting_names import shapes_contention, value_words
 from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
 from sim.report.wording import listed
 
@@ -67,7 +67,9 @@ class Sweeping(SweepPlan):
 
     @contextmanager
     def _display(self, schedule: Schedule, slots: int) -> Iterator[OnProgress]:
-        shown = SweepDisplay(schedule, slots, json=self.json, has_nodes=self.has_nodes)
+        # The display advises a slow sweep with nodes to do without them, which a sweep about contention can't.
+        needs_nodes = any(map(shapes_contention, schedule.cells[0].cell.settings))
+        shown = SweepDisplay(schedule, slots, json=self.json, has_nodes=self.has_nodes and not needs_nodes)
         with stopping_in_order(), shown as display:
             yield display.show
 
@@ -90,14 +92,12 @@ class Sweeping(SweepPlan):
                 report=str(page),
             )
             return
-        is_nonzero = {name for cell in report.cells for name, estimate in cell.estimates.items() if estimate.value}
-        of_balance = [name for name in _OF_BALANCE if name in is_nonzero]
-        for names in (_OF_DRIVERS, _OF_SITES, of_balance, OF_BOOKINGS):
+        for names in _measures_by_table(report):
             if shown := report.measured(names):
                 console().print(_table(report, shown))
         if (ranked := ranking(report.cells)) is not None:
             console().print(_ranking_table(report, ranked))
-        if report.assumptions:
+        if report.assumptions and not report.is_about_contention:  # most are about drivers; the page has them
             lines = ["Defaults and terms that shaped these figures:", *(f"  {text}." for text in report.assumptions)]
             console().print(Text("\n".join(lines)))
         for message in [
@@ -118,6 +118,15 @@ class Sweeping(SweepPlan):
                 f"{played.reused:,} of the results {'is' if played.reused == 1 else 'are'} from earlier sweeps"
             )
         console().print(f"report: {page}; in the same folder {JSON_FILE}, {CSV_FILE}")
+
+
+def _measures_by_table(report: SweepReport) -> list[Sequence[str]]:
+    """Return the names of the measures in each table. A sweep about contention leaves drivers and sites to the page."""
+    if report.is_about_contention:
+        return [OF_CONTENTION]
+    is_nonzero = {name for cell in report.cells for name, estimate in cell.estimates.items() if estimate.value}
+    of_balance = [name for name in _OF_BALANCE if name in is_nonzero]
+    return [_OF_DRIVERS, _OF_SITES, of_balance, OF_BOOKINGS]
 
 
 def _cut_short(report: SweepReport) -> Iterator[str]:
@@ -142,18 +151,20 @@ def _ranking_table(report: SweepReport, ranked: Ranking) -> Table:
 
 
 def _table(report: SweepReport, shown: list[Measure]) -> Table:
-    only = report.axes[0] if len(report.axes) == 1 else None
+    own_columns = report.axes if len(report.axes) == 1 or report.is_about_contention else []
     # Of one figure the lowest and the highest run are shown, too. With less power all still charge, but not in full.
     with_range = "satisfied_share" if any(".power." in axis.path for axis in report.axes) else "served_share"
     table = Table(box=None)
-    table.add_column(Text("" if only is None else only.title))
+    for title in [axis.title for axis in own_columns] or [""]:
+        table.add_column(Text(title))
     table.add_column("runs")
     for measure in shown:
         table.add_column(measure.title)
         if measure.name == with_range:
             table.add_column("in single runs")
     for cell in report.cells:
-        row = [cell.label if only is None else value_words(only.path, cell.settings[only.path]), str(len(cell.runs))]
+        settings = [value_words(axis.path, cell.settings[axis.path]) for axis in own_columns] or [cell.label]
+        row = [*settings, str(len(cell.runs))]
         for measure in shown:
             row.append(format_estimate(measure, cell) if measure.name in cell.estimates else "")
             if measure.name == with_range:

@@ -385,6 +385,7 @@ def _change(before: Side, after: Side, what: Measure, tolerance: float, confiden
         made = paired_difference(early, late, confidence) if paired else difference(early, late, confidence)
         assert made is not None
         found = made
+    found = found.within(*what.difference_bounds)
     verdict = _verdict(found, what.better, tolerance * abs(first), _NEGLIGIBLE * abs(first))
     if verdict in _FLATTERED.get(what.name, {}).get(_more_undecided(before, after), ()):
         verdict = UNCLEAR

@@ -11,8 +11,8 @@ from sim.errors import ExperimentError
 from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison, is_sweep
 from sim.experiments.figures import format_difference, format_value
 from sim.experiments.measuring import REVENUE, SHARE
-from sim.experiments.model import Interval
 from sim.experiments.page import page_environment, style_of_pages
+from sim.experiments.summary import interval_of
 from sim.files import replace_file
 from sim.report.figures.canvas import Scale, element, line
 from sim.report.wording import count, listed, sentence, visible
@@ -130,13 +130,13 @@ def _by_setting(found: Comparison, settings: Sequence[str]) -> list[tuple[str, l
 
 def difference_words(change: Change) -> str:
     """Return the difference with the interval's half width: ``+12.3 points ± 0.4``, ``+2.1 ± 0.3 min``."""
-    found = change.difference
+    found = interval_of(change.difference)
     measure = change.measure
-    if measure.unit == SHARE:
+    if measure.unit == SHARE and found.is_symmetric:
         width = "" if found.half_width is None else f" ± {100 * found.half_width:.1f}"
         sign = "+" if found.value > 0 else "\N{MINUS SIGN}" if found.value < 0 else ""
         return f"{sign}{100 * abs(found.value):.1f}{width} points"
-    return format_difference(measure, Interval(found.value, None, None, found.half_width, found.count))
+    return format_difference(measure, found)
 
 
 def _verdict(found: Comparison) -> tuple[str, str]:

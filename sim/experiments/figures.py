@@ -23,7 +23,7 @@ from sim.experiments.measuring import (
     Measure,
 )
 from sim.experiments.model import CellRow, Interval
-from sim.experiments.setting_names import is_scheduler, value_words
+from sim.experiments.setting_names import has_no_order, value_words
 from sim.report.figures.canvas import (
     Scale,
     Size,
@@ -143,8 +143,13 @@ def _plain(value: float) -> str:
 
 
 def format_interval(measure: Measure, interval: Interval) -> str:
-    """Format an estimate with the half width of its interval: ``12.3 % ± 0.4 %``, ``2.1 ± 0.3 min``."""
+    """Format an estimate with the half width of its interval: ``12.3 % ± 0.4 %``, ``2.1 ± 0.3 min``.
+
+    An interval that was cut to the possible values is given by its ends: ``87.5 % (0.0 % to 100 %)``.
+    """
     value = format_value(measure, interval.value)
+    if not interval.is_symmetric:
+        return f"{value} {_ends(measure, interval)}"
     if interval.half_width is None or (interval.value == 0 and interval.half_width == 0):
         return value
     if measure.unit == SECONDS:  # in the unit of the value
@@ -155,6 +160,11 @@ def format_interval(measure: Measure, interval: Interval) -> str:
     if measure.unit in (SHARE, MILLISECONDS):
         return f"{value} ± {format_value(measure, interval.half_width)}"
     return _amounts(measure, interval.value, interval.half_width)
+
+
+def _ends(measure: Measure, interval: Interval) -> str:
+    """Return the ends of an interval: ``(0.0 % to 100 %)``."""
+    return f"({format_value(measure, interval.low)} to {format_value(measure, interval.high)})"
 
 
 def format_estimate(measure: Measure, cell: CellRow) -> str:
@@ -175,7 +185,8 @@ def format_difference(measure: Measure, found: Interval) -> str:
     sign = "+" if found.value > 0 else "\N{MINUS SIGN}" if found.value < 0 else ""
     if measure.unit == SHARE:
         width = f" ± {_tenths(100 * found.half_width)} %" if found.half_width else ""
-        return f"{sign}{_tenths(100 * size.value)} %{width}"
+        interval = width if found.is_symmetric else f" {_ends(measure, found)}"
+        return f"{sign}{_tenths(100 * size.value)} %{interval}"
     return f"{sign}{format_interval(measure, size)}"
 
 
@@ -196,7 +207,7 @@ def sweep_figure(measure: Measure, axis: str, series: Sequence[Series], label: s
     ]
     if y_bottom:
         ticks = [ticks[1] * step for step in range(floor(y_bottom / ticks[1]), ceil(y_top / ticks[1]) + 1)]
-    elif is_scheduler(axis):
+    elif has_no_order(axis):
         return _rows_figure(measure, axis, series, label, ticks[-1])
     low = min(places.values())
     high = max(places.values())
@@ -222,7 +233,7 @@ _NAME_LETTERS_MAX = 17
 
 
 def _rows_figure(measure: Measure, axis: str, series: Sequence[Series], label: str, highest: float) -> Markup:
-    """Draw a bar with its interval for each cell: schedulers have no order, and long names."""
+    """Draw a bar with its interval for each cell, for settings whose values are names without an order."""
     rows = [(at, cell) for at, one in enumerate(series) for cell in one.cells if measure.name in cell.estimates]
     names = list(dict.fromkeys(_key(cell, axis) for _, cell in rows))
     rows.sort(key=lambda row: names.index(_key(row[1], axis)))

@@ -3,6 +3,7 @@
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, field, replace
 from itertools import accumulate
+from math import inf
 from pathlib import Path
 
 from nodes.domain.amounts import NO_CURRENCY
@@ -73,6 +74,19 @@ class Measure:
         """Whether the values are money, and so can be combined only within a currency."""
         return self.unit in (MINOR_PER_HOUR, _MINOR, ESTIMATED_MINOR)
 
+    @property
+    def bounds(self) -> tuple[float, float]:
+        """The lowest and the highest possible value. Only money can be negative."""
+        if self.is_money:
+            return -inf, inf
+        return 0.0, 1.0 if self.unit == SHARE else inf
+
+    @property
+    def difference_bounds(self) -> tuple[float, float]:
+        """The lowest and the highest possible difference of two values."""
+        lowest, highest = self.bounds
+        return lowest - highest, highest - lowest
+
 
 WAITING = "waiting_s"
 LATENCY = "reserve_ms"
@@ -83,6 +97,8 @@ TOO_DEAR = "too_expensive_share"
 
 Only scenarios in which drivers have a highest price have this measure.
 """
+DOUBLE_BOOKINGS, GOODPUT, P99 = OF_CONTENTION = ("double_bookings", "goodput_per_h", "reserve_p99_ms")
+"""Measures that a sweep about contention shows first."""
 _ALL = (
     Measure("offered_per_h", "vehicles that came", PER_HOUR, 0, "Vehicles that decided to charge, per hour."),
     Measure("served_per_h", "vehicles that charged", PER_HOUR, 1, "Vehicles that charged, per hour."),
@@ -113,6 +129,11 @@ _ALL = (
         1,
         "Accepted requests to reserve, per hour. A trip counts as one.",
     ),
+    # No better side for these two: comparisons already judge failing runs and undecided requests.
+    Measure(
+        DOUBLE_BOOKINGS, "double bookings", _NUMBER, 0, "Reservations that overlapped another one, in a whole run."
+    ),
+    Measure(GOODPUT, "goodput", PER_HOUR, 0, "Requests to reserve that were accepted or refused, per hour."),
     Measure("refused_share", "refused requests", SHARE, -1, "Share of the requests to reserve that owners refused."),
     Measure(
         "unanswered_share",
@@ -188,7 +209,7 @@ OF_BOOKINGS = ("granted_per_h", "refused_share", "unanswered_share", "reserve_p9
 UNDECIDED = "unanswered_share"
 UNDECIDED_MAX = 0.01
 """Share of undecided requests (the measure ``UNDECIDED``) up to which these requests don't determine the p99."""
-OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", "reserve_p99_ms"})
+OF_NODES = frozenset({"unanswered_share", "reserve_p50_ms", *OF_CONTENTION})
 """Measures without data in a run without nodes."""
 DEFAULT_MEASURES = ("served_share", "waiting_mean_s")
 """Measures that the stopping rule uses by default."""
@@ -318,6 +339,8 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
     counts, latency = _requests(records, from_s, until_s)
     asked = sum(counts)
     unanswered = counts[Outcome.UNAVAILABLE] + counts[Outcome.UNKNOWN]
+    were_nodes_asked = asked > 0 and records.recording.begin.has_nodes
+    decided = counts[Outcome.ACCEPTED] + counts[Outcome.REFUSED]
     satisfied = sum(
         vehicle.waited_s is not None and is_satisfied(vehicle.energy_wh, vehicle.wanted_wh) for vehicle in vehicles
     )
@@ -337,7 +360,8 @@ def measure(records: Records, warm_up: WarmUp = "none") -> Measured:
         "waiting_p90_s": waiting.percentile(0.9),
         "granted_per_h": counts[Outcome.ACCEPTED] / hours,
         "refused_share": counts[Outcome.REFUSED] / asked if asked else None,
-        "unanswered_share": unanswered / asked if asked and records.recording.begin.has_nodes else None,
+        "unanswered_share": unanswered / asked if were_nodes_asked else None,
+        GOODPUT: decided / hours if were_nodes_asked else None,
         "reserve_p50_ms": latency.percentile(0.5),
         "reserve_p99_ms": latency.percentile(0.99),
         "busy_share": busy,

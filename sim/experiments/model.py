@@ -2,10 +2,12 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
+from math import isclose
 from typing import Any
 
 from sim.experiments.measuring import MEASURES, Measure
-from sim.measure.run_metadata import FAIL, MODEL, VIRTUAL
+from sim.experiments.setting_names import STRATEGY, shapes_contention
+from sim.measure.run_metadata import FAIL, MODEL, PASS, VIRTUAL
 
 SCHEMA_VERSION = 2
 """Version of the file's schema, raised when a member is removed or changes its meaning."""
@@ -19,8 +21,16 @@ class Interval:
     low: float | None
     high: float | None
     half_width: float | None
+    """Half the distance from ``low`` to ``high``."""
     count: int
     """Number of replications."""
+
+    @property
+    def is_symmetric(self) -> bool:
+        """Whether the value is in the middle. An interval that was cut to the possible values may be one-sided."""
+        if self.low is None or self.high is None:
+            return True
+        return isclose(self.value, (self.low + self.high) / 2, abs_tol=1e-9)
 
 
 @dataclass(frozen=True, slots=True)
@@ -159,11 +169,30 @@ class SweepReport:
         """A sentence to show instead of a ``FAIL`` that is only due to insufficient settings being tried too; else
         empty.
         """
+        if self._fails_only_without_control:
+            failed = sum(cell.verdicts.get(FAIL, 0) for cell in self.cells)
+            return (
+                f"{failed:,} of the {self.runs:,} runs failed, all with the strategy none. That is expected: none has no "
+                "concurrency control, and shows what the other strategies prevent."
+            )
         is_enough = any(all(margin and margin.value >= 0 for margin in cell.margins.values()) for cell in self.cells)
         if not self.answer or not is_enough or self.has_nodes or self.verdict != FAIL:
             return ""
         missed = sum(cell.verdicts.get(FAIL, 0) for cell in self.cells)
         return f"{missed:,} of the {self.runs:,} runs missed a limit, which is expected: a sweep tries settings on both sides of it."
+
+    @property
+    def _fails_only_without_control(self) -> bool:
+        """Whether the strategy ``none`` failed, and all runs of the other strategies passed."""
+        controlled = [cell for cell in self.cells if cell.settings.get(STRATEGY) != "none"]
+        verdicts = {verdict for cell in controlled for verdict in cell.verdicts}
+        is_complete = all(cell.verdicts.keys() <= {PASS, FAIL} and not cell.lost for cell in self.cells)
+        return self.verdict == FAIL and verdicts == {PASS} and is_complete
+
+    @property
+    def is_about_contention(self) -> bool:
+        """Whether the nodes' strategy varies, or the crowds that race for a point."""
+        return self.has_nodes and any(shapes_contention(axis.path) for axis in self.axes)
 
     @property
     def has_nodes(self) -> bool:

@@ -10,7 +10,7 @@ from nodes.util.infrequent_gc import infrequent_gc
 from sim.audit import audit
 from sim.errors import ExperimentError, LaboratoryError
 from sim.experiments.margins import limits_of, margins_of
-from sim.experiments.measuring import Measured, measure, records_of
+from sim.experiments.measuring import DOUBLE_BOOKINGS, Measured, measure, records_of
 from sim.experiments.quick_run import play_quickly
 from sim.experiments.replication import Result, Task
 from sim.history import select_history
@@ -103,6 +103,8 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
         page = render(report).encode()
     records = records_of(files)
     found = measure(records, task.warm_up)
+    if task.has_nodes:
+        found.figures[DOUBLE_BOOKINGS] = report.promises["P1"].double_bookings
     margins = margins_of(report.slo, files, records, found.from_s, select_history(folder.history, ("fate",)))
     verdict: dict[str, Any] = {"verdict": report.verdict, "explanation": report.explanation, "trace_hash": trace_hash}
     return _result(task, loaded, found, started_s, **verdict, margins=margins, notes=report.notes, report=page)

@@ -34,6 +34,7 @@ from sim.experiments.measuring import (
     MILLISECONDS,
     OF_A_YEAR,
     OF_BOOKINGS,
+    OF_CONTENTION,
     OF_NODES,
     REVENUE,
     SECONDS,
@@ -43,7 +44,7 @@ from sim.experiments.measuring import (
 )
 from sim.experiments.model import SCHEMA_VERSION, CellRow, SweepReport
 from sim.experiments.payback import payback_columns, ranking
-from sim.experiments.setting_names import is_scheduler, value_words
+from sim.experiments.setting_names import has_no_order, value_words
 from sim.experiments.summary import label_of
 from sim.files import read_versioned, replace_file
 from sim.measure.run_metadata import FAIL, PASS, VIRTUAL
@@ -124,13 +125,14 @@ def _context(report: SweepReport) -> Mapping[str, object]:
     panels = _panels(report, series, _by_interest(report))
     main = next(iter(report.measured(_by_interest(report))), None)
     verdicts = sum((Counter(cell.verdicts) for cell in report.cells), Counter[str]())
-    verdict_words = {FAIL: "missed", PASS: "held"} if report.scope else {}
+    verdict_words = {FAIL: "missed", PASS: "held"} if report.scope and not report.has_nodes else {}
     without = {*(() if report.has_nodes else OF_NODES), *(() if report.measured(OF_POWER) else OF_POWER)}
     without |= set() if report.measured(OF_A_YEAR) else set(OF_A_YEAR)
     without |= set() if report.measured([TOO_DEAR]) else {TOO_DEAR}
     return {
         "report": report,
         "ranking": ranking(report.cells),
+        "contention": report.measured(OF_CONTENTION) if report.is_about_contention else [],
         "style": style_of_pages(),
         "script": _text(_STYLE_OF_RUNS / "report.js"),
         "first": panels[:_FIRST_MAX],
@@ -154,7 +156,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
         ],
         "all_measures": [measure for measure in MEASURES.values() if measure.name not in without],
         "value_words": value_words,
-        "are_bars": bool(report.axes) and is_scheduler(report.axes[0].path),
+        "are_bars": bool(report.axes) and has_no_order(report.axes[0].path),
         "formatted": format_estimate,
         "two_lines": _two_lines,
         "range_of_runs": format_range,
@@ -167,7 +169,7 @@ def _context(report: SweepReport) -> Mapping[str, object]:
 
 def _by_interest(report: SweepReport) -> list[str]:
     """Return the measures with a chart: first the measures named by limits, then by relevance to the sweep's
-    subject.
+    subject. In a sweep about contention, the measures of requests come before all others.
     """
     limits = [parse_limit(limit) for limit in dict.fromkeys(limit for cell in report.cells for limit in cell.margins)]
     varies_servers = any(axis.path.startswith(_SERVER_SETTINGS) for axis in report.axes)
@@ -179,10 +181,11 @@ def _by_interest(report: SweepReport) -> list[str]:
     asked = {figure.name for limit in limits for figure in limit.figures}
     if any("price" in axis.path or "tariff" in axis.path for axis in report.axes):
         asked |= {REVENUE, TOO_DEAR}
-    return sorted(
-        dict.fromkeys([MARGIN, YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS]),
-        key=lambda name: name not in {MARGIN, *asked},
+    ordered = sorted(
+        [MARGIN, YEARLY_REVENUE, *names, *OF_POWER, *_OF_POINTS], key=lambda name: name not in {MARGIN, *asked}
     )
+    leading = (*OF_CONTENTION, *_OF_SERVERS) if report.is_about_contention else ()
+    return list(dict.fromkeys([*leading, *ordered]))
 
 
 def _key_figure(report: SweepReport, measure: Measure) -> str:
@@ -254,10 +257,16 @@ def _is_nothing(series: Sequence[Series], name: str) -> bool:
 
 
 def _two_lines(words: str) -> tuple[str, str]:
-    """Split ``2.1 ± 0.3 min`` into ``2.1 min`` and ``0.3 min``: the rows of a column may have different units."""
+    """Split ``2.1 ± 0.3 min`` into ``2.1 min`` and ``± 0.3 min``: the rows of a column may have different units.
+
+    The ends of an interval in parentheses go to the second line, too.
+    """
+    value, parenthesis, ends = words.partition(" (")
+    if parenthesis:
+        return value, f"({ends}"
     value, _, width = words.partition(" ± ")
     unit = width.partition(" ")[2]
-    return (value if not unit or value.endswith(unit) else f"{value} {unit}"), width
+    return (value if not unit or value.endswith(unit) else f"{value} {unit}"), width and f"± {width}"
 
 
 def _difference(cell: CellRow, measure: Measure) -> tuple[str, bool]:

@@ -19,7 +19,7 @@ from sim.report.model import Note
 from sim.scenario.schema import Scenario
 from sim.statistics.samples import Histogram
 
-RESULT_SCHEMA = 7
+RESULT_SCHEMA = 8
 """Version of the results, and part of the cache key.
 
 Raise the version when a measure changes its meaning or a sweep needs more of a result: old results are then computed

@@ -19,7 +19,9 @@ from sim.statistics.samples import Histogram
 def estimates_of(results: Sequence[Result]) -> dict[str, Estimate]:
     """Estimate every measure from the replications that have a value for the measure."""
     found = {name: _estimate(measure, results) for name, measure in measures_of(results).items()}
-    return {name: estimated for name, estimated in found.items() if estimated is not None}
+    return {
+        name: estimated.within(*MEASURES[name].bounds) for name, estimated in found.items() if estimated is not None
+    }
 
 
 def measures_of(results: Sequence[Result]) -> dict[str, Measure]:

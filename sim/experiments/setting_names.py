@@ -7,6 +7,8 @@ from typing import Any
 from sim.scenario.schema import Scenario
 from sim.wording import count, flow_text, numeral, percent
 
+STRATEGY = "network.strategy"
+"""Path of the setting that chooses the nodes' concurrency control."""
 _LIMIT = re.compile(r"network\.(?:sites\.(\d+)\.)?power\.(?:circuits\.(\d+)\.)?limit_([wa])")
 _PHASES = 3
 _UNITS: dict[str, Callable[[float], str]] = {
@@ -28,6 +30,16 @@ def is_connection(path: str) -> bool:
 def is_scheduler(path: str) -> bool:
     """Whether the setting chooses a scheduler."""
     return path.endswith(".power.scheduler")
+
+
+def shapes_contention(path: str) -> bool:
+    """Whether the setting chooses the nodes' strategy, or describes the crowds that race for a point."""
+    return path == STRATEGY or path.rpartition(".")[2].startswith("crowd")
+
+
+def has_no_order(path: str) -> bool:
+    """Whether the setting's values are names without an order, so that a chart has bars instead of a curve."""
+    return is_scheduler(path) or path == STRATEGY
 
 
 def has_unit(path: str) -> bool:

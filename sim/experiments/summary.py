@@ -20,7 +20,7 @@ from sim.experiments.limits_answer import (
     setting_name,
     titled,
 )
-from sim.experiments.measuring import REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
+from sim.experiments.measuring import MEASURES, REVENUE, UNDECIDED, UNDECIDED_MAX, Measure
 from sim.experiments.model import SCHEMA_VERSION, AxisRow, CellRow, Interval, RunRow, SweepReport
 from sim.experiments.payback import payback_answer, payback_of
 from sim.experiments.replication import Result
@@ -34,6 +34,8 @@ from sim.experiments.schedule import (
     measures_of,
     pooled_percentile,
 )
+from sim.experiments.setting_names import shapes_contention
+from sim.experiments.strategy_answer import strategy_answer
 from sim.measure.run_metadata import MODEL, VIRTUAL
 from sim.measure.simulated_latency import has_fixed_latency, is_about_latency
 from sim.report.model import Note
@@ -75,7 +77,10 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
     results = [result for state in schedule.cells for result in state.in_order]
     axes = [AxisRow(axis.path, list(axis.values), axis_title(axis.path, first.scenario)) for axis in varied]
     verdict, explanation = _judge(schedule, has_nodes=options.has_nodes)
+    is_about_contention = any(shapes_contention(axis.path) for axis in axes)
+    later_energy_max = 1 if is_about_contention else _LATER_ENERGY_MAX
     answers = (
+        strategy_answer(axes, rows),
         payback_answer(axes, rows),
         limits_answer(axes, rows, first.scenario),
         saving_answer(axes, rows),
@@ -107,14 +112,14 @@ def summarise(options: SweepOptions, schedule: Schedule, report_of: ReportOf) ->
         warnings=[
             *_notes(schedule, is_warning=True),
             *_without_revenue(results),
-            *_later_energy(results, _LATER_ENERGY_MAX, 1),
-            *_undecided(rows),
+            *_later_energy(results, later_energy_max, 1),
+            *_undecided(rows, "goodput" if is_about_contention else "accepted requests"),
             *(_untested(schedule) if options.has_nodes and not options.is_local else ()),
         ],
         assumptions=[
             *_warm_up(results),
             *_drawn_fleet(first.scenario),
-            *_later_energy(results, _LATER_ENERGY_MIN, _LATER_ENERGY_MAX),
+            *_later_energy(results, _LATER_ENERGY_MIN, later_energy_max),
             *_notes(schedule, is_warning=False),
         ],
     )
@@ -174,7 +179,7 @@ def _drawn_fleet(scenario: Scenario) -> list[str]:
     return [text] if has_mean and is_fleet else []
 
 
-def _undecided(rows: Sequence[CellRow]) -> list[str]:
+def _undecided(rows: Sequence[CellRow], better_figure: str) -> list[str]:
     """Return a warning if so many requests got no decision that refusals and latencies look too good."""
     shares = {row.label: row.estimates[UNDECIDED].value for row in rows if UNDECIDED in row.estimates}
     worst = max(shares, key=shares.__getitem__, default=None)
@@ -182,7 +187,7 @@ def _undecided(rows: Sequence[CellRow]) -> list[str]:
         return []
     message = (
         f"{share(shares[worst], 1)} of the requests to reserve got no decision with {worst}; they are not among the refused "
-        "ones, and those turned away at once lower the latency, so compare the accepted requests"
+        f"ones, and those turned away at once lower the latency, so compare the {better_figure}"
     )
     return [message]
 
@@ -281,7 +286,9 @@ def _run(result: Result, command: str, report: str | None) -> RunRow:
 def interval_of(estimate: Estimate) -> Interval:
     """Convert an estimate for JSON, which has no infinity."""
     low, high = (end if isfinite(end) else None for end in (estimate.low, estimate.high))
-    return Interval(estimate.value, low, high, estimate.half_width, estimate.count)
+    is_cut = low == estimate.bounds[0] or high == estimate.bounds[1]
+    half_width = (estimate.high - estimate.low) / 2 if is_cut else estimate.half_width
+    return Interval(estimate.value, low, high, half_width, estimate.count)
 
 
 def differences(before: Sequence[Result], after: Sequence[Result]) -> dict[str, Interval]:
@@ -289,7 +296,11 @@ def differences(before: Sequence[Result], after: Sequence[Result]) -> dict[str, 
     earlier = {result.seed: result for result in before}
     pairs = [(earlier[result.seed], result) for result in after if result.seed in earlier]
     found = {measure.name: _difference(measure, pairs) for measure in measures_of([*before, *after]).values()}
-    return {name: interval_of(estimated) for name, estimated in found.items() if estimated is not None}
+    return {
+        name: interval_of(estimated.within(*MEASURES[name].difference_bounds))
+        for name, estimated in found.items()
+        if estimated is not None
+    }
 
 
 def _difference(measure: Measure, pairs: Sequence[tuple[Result, Result]]) -> Estimate | None:

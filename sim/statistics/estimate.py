@@ -1,7 +1,7 @@
 """Means and percentiles of replications with confidence intervals, and their differences."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from math import exp, fsum, inf, lgamma, log, log1p, sqrt
 from statistics import fmean
@@ -94,19 +94,30 @@ class Estimate:
 
     value: float
     half_width: float | None
-    """Half the width of the interval; None for a single replication, which has no variance."""
+    """Half the width of the interval before ``bounds`` cut it; None for a single replication, which has no variance."""
     count: int
     """Number of replications."""
+    bounds: tuple[float, float] = (-inf, inf)
+    """The lowest and the highest value that the quantity can have."""
+
+    def within(self, lowest: float, highest: float) -> "Estimate":
+        """Return the estimate with its interval cut to the possible values.
+
+        The confidence stays the same, because only impossible values are removed. A bound that the value itself
+        exceeds evidently doesn't apply, and is ignored.
+        """
+        bounds = (lowest if lowest <= self.value else -inf, highest if self.value <= highest else inf)
+        return replace(self, bounds=bounds)
 
     @property
     def low(self) -> float:
         """The lower end of the interval; minus infinity without an interval."""
-        return -inf if self.half_width is None else self.value - self.half_width
+        return -inf if self.half_width is None else max(self.value - self.half_width, self.bounds[0])
 
     @property
     def high(self) -> float:
         """The upper end of the interval; infinity without an interval."""
-        return inf if self.half_width is None else self.value + self.half_width
+        return inf if self.half_width is None else min(self.value + self.half_width, self.bounds[1])
 
     @property
     def relative_half_width(self) -> float:

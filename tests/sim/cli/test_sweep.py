@@ -331,11 +331,21 @@ def test_only_a_report_with_nodes_cites_their_databases(tmp_path: Path, mode: st
 
 @pytest.mark.long
 @pytest.mark.usefixtures("sweeps_in_process")
-def test_the_table_of_strategies_shows_accepted_and_undecided_requests() -> None:
-    """By refusals and p99 alone, ``row_lock`` would look best."""
-    changes = ("virtual.crowd_size=16", "network.strategy=mailbox,row_lock", "time.duration_s=120")
+def test_the_table_of_strategies_leads_with_double_bookings_goodput_and_p99() -> None:
+    """By p99 alone, ``row_lock`` would look best. The double bookings are those of a single run's audit."""
+    changes = ("virtual.crowd_size=16", "time.duration_s=120")
     words = [word for change in changes for word in ("--set", change)]
-    said = recarga("sweep", "strategies", *words, "--replications", "2", "--workers", "1", "--out", "out")
+    options = ("--set", "network.strategy=mailbox,row_lock,none", "--replications", "2", "--workers", "1")
+    said = recarga("sweep", "strategies", *words, *options, "--out", "out")
     (header,) = (line for line in said.out.splitlines() if "reserve latency p99" in line)
-    assert all(title in header for title in ("accepted requests", "refused requests", "undecided requests"))
+    titles = "strategy runs double bookings goodput reserve latency p99"
+    assert header.split() == titles.split()
+    assert "BRL" not in said.out
     assert "of the requests to reserve got no decision with strategy row_lock" in said.out
+    assert "Only none booked a point twice; of the other strategies, mailbox had the highest goodput." in said.out
+    assert "all with the strategy none. That is expected" in said.out
+    assert said.code == 99
+    recarga("run", "strategies", *words, "--set", "network.strategy=none", "--out", "run")
+    single = json.loads(Path("run/report.json").read_text())
+    figures = json.loads(Path("out/sweep.json").read_text())["cells"][2]["runs"][0]["figures"]
+    assert figures["double_bookings"] == single["promises"]["P1"]["double_bookings"] > 0

@@ -1,0 +1,52 @@
+"""Answers which concurrency strategy decides the most requests without booking a point twice."""
+
+from collections.abc import Sequence
+
+from sim.experiments.figures import format_value
+from sim.experiments.limits_answer import titled
+from sim.experiments.measuring import DOUBLE_BOOKINGS, GOODPUT, MEASURES, OF_CONTENTION, P99
+from sim.experiments.model import AxisRow, CellRow
+from sim.experiments.setting_names import STRATEGY
+from sim.wording import listed
+
+_ALL_SAFE = "No strategy booked a point twice;"
+
+
+def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
+    """Return sentences on the strategies that booked twice, and on the goodput of the other strategies.
+
+    Goodput is compared in the busiest setting. The result is empty if the strategy doesn't vary, or if a figure is
+    missing.
+    """
+    other_axes = [axis for axis in axes if axis.path != STRATEGY]
+    has_figures = all(name in cell.estimates for cell in cells for name in OF_CONTENTION)
+    if len(other_axes) == len(axes) or not has_figures:
+        return ""
+    unsafe = dict.fromkeys(cell.settings[STRATEGY] for cell in cells if cell.estimates[DOUBLE_BOOKINGS].value)
+    safe_cells = [cell for cell in cells if cell.settings[STRATEGY] not in unsafe]
+    if not safe_cells:
+        return "Every strategy booked a point twice."
+    safe_cells.sort(key=lambda cell: -cell.estimates[GOODPUT].value)
+    busiest = {axis.path: safe_cells[0].settings[axis.path] for axis in other_axes}
+    rivals = [cell for cell in safe_cells if busiest.items() <= cell.settings.items()]
+    safety = f"Only {listed(unsafe)} booked a point twice; of the other strategies," if unsafe else _ALL_SAFE
+    where = f" with {titled(other_axes, busiest)}" if busiest else ""
+    figures = "; ".join(map(_figures, rivals))
+    return f"{safety} {_leaders(rivals)}. Goodput and p99{where}: {figures}."
+
+
+def _leaders(rivals: Sequence[CellRow]) -> str:
+    """Return a clause that names the strategies whose goodput is the highest within its confidence interval."""
+    highest = max(cell.estimates[GOODPUT].value for cell in rivals)
+    leaders = [cell for cell in rivals if (cell.estimates[GOODPUT].high or cell.estimates[GOODPUT].value) >= highest]
+    leaders.sort(key=lambda cell: cell.estimates[P99].value)
+    names = [cell.settings[STRATEGY] for cell in leaders]
+    clause = f"{listed(names)} had the highest goodput"
+    has_quickest = len(leaders) > 1 and leaders[0].estimates[P99].value < leaders[1].estimates[P99].value
+    return f"{clause}, and {names[0]} reached it with the lowest p99" if has_quickest else clause
+
+
+def _figures(cell: CellRow) -> str:
+    """Return a strategy with its goodput and p99: ``mailbox 9,800 per h, 18 ms``."""
+    values = (format_value(MEASURES[name], cell.estimates[name].value) for name in (GOODPUT, P99))
+    return f"{cell.settings[STRATEGY]} {', '.join(values)}"

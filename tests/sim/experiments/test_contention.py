@@ -1,0 +1,92 @@
+"""A sweep that compares the concurrency strategies: its answer, its verdict and its page."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+from datetime import UTC, datetime
+from pathlib import Path
+
+import pytest
+
+from sim.experiments.grid import Axis, cells_of
+from sim.experiments.model import AxisRow, Interval, SweepReport
+from sim.experiments.page import render
+from sim.experiments.schedule import Schedule, StoppingRule
+from sim.experiments.strategy_answer import strategy_answer
+from sim.experiments.summary import SweepOptions, summarise
+from sim.statistics.samples import Histogram
+from tests.sim.experiments.made import result_of, rising, scenario_file, summed, task_for
+
+RATES = Axis("fleet.rate_per_h", [10, 20])
+USUAL = {"mailbox": (0, 90), "row_lock": (0, 40), "none": (3, 95)}
+
+
+def swept(folder: Path, outcomes: Mapping[str, tuple[int, int]]) -> SweepReport:
+    """Return a sweep in which each strategy has these double bookings, and this goodput per arriving vehicle."""
+    axes = [RATES, Axis("network.strategy", list(outcomes))]
+    cells = cells_of(scenario_file(folder), axes)
+    rule = StoppingRule(2)
+    schedule = Schedule(cells, rule, task_for, lambda _: None)
+    while (task := schedule.next()) is not None:
+        settings = cells[task.cell].settings
+        double_bookings, goodput = outcomes[settings["network.strategy"]]
+        result = result_of(task, verdict="FAIL" if double_bookings else "PASS")
+        result.figures["double_bookings"] = double_bookings
+        result.figures["goodput_per_h"] = goodput * settings[RATES.path]
+        result.figures["reserve_p99_ms"] = 20.0
+        result.histograms["reserve_ms"] = Histogram([20.0])
+        schedule.take(task, result)
+    options = SweepOptions("quick.yaml", "", "local", "none", axes, rule, datetime.now(UTC), lambda *_: "")
+    return summarise(options, schedule, lambda _: None)
+
+
+def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path: Path) -> None:
+    """``none`` has the highest goodput here, and must not win."""
+    gist, figures = swept(tmp_path, USUAL).answer.split(". ")
+    assert gist == "Only none booked a point twice; of the other strategies, mailbox had the highest goodput"
+    assert " 20: mailbox 1,800 per h, " in figures
+    assert "; row_lock 800 per h, " in figures
+
+
+@pytest.mark.parametrize(
+    ("outcomes", "start"),
+    [
+        ({"mailbox": (0, 9), "optimistic": (0, 9)}, "No strategy booked a point twice; mailbox and optimistic had"),
+        (USUAL | {"mailbox": (1, 90)}, "Only mailbox and none booked a point twice; of the other strategies, row_lock"),
+        ({"mailbox": (1, 9), "none": (1, 9)}, "Every strategy booked a point twice."),
+    ],
+)
+def test_the_answer_follows_the_figures(tmp_path: Path, outcomes: dict[str, tuple[int, int]], start: str) -> None:
+    assert swept(tmp_path, outcomes).answer.startswith(start)
+
+
+def test_p99_decides_between_strategies_whose_goodput_differs_by_chance(tmp_path: Path) -> None:
+    report = swept(tmp_path, {"optimistic": (0, 91), "mailbox": (0, 90)})
+    optimistic, mailbox = report.cells[2:]
+    optimistic.estimates["reserve_p99_ms"] = Interval(250, 240, 260, 10, 2)
+    mailbox.estimates["goodput_per_h"] = Interval(1_800, 1_700, 1_900, 100, 2)
+    answer = strategy_answer(report.axes, report.cells)
+    assert "mailbox and optimistic had the highest goodput, and mailbox reached it with the lowest p99." in answer
+
+
+def test_only_a_failure_of_none_is_called_expected(tmp_path: Path) -> None:
+    usual = swept(tmp_path, USUAL)
+    assert usual.verdict == "FAIL"
+    assert usual.scope.startswith("4 of the 12 runs failed, all with the strategy none. That is expected")
+    broken = swept(tmp_path, USUAL | {"row_lock": (1, 40)})
+    assert broken.scope == ""
+    assert '<p class="word">FAIL</p>' in render(broken)
+
+
+def test_the_page_leads_with_double_bookings_goodput_and_p99(tmp_path: Path) -> None:
+    page = render(swept(tmp_path, USUAL))
+    titles = ("Double bookings", "Goodput", "Reserve latency p99", "Share that charged")
+    for markup in ('class="number">{}</th>', "<h3>{}</h3>"):
+        places = [page.index(markup.format(title)) for title in titles]
+        assert places == sorted(places)
+    assert page.index('id="contention"') < page.index('id="charts"')
+
+
+def test_crowds_make_a_sweep_one_about_contention_and_arrivals_do_not(tmp_path: Path) -> None:
+    report = summed(tmp_path, rising)
+    assert not report.is_about_contention
+    assert replace(report, axes=[AxisRow("virtual.crowd_size", [4, 8])]).is_about_contention
