@@ -194,6 +194,8 @@ class SweepDisplay(Display):
     """The progress of a sweep, with the estimated time left."""
 
     def __init__(self, schedule: "Schedule", slots: int, *, json: bool, has_nodes: bool = True) -> None:
+        from sim.experiments.setting_names import shapes_contention
+
         columns = (
             SpinnerColumn(),
             TextColumn("replications"),
@@ -207,7 +209,8 @@ class SweepDisplay(Display):
         self._failed = 0
         self._started_s = monotonic()
         asks_nodes = any(state.cell.loaded.scenario.asking_classes for state in schedule.cells)
-        self._may_advise = has_nodes and not asks_nodes
+        is_about_contention = any(shapes_contention(path) for state in schedule.cells for path in state.cell.settings)
+        self._may_advise = has_nodes and not asks_nodes and not is_about_contention
         self._failed_words = "failed" if has_nodes else "missed a limit"
 
     def show(self, task: "Task | None", result: "Result | None") -> None:

@@ -16,7 +16,7 @@ from sim.experiments.page import CSV_FILE, HTML_FILE, JSON_FILE
 from sim.experiments.payback import Ranking, ranking
 from sim.experiments.running import OnProgress
 from sim.experiments.schedule import Schedule
-from sim.experiments.setting_names import shapes_contention, value_words
+from sim.experiments.setting_names import value_words
 from sim.experiments.sweeping import PlayedSweep, SweepInterrupted, SweepPlan, cores, settings_of
 from sim.report.wording import listed
 
@@ -67,9 +67,7 @@ class Sweeping(SweepPlan):
 
     @contextmanager
     def _display(self, schedule: Schedule, slots: int) -> Iterator[OnProgress]:
-        # The display advises a slow sweep with nodes to do without them, which a sweep about contention can't.
-        needs_nodes = any(map(shapes_contention, schedule.cells[0].cell.settings))
-        shown = SweepDisplay(schedule, slots, json=self.json, has_nodes=self.has_nodes and not needs_nodes)
+        shown = SweepDisplay(schedule, slots, json=self.json, has_nodes=self.has_nodes)
         with stopping_in_order(), shown as display:
             yield display.show
 

@@ -172,7 +172,7 @@ class SweepReport:
         if self._fails_only_without_control:
             failed = sum(cell.verdicts.get(FAIL, 0) for cell in self.cells)
             return (
-                f"{failed:,} of the {self.runs:,} runs failed, all with the strategy none. That is expected: none has no "
+                f"{failed:,} of the {self.runs:,} runs failed, all with the strategy “none”. That is expected: it has no "
                 "concurrency control, and shows what the other strategies prevent."
             )
         is_enough = any(all(margin and margin.value >= 0 for margin in cell.margins.values()) for cell in self.cells)

@@ -29,7 +29,8 @@ def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
     safe_cells.sort(key=lambda cell: -cell.estimates[GOODPUT].value)
     busiest = {axis.path: safe_cells[0].settings[axis.path] for axis in other_axes}
     rivals = [cell for cell in safe_cells if busiest.items() <= cell.settings.items()]
-    safety = f"Only {listed(unsafe)} booked a point twice; of the other strategies," if unsafe else _ALL_SAFE
+    culprits = listed(f"“{name}”" for name in unsafe)  # without quotes, "none" would read as "no strategy"
+    safety = f"Only {culprits} booked a point twice; of the other strategies," if unsafe else _ALL_SAFE
     where = f" with {titled(other_axes, busiest)}" if busiest else ""
     figures = "; ".join(map(_figures, rivals))
     return f"{safety} {_leaders(rivals)}. Goodput and p99{where}: {figures}."

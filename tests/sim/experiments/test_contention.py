@@ -42,7 +42,7 @@ def swept(folder: Path, outcomes: Mapping[str, tuple[int, int]]) -> SweepReport:
 def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path: Path) -> None:
     """``none`` has the highest goodput here, and must not win."""
     gist, figures = swept(tmp_path, USUAL).answer.split(". ")
-    assert gist == "Only none booked a point twice; of the other strategies, mailbox had the highest goodput"
+    assert gist == "Only “none” booked a point twice; of the other strategies, mailbox had the highest goodput"
     assert " 20: mailbox 1,800 per h, " in figures
     assert "; row_lock 800 per h, " in figures
 
@@ -51,7 +51,10 @@ def test_the_answer_compares_the_safe_strategies_in_the_busiest_setting(tmp_path
     ("outcomes", "start"),
     [
         ({"mailbox": (0, 9), "optimistic": (0, 9)}, "No strategy booked a point twice; mailbox and optimistic had"),
-        (USUAL | {"mailbox": (1, 90)}, "Only mailbox and none booked a point twice; of the other strategies, row_lock"),
+        (
+            USUAL | {"mailbox": (1, 90)},
+            "Only “mailbox” and “none” booked a point twice; of the other strategies, row_lock",
+        ),
         ({"mailbox": (1, 9), "none": (1, 9)}, "Every strategy booked a point twice."),
     ],
 )
@@ -71,7 +74,7 @@ def test_p99_decides_between_strategies_whose_goodput_differs_by_chance(tmp_path
 def test_only_a_failure_of_none_is_called_expected(tmp_path: Path) -> None:
     usual = swept(tmp_path, USUAL)
     assert usual.verdict == "FAIL"
-    assert usual.scope.startswith("4 of the 12 runs failed, all with the strategy none. That is expected")
+    assert usual.scope.startswith("4 of the 12 runs failed, all with the strategy “none”. That is expected")
     broken = swept(tmp_path, USUAL | {"row_lock": (1, 40)})
     assert broken.scope == ""
     assert '<p class="word">FAIL</p>' in render(broken)
