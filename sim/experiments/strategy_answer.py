@@ -10,6 +10,8 @@ from sim.experiments.setting_names import STRATEGY
 from sim.wording import listed
 
 _ALL_SAFE = "No strategy booked a point twice;"
+_SAME_GOODPUT_SHARE = 0.98
+"""Share of the highest goodput from which a strategy counts as equally good."""
 
 
 def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
@@ -37,9 +39,9 @@ def strategy_answer(axes: Sequence[AxisRow], cells: Sequence[CellRow]) -> str:
 
 
 def _leaders(rivals: Sequence[CellRow]) -> str:
-    """Return a clause that names the strategies whose goodput is the highest within its confidence interval."""
+    """Return a clause that names the strategies with about the highest goodput, and the quickest of them."""
     highest = max(cell.estimates[GOODPUT].value for cell in rivals)
-    leaders = [cell for cell in rivals if (cell.estimates[GOODPUT].high or cell.estimates[GOODPUT].value) >= highest]
+    leaders = [cell for cell in rivals if cell.estimates[GOODPUT].value >= _SAME_GOODPUT_SHARE * highest]
     leaders.sort(key=lambda cell: cell.estimates[P99].value)
     names = [cell.settings[STRATEGY] for cell in leaders]
     clause = f"{listed(names)} had the highest goodput"

@@ -30,7 +30,7 @@ def test_a_share_stays_between_0_and_100_percent_in_all_files(tmp_path: Path) ->
     row = next(row for row in rows if row["measure"] == "served_share")
     assert [float(row[column]) for column in ("low", "high", "half_width")] == [0, 1, 0.5]
     page = (tmp_path / "sweep.html").read_text()
-    assert "87.5 %<small> (0 % to 100 %)</small>" in page
+    assert '87.5 %<small class="range"> (0 % to 100 %)</small>' in page
     assert "158.8" not in page
 
 

@@ -62,11 +62,10 @@ def test_the_answer_follows_the_figures(tmp_path: Path, outcomes: dict[str, tupl
     assert swept(tmp_path, outcomes).answer.startswith(start)
 
 
-def test_p99_decides_between_strategies_whose_goodput_differs_by_chance(tmp_path: Path) -> None:
+def test_p99_decides_between_strategies_whose_goodput_is_nearly_the_same(tmp_path: Path) -> None:
     report = swept(tmp_path, {"optimistic": (0, 91), "mailbox": (0, 90)})
-    optimistic, mailbox = report.cells[2:]
+    optimistic = report.cells[2]
     optimistic.estimates["reserve_p99_ms"] = Interval(250, 240, 260, 10, 2)
-    mailbox.estimates["goodput_per_h"] = Interval(1_800, 1_700, 1_900, 100, 2)
     answer = strategy_answer(report.axes, report.cells)
     assert "mailbox and optimistic had the highest goodput, and mailbox reached it with the lowest p99." in answer
 
