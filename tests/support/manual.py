@@ -17,6 +17,7 @@ def missing(shown: str, printed: str) -> list[str]:
     """Return what the page shows but wasn't printed. Numbers may differ, because a seed's run changes with the code."""
 
     def wording(text: str) -> str:
-        return " ".join(re.sub(r"\d+(?:[.,]\d+)*", "0", text).split())
+        words = " ".join(re.sub(r"\d+(?:[.,]\d+)*", "0", text).split())
+        return words.replace("(0 % to 0 %)", "± 0 %")  # the numbers decide whether a share's interval is cut
 
     return [part for part in re.split(r"[…\n]", shown) if wording(part) not in wording(printed)]
