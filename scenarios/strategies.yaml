@@ -18,6 +18,8 @@ network:
   terms: {no_show_s: 300, early_start_s: 300, late_stop_s: 300, cancel_until_s: 0, min_window_s: 60}
 fleet:
   vehicles: 10
+  crowds_per_hour: 400
+  crowd_size: 16
   look_radius_m: 20000
   # Nearly all crowds want the same point.
   popularity_zipf_s: 3
@@ -31,11 +33,9 @@ client: {timeout_ms: 10000}
 virtual:
   # From a local NVMe disk to the network disk of a rented server.
   fsync_ms: {uniform: [0.3, 3]}
-  crowds_per_hour: 400
-  crowd_size: 16
 sweep:
   set:
-    virtual.crowd_size: [4, 8, 16, 32]
+    virtual.crowd_size: [4, 8, 16, 32]    # the other name of fleet.crowd_size, under which programs read sweep.csv
     network.strategy: [mailbox, row_lock, optimistic, none]
   replications: 5
   warm_up: none
