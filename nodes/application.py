@@ -1,17 +1,15 @@
 """The FastAPI application of one node."""
 
-import asyncio
-from functools import lru_cache, partial
+from functools import partial
 from typing import Any
 
-import orjson
-from fastapi import FastAPI, Request, Response
+from fastapi import FastAPI
 from starlette.middleware.errors import ServerErrorMiddleware
-from starlette.routing import BaseRoute, Route
+from starlette.routing import BaseRoute
 from starlette.types import ASGIApp, Receive, Scope, Send
 
 from nodes.api import errors
-from nodes.api.documentation import DESCRIPTION, add_problem_schema, add_security
+from nodes.api.documentation import DESCRIPTION, add_problem_schema, add_security, make_stream_valid
 from nodes.api.examples import add_examples
 from nodes.api.middleware.auth import AuthMiddleware, guard, permitted_roles
 from nodes.api.middleware.body_limit import BodyLimit
@@ -21,6 +19,7 @@ from nodes.api.middleware.mount import Mount
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.docs_page import docs_routes
+from nodes.api.routes.documents import document_routes
 from nodes.api.routes.export import export_router
 from nodes.api.routes.health import health_router
 from nodes.api.routes.legacy import legacy_router
@@ -124,11 +123,11 @@ def create_app(
     app.add_middleware(ReadRequests)
     errors.install(app)
     handler = RequestHandler(node, authenticator)
-    app.router.routes.append(_document_route(app, node))
     app.router.routes.extend(api_routes(node, handler))
     if seed_contract is not LegacyApi.OFF:
         app.router.routes.extend(legacy_router(handler).routes)
     app.router.routes.extend(web_routes("/ui", web_broker, web_tiles))
+    app.router.routes.extend(document_routes(app, node))
     app.router.routes.extend(docs_routes())
     if authenticator is not None:
         guard(app, node, seed_contract)
@@ -138,24 +137,9 @@ def create_app(
         if app.openapi_schema is None:
             add_problem_schema(document())
             add_security(document())
+            make_stream_valid(document())
         add_examples(document(), node.clock.now_ms())
         return document()
 
     app.openapi = with_problems  # type: ignore[method-assign] # FastAPI's documented way to extend the document
     return app
-
-
-def _document_route(app: FastAPI, node: Node) -> Route:
-    """Return the route of the OpenAPI document, whose examples change every hour."""
-    building = asyncio.Lock()
-
-    @lru_cache(maxsize=1)
-    def encoded(_hour: int) -> bytes:
-        return orjson.dumps(app.openapi())
-
-    async def openapi(_: Request) -> Response:
-        async with building:  # the first time takes half a second
-            document = await asyncio.to_thread(encoded, node.clock.now_ms() // 3_600_000)
-        return Response(document, media_type="application/json")
-
-    return Route("/openapi.json", openapi, include_in_schema=False)

@@ -79,6 +79,8 @@ _FORWARDED = (
     "deadline-passed",
     "deadline-exceeded",
 )
+COMMON_PROBLEMS = frozenset((*_ALWAYS, *_COMMAND, *_FORWARDED))
+"""Problems that don't depend on what an operation does."""
 
 KEY_HEADER: dict[str, Any] = {
     "name": "Idempotency-Key",
@@ -208,6 +210,13 @@ def add_security(document: dict[str, Any]) -> None:
         "bearer": {"type": "http", "scheme": "bearer", "bearerFormat": "JWT", "description": _BEARER},
         "cookie": {"type": "apiKey", "in": "cookie", "name": f"{COOKIE}80", "description": _COOKIE},
     }
+
+
+def make_stream_valid(document: dict[str, Any]) -> None:
+    """Turn the event stream's ``itemSchema`` into an extension. FastAPI writes this field of OpenAPI 3.2 into 3.1."""
+    stream = document["paths"]["/v1/events"]["get"]["responses"]["200"]["content"]["text/event-stream"]
+    if "itemSchema" in stream:
+        stream["x-oai-itemSchema"] = stream.pop("itemSchema")
 
 
 def add_problem_schema(document: dict[str, Any]) -> None:

@@ -7,7 +7,11 @@ mutually exclusive fields, and times in the past.
 from datetime import UTC, datetime
 from typing import Any
 
+import orjson
+
 _POINT = "server1.centro-01"
+_OTHER_POINT = "server1.centro-02"
+_NEAR = {"lat": -8.063, "lon": -34.871, "radius_m": 2_000}
 _RESERVATION = "server1.centro-01.r2-17"
 _TRIP = "server1.trip.t2-5"
 _TARIFF = {"currency": "BRL", "energy": 1.899, "idle": {"after_min": 10, "per_min": 0.5}}
@@ -30,9 +34,9 @@ BODIES: dict[str, dict[str, Any]] = {
     "startReservation": _DRIVER,
     "plugIn": {**_DRIVER, "duration_s": 3_600},
     "meter": {"energy_wh": 0},
-    "stop": {**_DRIVER, "energy_wh": 0},
+    "stop": _DRIVER,
     "searchHeldPoints": {
-        "filters": {"near": {"lat": -8.063, "lon": -34.871, "radius_m": 2_000}},
+        "filters": {"near": _NEAR},
         "after": "",
         "limit": 10,
     },
@@ -67,7 +71,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "putCompany": {"name": "Recarga Sul", "party": "BR-SUL"},
     "changeContact": {"language": "pt", "muted": ["full"]},
     "putPartner": {"accept_drivers": True, "send_drivers": True},
-    "relocateReservation": {"point_id": "server1.centro-02"},
+    "relocateReservation": {"point_id": _OTHER_POINT},
     "setHubClients": {"hub_clients": ["DE-NOR", "FR-MID"]},
     "connectParty": {"origins": ["https://ocpi.example"], "accept_drivers": True},
     "putLocation": {
@@ -89,7 +93,8 @@ BODIES: dict[str, dict[str, Any]] = {
         "tipo_conector": "CCS2",
         "preco_kwh": 1.89,
     },
-    "reservar": {"server_id": "server1", "nome_posto": "Boa Vista", "nome_cliente": "ana"},
+    # A legacy reservation lasts a day, which would use up all the time that ana may reserve in the other examples.
+    "reservar": {"server_id": "server1", "nome_posto": "Boa Vista", "nome_cliente": "maria"},
 }
 """Example bodies without times, by ``operationId``."""
 _LISTS = ("listReservations", "listSessions", "listTrips", "listWaiting", "exportDriver", "exportDriverPage")
@@ -117,13 +122,39 @@ def add_examples(document: dict[str, Any], now_ms: int) -> None:
                     parameter["example"] = _DRIVER["driver_id"]
 
 
+def with_own_points(document: bytes, node_id: str, points: list[dict[str, Any]]) -> bytes:
+    """Return an encoded document whose examples name the given points of a node, which are items of ``listPoints``.
+
+    Without points, the examples name the points that the examples of ``createPoint`` and ``criarPonto`` create at this
+    node. The replacement works on bytes, so that the document needn't be built again for each request.
+    """
+    point_id = f"{node_id}.{BODIES['createPoint']['id']}"
+    legacy_body = BODIES["reservar"] | {"server_id": node_id}
+    bodies = []
+    if points:
+        point_id = points[0]["id"]
+        legacy_body["nome_posto"] = points[-1]["name"]
+        bodies.append((BODIES["relocateReservation"], {"point_id": points[-1]["id"]}))
+        location = points[0]["location"] or {}
+        if location.get("lat") is not None:
+            bodies.append((_NEAR, _NEAR | {"lat": location["lat"], "lon": location["lon"]}))
+    document = document.replace(_POINT.encode(), point_id.encode())  # also in the ids of reservations and sessions
+    for sample, own in (*bodies, (BODIES["reservar"], legacy_body)):
+        document = document.replace(orjson.dumps(sample), orjson.dumps(own))
+    return document
+
+
+def with_driver(document: bytes, driver_id: str) -> bytes:
+    """Return an encoded document whose examples name the given driver."""
+    return document.replace(orjson.dumps(_DRIVER["driver_id"]), orjson.dumps(driver_id))
+
+
 def _body(operation: str, now_ms: int) -> dict[str, Any]:
     start_ms = now_ms - now_ms % _HOUR_MS + _DAY_MS
     if operation == "planTrip":
         stops = [
             {"point_id": _POINT, "start": _iso(start_ms), "end": _iso(start_ms + _HOUR_MS)},
-            {"near": {"lat": -8.063, "lon": -34.871, "radius_m": 2_000}}
-            | {"start": _iso(start_ms + 3 * _HOUR_MS), "end": _iso(start_ms + 4 * _HOUR_MS)},
+            {"near": _NEAR} | {"start": _iso(start_ms + 3 * _HOUR_MS), "end": _iso(start_ms + 4 * _HOUR_MS)},
         ]
         return {**_DRIVER, "stops": stops}
     if operation == "prepareStop":

@@ -21,9 +21,10 @@ from nodes.responses.problems import error_answer
 
 _SAFE = ("GET", "HEAD", "OPTIONS")
 _PAGES = dict.fromkeys(
-    ("/openapi.json", "/docs", "/docs/{file}", "/ui", "/ui/", "/ui/{version}/{path:path}"), EVERYBODY
+    ("/openapi.json", "/docs", "/docs/{audience}.json", "/docs/{file}", "/ui", "/ui/", "/ui/{version}/{path:path}"),
+    EVERYBODY,
 )
-"""Pages and static files, which contain no user data."""
+"""Pages and static files, which contain no user data. The OpenAPI documents name points only to a caller with a token."""
 _UNCOUNTED = ("/healthz", "/readyz")
 """Monitoring routes, exempt from authentication and rate limits in order to work under overload."""
 

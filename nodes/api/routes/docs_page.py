@@ -1,4 +1,4 @@
-"""``/docs``: the OpenAPI document as a page (Swagger UI), with all files served by this node."""
+"""``/docs``: the OpenAPI documents of ``audiences`` as a page (Swagger UI), with all files served by this node."""
 
 import asyncio
 from functools import lru_cache
@@ -18,27 +18,75 @@ _PAGE = b"""<!DOCTYPE html>
 <title>Recarga node: API</title>
 <link rel="stylesheet" href="docs/swagger-ui.css">
 <link rel="icon" href="docs/favicon.png">
+<style>
+nav { display: flex; flex-wrap: wrap; gap: 8px 24px; box-sizing: border-box; max-width: 1460px; margin: auto; padding: 12px 20px 0; font-family: sans-serif }
+nav a[aria-current] { color: inherit; font-weight: bold; text-decoration: none }
+</style>
 </head>
 <body>
+<nav aria-label="Parts of the API">
+<a href="?for=drivers">Drivers</a>
+<a href="?for=operators">Operators</a>
+<a href="?for=partners">Partners and nodes</a>
+<a href="openapi.json">Complete OpenAPI document</a>
+</nav>
 <div id="swagger-ui"></div>
 <script src="docs/swagger-ui-bundle.js"></script>
 <script src="docs/start.js"></script>
 </body>
 </html>
 """
-_START = b"""SwaggerUIBundle({
-  url: "openapi.json",
-  dom_id: "#swagger-ui",
-  deepLinking: true,
-  presets: [SwaggerUIBundle.presets.apis],
-  validatorUrl: null,
-  requestInterceptor: (request) => {
-    if (request.headers["Idempotency-Key"]?.startsWith("example-")) {  // a new request needs a new key
-      request.headers["Idempotency-Key"] = `example-${Date.now()}`;
+_START = b"""const links = [...document.querySelectorAll("nav a[href^='?for=']")];
+const audienceOf = (link) => new URL(link.href).searchParams.get("for");
+const documentOf = (link) => new URL(`docs/${audienceOf(link)}.json`, location).href;
+
+// A link such as #/reservations/reserve may name an operation of another audience, or one that is under another tag.
+async function followDeepLink(current) {
+  const [, tag, name] = decodeURIComponent(location.hash).split("/");
+  for (const link of tag ? new Set([current, ...links]) : []) {
+    const { paths } = await (await fetch(documentOf(link))).json();
+    const operations = Object.values(paths).flatMap(Object.values);
+    const found = operations.find((operation) => (name ? operation.operationId === name : operation.tags[0] === tag));
+    if (found) {
+      history.replaceState(null, "", `${link.href}#/${found.tags[0]}${name ? `/${name}` : ""}`);
+      return link;
     }
-    return request;
-  },
-});
+  }
+  return current;
+}
+
+function show(link) {
+  link.ariaCurrent = "page";
+  // A node with keys names its points in the examples only to a caller with a token.
+  const authorize = (original, system) => (credentials) => {
+    original(credentials);
+    system.specActions.download();
+  };
+  let ui;  // the first request is made before SwaggerUIBundle returns
+  ui = SwaggerUIBundle({
+    url: documentOf(link),
+    dom_id: "#swagger-ui",
+    deepLinking: true,
+    defaultModelsExpandDepth: -1,
+    presets: [SwaggerUIBundle.presets.apis],
+    plugins: [() => ({ statePlugins: { auth: { wrapActions: { authorize } } } })],
+    validatorUrl: null,
+    requestInterceptor: (request) => {
+      if (request.headers["Idempotency-Key"]?.startsWith("example-")) {  // a new request needs a new key
+        request.headers["Idempotency-Key"] = `example-${Date.now()}`;
+      }
+      const token = request.loadSpec && ui?.authSelectors.authorized().getIn(["bearer", "value"]);
+      if (token) {
+        request.headers.Authorization = `Bearer ${token}`;
+      }
+      return request;
+    },
+  });
+}
+
+const asked = new URLSearchParams(location.search).get("for");
+const current = links.find((link) => audienceOf(link) === asked) ?? links[0];
+followDeepLink(current).catch(() => current).then(show);
 """
 _FILES = MappingProxyType(
     {"swagger-ui.css": "text/css", "swagger-ui-bundle.js": "text/javascript", "favicon.png": "image/png"}

@@ -1,52 +1,142 @@
 """``/docs`` in a browser works under its own Content Security Policy, without files of other servers."""
 
 import asyncio
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
 import pytest
 
 from nodes.api.routes.docs_page import _FILES
+from nodes.requests.principal import Role
+from tests.nodes.attacks.network import network
 from tests.nodes.running import Client, running_node
 from tests.sim.report.chromium import browser
 
-OPERATION = "#operations-reservations-reserve"
-READING = "#operations-points-listPoints"
+_WAIT_MS = 120_000
 
 
-def look(url: str) -> dict[str, Any]:
-    """Open the page and one operation, and try another; return the requested URLs, the console errors and the visible text."""
+@contextmanager
+def docs_page(base: str) -> Iterator[Any]:
+    """Open ``/docs``. Afterwards, check that the page asked only for URLs below ``base``, and reported no errors."""
     with browser() as chromium:
         page = chromium.new_context().new_page()
+        page.set_default_timeout(_WAIT_MS)
         asked: list[str] = []
         said: list[str] = []
         page.on("request", lambda request: asked.append(request.url))
         page.on("console", lambda message: said.append(message.text))
         page.on("pageerror", lambda error: said.append(str(error)))
-        page.goto(f"{url}/docs", timeout=120_000)
-        page.wait_for_selector(OPERATION, timeout=120_000)
-        page.click(f"{OPERATION} button.opblock-summary-control")
-        page.wait_for_selector(f"{OPERATION} .opblock-body", timeout=120_000)
-        page.click(f"{READING} button.opblock-summary-control")
-        page.click(f"{READING} .try-out__btn")
-        page.click(f"{READING} button.execute")
-        page.wait_for_selector(f"{READING} .live-responses-table", timeout=120_000)
-        return {"asked": asked, "said": said, "text": page.inner_text("body")}
+        page.goto(f"{base}/docs")
+        yield page
+    assert all(url.startswith((f"{base}/", "data:")) for url in asked), asked
+    assert [text for text in said if "status of 409" not in text] == []
+
+
+def operation(page: Any, name: str) -> Any:
+    """Return the section of an operation."""
+    return page.locator(f".opblock[id$='-{name}']")
+
+
+def try_out(page: Any, name: str, pasted_id: str | None = None) -> tuple[int, Any]:
+    """Open an operation and execute its example. Return the status and the body that the page shows."""
+    section = operation(page, name)
+    section.locator("button.opblock-summary-control").click()
+    section.locator(".try-out__btn").click()
+    if pasted_id is not None:
+        section.locator("tr[data-param-name=id] input").fill(pasted_id)
+    return execute(section)
+
+
+def execute(section: Any) -> tuple[int, Any]:
+    """Press "Execute". Return the status and the body that the page shows."""
+    section.locator("button.execute").click()
+    response = section.locator(".live-responses-table .response")
+    status = response.locator(".response-col_status").inner_text()
+    return int(status[:3]), json.loads(response.locator(".highlight-code code").inner_text())
+
+
+def charge(page: Any, reservation_id: str) -> None:
+    """Start the session of a reservation, and stop the session."""
+    status, session = try_out(page, "startReservation", reservation_id)
+    assert status == 201, session
+    status, stopped = try_out(page, "stop", session["id"])
+    assert (status, stopped.get("id")) == (200, session["id"]), stopped
+
+
+def take_the_first_steps(base: str) -> None:
+    """Find a point, reserve, try the same as a second driver, charge and stop."""
+    with docs_page(base) as page:
+        status, found = try_out(page, "listPoints")
+        assert (status, [point["id"] for point in found["items"]]) == (200, ["server1.cais"])
+        status, reservation = try_out(page, "reserve")
+        assert (status, reservation["point_id"]) == (201, "server1.cais")
+
+        section = operation(page, "reserve")
+        section.locator(".btn-clear").click()
+        body = section.locator("textarea")
+        body.fill(body.input_value().replace("ana", "bruno"))
+        status, problem = execute(section)
+        assert (status, problem["type"]) == (409, "urn:recarga:problem:window-taken")
+
+        charge(page, reservation["id"])
 
 
 @pytest.mark.system
 @pytest.mark.timeout(600)
 @pytest.mark.long
-async def test_a_browser_shows_the_page_and_requests_no_other_host(tmp_path: Path) -> None:
+async def test_a_newcomer_reserves_and_charges_with_the_examples(tmp_path: Path) -> None:
     """Nodes in closed networks have their documentation, too. Behind a proxy everything is below its path."""
     async with running_node(tmp_path, root_path="/charging") as client:
-        base = f"{client.url}/charging"
-        seen = await asyncio.to_thread(look, base)
-    assert all(url.startswith((f"{base}/", "data:")) for url in seen["asked"]), seen["asked"]
-    assert any(url.startswith(f"{base}/v1/points?") for url in seen["asked"])
-    assert seen["said"] == []
-    assert "Reserve a point" in seen["text"]
-    assert "Authorize" in seen["text"]
+        await client.create("cais")
+        await asyncio.to_thread(take_the_first_steps, f"{client.url}/charging")
+        sessions = (await client.get("/v1/sessions?driver_id=ana")).body["items"]
+    assert [session["point_id"] for session in sessions] == ["server1.cais"]
+
+
+def authorize_and_charge(base: str, token: str) -> None:
+    """Enter a token, then reserve, charge and stop."""
+    with docs_page(base) as page:
+        page.click("button.authorize")
+        form = page.locator(".auth-container", has_text="bearer")
+        form.locator("input").fill(token)
+        with page.expect_response("**/drivers.json"):
+            form.locator("button.authorize").click()
+        form.locator("button.btn-done").click()
+        status, reservation = try_out(page, "reserve")
+        assert (status, reservation.get("point_id")) == (201, "server1.a"), reservation
+        charge(page, reservation["id"])
+
+
+@pytest.mark.system
+@pytest.mark.timeout(600)
+@pytest.mark.long
+async def test_the_examples_work_at_a_node_with_keys_after_authorizing(tmp_path: Path) -> None:
+    async with network(tmp_path) as net:
+        token = net.caller(Role.DRIVER, "bia").headers["Authorization"].removeprefix("Bearer ")
+        await asyncio.to_thread(authorize_and_charge, net.nodes["server1"].url, token)
+
+
+def follow_links(base: str) -> None:
+    """Follow the links at the top, and links to operations of the complete document."""
+    with docs_page(base) as page:
+        for title, name in (("Operators", "createPoint"), ("Partners and nodes", "ping"), ("Drivers", "reservar")):
+            page.get_by_role("navigation").get_by_text(title).click()
+            operation(page, name).wait_for()
+            assert page.inner_text("nav [aria-current]") == title
+        for tag, name in (("reservations", "reserve"), ("between%20nodes", "abortStop")):
+            page.goto("about:blank")
+            page.goto(f"{base}/docs#/{tag}/{name}")
+            operation(page, name).locator(".try-out__btn").wait_for()
+
+
+@pytest.mark.system
+@pytest.mark.timeout(600)
+@pytest.mark.long
+async def test_links_lead_to_the_operations_of_every_audience(client: Client) -> None:
+    await asyncio.to_thread(follow_links, client.url)
 
 
 async def test_only_its_own_files_are_served(client: Client) -> None:

@@ -1,11 +1,15 @@
 """The examples in the OpenAPI document, sent to a node as ``/docs`` does."""
 
 import re
+from pathlib import Path
 from typing import Any
+from uuid import uuid4
 
 import pytest
 
-from tests.nodes.running import Client
+from nodes.requests.principal import Role
+from tests.nodes.attacks.network import network
+from tests.nodes.running import Client, running_node
 
 IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s2-18", "trip": "server1.trip.t2-5"}
 """Ids that nodes give, as they are in the examples."""
@@ -84,6 +88,53 @@ async def test_every_example_works_as_it_is(client: Client) -> None:
             ids |= {} if kind is None else {IDS[kind]: reply.body["id"]}
             if stops := reply.body.get("stops"):
                 ids[IDS["reservation"]] = stops[0]["id"]
+
+
+def example_at(path: str, document: dict[str, Any]) -> Any:
+    """Return the example body of a POST."""
+    return document["paths"][path]["post"]["requestBody"]["content"]["application/json"]["example"]
+
+
+@pytest.mark.slow
+async def test_the_examples_name_free_points_of_the_node(tmp_path: Path) -> None:
+    async with running_node(tmp_path, "north") as client:
+        await client.create("a", name="Cais", location={"lat": 1.5, "lon": 2.5})
+        await client.create("b", name='The "old" pier', location={"address": "Pier 1"})
+        document = (await client.get("/openapi.json")).body
+        assert (await client.post("/v1/trips", example_at("/v1/trips", document), headers=new_key())).status == 201
+        assert example_at("/reservar", document)["nome_posto"] == 'The "old" pier'
+        for point_id, status in (("north.a", 201), ("north.b", 201), ("north.a", 409)):
+            body = example_at("/v1/reservations", (await client.get("/docs/drivers.json")).body)
+            assert body["point_id"] == point_id
+            assert (await client.post("/v1/reservations", body, headers=new_key())).status == status
+
+
+@pytest.mark.slow
+async def test_a_node_without_points_names_the_points_that_its_examples_create(tmp_path: Path) -> None:
+    async with running_node(tmp_path, "server-1") as client:
+        document = (await client.get("/openapi.json")).body
+        for path in ("/v1/points", "/v1/reservations", "/", "/reservar"):
+            reply = await client.post(path, example_at(path, document), headers=new_key())
+            assert reply.status in (200, 201), (path, reply.body)
+
+
+@pytest.mark.slow
+async def test_a_node_with_keys_names_its_points_only_to_a_caller_with_a_token(tmp_path: Path) -> None:
+    async with network(tmp_path) as net:
+        for path in ("/openapi.json", "/docs/drivers.json"):
+            assert (
+                example_at("/v1/reservations", (await net.caller(Role.DRIVER).get(path)).body)["point_id"]
+                == "server1.a"
+            )
+            for guest in (net.guest(), net.guest(Authorization="Bearer expired")):
+                document = (await guest.get(path)).body
+                assert example_at("/v1/reservations", document)["point_id"] == "server1.centro-01"
+                assert example_at("/reservar", document)["nome_posto"] == "Boa Vista"
+
+
+def new_key() -> dict[str, str]:
+    """Return a header with an unused idempotency key."""
+    return {"Idempotency-Key": uuid4().hex}
 
 
 def filled(value: Any, ids: dict[str, str]) -> Any:

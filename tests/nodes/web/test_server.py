@@ -106,7 +106,7 @@ def test_a_proxy_may_publish_the_server_below_a_path(network: WebNetwork, user: 
         asked = page.evaluate("performance.getEntriesByType('resource').map(({name}) => new URL(name).pathname)")
         assert {path.split("/")[1] for path in asked} == {"charging"}
         ask(f"{network.server1.url}/openapi.json")  # a slow machine takes longer to build it than the proxy waits
-        for path in ("docs", "docs/start.js", "openapi.json"):
+        for path in ("docs", "docs/start.js", "docs/drivers.json", "openapi.json"):
             assert ask(f"{web.url}/charging/{path}").status == 200
         body = {"point_id": "server1.largo", "driver_id": "bia", "duration_s": 600}
         made = ask(f"{web.url}/charging/v1/reservations", "POST", body, Idempotency_Key="below-a-path")

@@ -1,0 +1,124 @@
+"""The documents that ``/docs`` shows: one part of the OpenAPI document for each audience.
+
+Swagger UI reads its whole document again for each operation that is opened, which takes seconds with the complete one.
+"""
+
+import re
+from typing import Any
+
+import orjson
+
+from nodes.api.documentation import COMMON_PROBLEMS
+
+Json = dict[str, Any]
+
+AUDIENCES = ("drivers", "operators", "partners")
+_FIRST_STEPS = ("listPoints", "reserve", "startReservation", "stop")
+_FIRST_TAG = {
+    "name": "first steps",
+    "description": "Find a point, reserve, start, stop. Paste the `id` of each response into the next request.",
+}
+_SUMMARY = (
+    "Open an operation, then press **Try it out** and **Execute**. If the node has keys, press **Authorize** first."
+)
+_LEGACY_TAG = "API legada"
+_PROBLEM = "application/problem+json"
+_OTHER_PROBLEMS = {
+    "description": "A problem that other operations have too, such as an invalid request, a missing token or a busy "
+    "node. `/openapi.json` lists these problems for each operation.",
+    "content": {_PROBLEM: {"schema": {"$ref": "#/components/schemas/ProblemAnswer"}}},
+}
+_REFERENCE = re.compile(rb'"#/components/schemas/([^"]+)"')
+
+
+def document_for(audience: str, document: Json) -> Json:
+    """Return a document with only the operations of an audience, and the schemas that these operations refer to.
+
+    The result is meant to be served below ``/docs/``. The complete ``document`` stays unchanged.
+    """
+    operations = [
+        (path, method, operation)
+        for path, methods in document["paths"].items()
+        for method, operation in methods.items()
+        if audience in _audiences_of(operation)
+    ]
+    operations.sort(key=lambda entry: _position(entry[2]))
+    paths: dict[str, Json] = {}
+    tags: dict[str, Json] = {}
+    for path, method, operation in operations:
+        tag = _FIRST_TAG if operation["operationId"] in _FIRST_STEPS else {"name": operation["tags"][0]}
+        tags[tag["name"]] = tag
+        parameters = [
+            parameter | {"schema": _without_examples(parameter["schema"])}
+            for parameter in operation.get("parameters", ())
+        ]
+        changes = {
+            "tags": [tag["name"]],
+            "parameters": parameters,
+            "responses": _own_responses(operation["responses"]),
+        }
+        paths.setdefault(path, {})[method] = operation | changes
+    components = document["components"]
+    conventions = (
+        f"<details><summary>Times, units, retries and errors</summary>\n{document['info']['description']}</details>"
+    )
+    return document | {
+        "info": document["info"] | {"description": f"{_SUMMARY}\n\n{conventions}"},
+        "servers": [{"url": "..", "description": "this node"}],
+        "tags": list(tags.values()),
+        "paths": paths,
+        "components": components | {"schemas": _used_schemas(paths, components["schemas"])},
+    }
+
+
+def _audiences_of(operation: Json) -> set[str]:
+    roles = operation.get("x-roles", [])
+    tag = operation["tags"][0]
+    is_for_signing_in = not roles and tag != "operation"
+    audiences = set()
+    if "driver" in roles or is_for_signing_in or tag == _LEGACY_TAG:
+        audiences.add("drivers")
+    if roles == ["node"] or tag == "partners":
+        audiences.add("partners")
+    return audiences or {"operators"}
+
+
+def _position(operation: Json) -> int:
+    """Return the sort key that puts the first steps first, in the order of use."""
+    name = operation["operationId"]
+    return _FIRST_STEPS.index(name) if name in _FIRST_STEPS else len(_FIRST_STEPS)
+
+
+def _without_examples(schema: Json) -> Json:
+    """Return a parameter's schema without examples, with which Swagger UI would fill in every optional filter."""
+    schema = {keyword: value for keyword, value in schema.items() if keyword != "examples"}
+    if "anyOf" in schema:
+        schema["anyOf"] = [_without_examples(option) for option in schema["anyOf"]]
+    return schema
+
+
+def _own_responses(responses: Json) -> Json:
+    """Return an operation's successes and its own problems, with one default response for the common problems."""
+    kept = {}
+    for status, response in responses.items():
+        content = response.get("content", {}).get(_PROBLEM, {})
+        if "examples" not in content:
+            kept[status] = response
+            continue
+        own = {slug: example for slug, example in content["examples"].items() if slug not in COMMON_PROBLEMS}
+        if own:
+            description = " · ".join(example["summary"] for example in own.values())
+            kept[status] = response | {"description": description, "content": {_PROBLEM: content | {"examples": own}}}
+    return kept | {"default": _OTHER_PROBLEMS}
+
+
+def _used_schemas(paths: Json, schemas: Json) -> Json:
+    """Return the schemas that the paths refer to, directly or through other schemas."""
+    used = {}
+    unread = [paths]
+    while unread:
+        for name in map(bytes.decode, _REFERENCE.findall(orjson.dumps(unread.pop()))):
+            if name not in used:
+                used[name] = schemas[name]
+                unread.append(schemas[name])
+    return used
