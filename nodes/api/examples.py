@@ -34,7 +34,7 @@ BODIES: dict[str, dict[str, Any]] = {
     "startReservation": _DRIVER,
     "plugIn": {**_DRIVER, "duration_s": 3_600},
     "meter": {"energy_wh": 0},
-    "stop": _DRIVER,
+    "stop": {**_DRIVER, "energy_wh": 0},
     "searchHeldPoints": {
         "filters": {"near": _NEAR},
         "after": "",
@@ -145,7 +145,8 @@ def with_own_points(document: bytes, node_id: str, points: list[dict[str, Any]])
 
 
 def with_driver(document: bytes, driver_id: str) -> bytes:
-    """Return an encoded document whose examples name the given driver."""
+    """Return an encoded document whose examples name the given driver, and stop a session without reporting energy."""
+    document = document.replace(orjson.dumps(BODIES["stop"]), orjson.dumps(_DRIVER))  # drivers may not report energy
     return document.replace(orjson.dumps(_DRIVER["driver_id"]), orjson.dumps(driver_id))
 
 

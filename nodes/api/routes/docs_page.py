@@ -36,7 +36,8 @@ nav a[aria-current] { color: inherit; font-weight: bold; text-decoration: none }
 </body>
 </html>
 """
-_START = b"""const links = [...document.querySelectorAll("nav a[href^='?for=']")];
+_START = b"""const OPEN_TAGS = ["first steps", "API legada"];
+const links = [...document.querySelectorAll("nav a[href^='?for=']")];
 const audienceOf = (link) => new URL(link.href).searchParams.get("for");
 const documentOf = (link) => new URL(`docs/${audienceOf(link)}.json`, location).href;
 
@@ -62,14 +63,17 @@ function show(link) {
     original(credentials);
     system.specActions.download();
   };
+  // Rendering operations takes a third of the page's time, so a driver's other groups begin closed.
+  const isShown = (original) => (_state, key, byDefault) => original(key, byDefault || OPEN_TAGS.includes(key.at?.(-1)));
   let ui;  // the first request is made before SwaggerUIBundle returns
   ui = SwaggerUIBundle({
     url: documentOf(link),
     dom_id: "#swagger-ui",
     deepLinking: true,
+    docExpansion: link === links[0] ? "none" : "list",
     defaultModelsExpandDepth: -1,
     presets: [SwaggerUIBundle.presets.apis],
-    plugins: [() => ({ statePlugins: { auth: { wrapActions: { authorize } } } })],
+    plugins: [() => ({ statePlugins: { auth: { wrapActions: { authorize } }, layout: { wrapSelectors: { isShown } } } })],
     validatorUrl: null,
     requestInterceptor: (request) => {
       if (request.headers["Idempotency-Key"]?.startsWith("example-")) {  // a new request needs a new key

@@ -126,7 +126,9 @@ def follow_links(base: str) -> None:
             page.get_by_role("navigation").get_by_text(title).click()
             operation(page, name).wait_for()
             assert page.inner_text("nav [aria-current]") == title
-        for tag, name in (("reservations", "reserve"), ("between%20nodes", "abortStop")):
+        page.click(".opblock-tag[data-tag=trips]")
+        operation(page, "planTrip").wait_for()
+        for tag, name in (("reservations", "reserve"), ("trips", "planTrip"), ("between%20nodes", "abortStop")):
             page.goto("about:blank")
             page.goto(f"{base}/docs#/{tag}/{name}")
             operation(page, name).locator(".try-out__btn").wait_for()
