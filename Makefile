@@ -2,6 +2,8 @@
 PYTHON ?= python3
 VENV := .venv
 BIN := $(VENV)/bin
+# The versions that were tested, for Python 3.11 to 3.14 on Linux and macOS.
+LOCK := requirements.lock
 SCENARIO ?= scenarios/city_evening.yaml
 # Another scenario may be one that can have no control run.
 RUN_ARGS ?= $(if $(filter file,$(origin SCENARIO)),--control)
@@ -21,7 +23,7 @@ TRIO_PROJECT ?= recarga-trio
 export RECARGA_REVISION ?= $(shell git rev-parse HEAD 2>/dev/null || echo unknown)
 INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
-.PHONY: run network explore nightly test test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest \
+.PHONY: run network explore nightly test test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest test-newest \
 	mutants check check-web bench soak rough schemas docs lock clean help \
 	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build down
 
@@ -79,6 +81,15 @@ test-lowest: $(VENV)/.dev ## run some tests with the lowest versions of all depe
 	$(UV) pip install --quiet --python $(LOWEST)/bin/python --resolution lowest-direct -e '.[test]'
 	RECARGA_OTHER_PYTHON=$(BIN)/python $(LOWEST)/bin/python -m pytest -m 'not long' -W ignore::DeprecationWarning $(PARALLEL) $(LOWEST_TESTS) $(PYTEST_ARGS)
 
+test-newest: $(VENV)/.dev ## run the quick tests with the newest versions that pyproject.toml allows; all deprecations are errors
+	$(NEWEST_PYTHON) -m venv --clear --without-pip $(NEWEST)
+	$(UV) pip install --quiet --python $(NEWEST)/bin/python -e '.[test]'
+	$(UV) pip install --quiet --python $(NEWEST)/bin/python --upgrade -e .
+	$(NEWEST)/bin/python -m pytest -m 'not (long or slow or system)' -W error::DeprecationWarning --ignore tests/test_warning_filters.py $(PARALLEL) $(PYTEST_ARGS)
+
+# The second installation raises what only the tests' own tools hold back, because users of a wheel get those versions.
+NEWEST := build/newest
+NEWEST_PYTHON ?= $(BIN)/python
 LOWEST := build/lowest
 LOWEST_PYTHON ?= $(BIN)/python
 # A later Python, if there is one; those of pyenv are not on the path.
@@ -145,9 +156,11 @@ docs: $(VENV)/.docs ## build the manual as a site with search, in build/site; a 
 explore: $(VENV)/.run ## run 2,000 new seeds with random faults (or SEED_COUNT=N, or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
 
-nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies, waiting lists and OCPI, 50 real nodes (needs RabbitMQ), every planted bug, up to 200 seeds twice, long queueing tests
+nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make test-newest', 'make mutants', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies, waiting lists and OCPI, 50 real nodes (needs RabbitMQ), every planted bug, up to 200 seeds twice, long queueing tests
 	$(MAKE) test-nightly
 	$(MAKE) test-lowest LOWEST_PYTHON=$(LATER_PYTHON)
+	$(MAKE) test-newest NEWEST_PYTHON=$(LATER_PYTHON)
+	$(MAKE) mutants
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml $(SEED_OPTION)
 	$(BIN)/recarga explore scenarios/stations.yaml $(SEED_OPTION)
@@ -184,12 +197,15 @@ soak: $(VENV)/.dev ## kill a node 200 times (kill -9) under load
 rough: $(VENV)/.run ## break broker, nodes and links of real processes under load (Linux, root, iproute2, mosquitto)
 	$(BIN)/recarga run scenarios/rough_day_live.yaml --mode local --broker mosquitto
 
-lock: $(VENV)/bin/python ## update the image's pinned packages (docker/*.lock)
-	$(LOCK) $(patsubst %,--extra %,$(IMAGE_EXTRAS)) pyproject.toml -o docker/requirements.lock
-	$(LOCK) --no-annotate docker/requirements-build.in -o docker/requirements-build.lock
-	$(LOCK) --no-annotate docker/requirements-pip.in -o docker/requirements-pip.lock
+# The files in docker/ only add hashes to the versions in requirements.lock.
+lock: $(VENV)/bin/python ## update the versions that everything installs (requirements.lock), and their hashes for the image
+	$(COMPILE) --python-version 3.11 --fork-strategy fewest --all-extras pyproject.toml docker/*.in -o $(LOCK)
+	$(HASH) $(patsubst %,--extra %,$(IMAGE_EXTRAS)) pyproject.toml -o docker/requirements.lock
+	$(HASH) docker/requirements-build.in -o docker/requirements-build.lock
+	$(HASH) docker/requirements-pip.in -o docker/requirements-pip.lock
 
-LOCK = $(UV) pip compile --quiet --universal --generate-hashes --no-header --upgrade --python-version 3.12
+COMPILE = $(UV) pip compile --quiet --universal --no-header --no-annotate --upgrade
+HASH = $(COMPILE) --python-version 3.12 --generate-hashes --constraint $(LOCK)
 IMAGE_EXTRAS := otel client postgres ocmf
 
 # ---- three servers in containers (docs/guides/deploy.md) ----
@@ -234,8 +250,16 @@ clean: ## remove .venv, build output and caches
 UV = PATH="$(CURDIR)/$(BIN):$$PATH" uv
 PIP_INSTALL = $(BIN)/python -P -m pip install --quiet --disable-pip-version-check
 HAS_OWN_INDEX = $(BIN)/python -P -m pip config list | grep -qE '\.(index-url|no-index)='
+install_with = { { ! $(HAS_OWN_INDEX) && $(UV) pip install --quiet --python $(BIN)/python $(1) 2>/dev/null; } || $(PIP_INSTALL) $(1); }
+# Where a locked version has no wheel, the installation falls back to the ranges, and this file marks the environment. The newest
+# cryptography has no wheel for Intel Macs, and building it needs Rust.
+UNLOCKED := $(VENV)/.unlocked
 install = @echo "installing $(1) into $(VENV)"; \
-	{ ! $(HAS_OWN_INDEX) && $(UV) pip install --quiet --python $(BIN)/python -e '$(1)' 2>/dev/null; } || $(PIP_INSTALL) -e '$(1)'
+	rm -f $(UNLOCKED); \
+	$(call install_with,--constraint $(LOCK) --only-binary :all: -e '$(1)') || { \
+	  echo "The tested versions in $(LOCK) can't be installed here. Trying the newest versions that pyproject.toml allows." >&2; \
+	  touch $(UNLOCKED); \
+	  $(call install_with,--only-binary cryptography -e '$(1)'); }
 DEV := .[test,dev]
 
 $(VENV)/bin/python:
@@ -244,20 +268,20 @@ $(VENV)/bin/python:
 	$(PYTHON) -P -m venv $(VENV)
 	@$(UV) --version >/dev/null 2>&1 || $(PIP_INSTALL) --no-compile --only-binary :all: 'uv>=0.5,<1' || true
 
-$(VENV)/.run: $(VENV)/bin/python pyproject.toml
+$(VENV)/.run: $(VENV)/bin/python pyproject.toml $(LOCK)
 	$(call install,.)
 	@touch $@
 
-$(VENV)/.dev: $(VENV)/bin/python pyproject.toml
+$(VENV)/.dev: $(VENV)/bin/python pyproject.toml $(LOCK)
 	$(call install,$(DEV))
 	@touch $@ $(VENV)/.run
 
-$(VENV)/.docs: $(VENV)/bin/python pyproject.toml
+$(VENV)/.docs: $(VENV)/bin/python pyproject.toml $(LOCK)
 	$(call install,.[docs])
 	@touch $@
 
 # For RECARGA_OTHER_PYTHON in CI: a test compares a run there with its own.
-build/later/.run: $(VENV)/bin/python pyproject.toml
+build/later/.run: $(VENV)/bin/python pyproject.toml $(LOCK)
 	$(LATER_PYTHON) -m venv --clear --without-pip $(@D)
-	$(UV) pip install --quiet --python $(@D)/bin/python -e .
+	$(UV) pip install --quiet --python $(@D)/bin/python --constraint $(LOCK) -e .
 	@touch $@

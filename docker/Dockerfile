@@ -1,6 +1,6 @@
 # One image for nodes, web clients, the terminal client and the keeper (recarga access):
 #   docker build -f docker/Dockerfile -t recarga .          (with or without BuildKit)
-# requirements.lock pins every package by hash (`make lock`), so two builds are the same; `make sbom` lists the packages.
+# docker/*.lock pin the tested version of every package by hash (`make lock`), so two builds are the same. `make sbom` lists them.
 ARG BASE=python:3.12-slim
 
 FROM ${BASE} AS build

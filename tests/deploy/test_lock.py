@@ -1,7 +1,10 @@
-"""What the image installs is what the project asks for, each file by its hash."""
+"""Users, tests and the image install the same versions; the image checks each file by its hash."""
 
+import os
 import re
 import tomllib
+from importlib.metadata import distributions
+from itertools import chain
 
 import pytest
 from packaging.requirements import Requirement
@@ -26,6 +29,33 @@ def test_every_dependency_is_pinned_within_its_range(line: str) -> None:
     """Else the image is not what the tests ran with: run `make lock`."""
     requirement = Requirement(line)
     assert requirement.specifier.contains(PINS[canonicalize_name(requirement.name)])
+
+
+def test_the_lock_has_one_version_of_everything_that_the_project_asks_for() -> None:
+    """Run `make lock` after a change of the dependencies."""
+    pins = PIN.findall((ROOT / "requirements.lock").read_text())
+    versions = dict(pins)
+    assert len(versions) == len(pins)
+    asked = map(Requirement, chain(PROJECT["dependencies"], *PROJECT["optional-dependencies"].values()))
+    assert [str(each) for each in asked if versions[canonicalize_name(each.name)] not in each.specifier] == []
+
+
+@pytest.mark.parametrize("name", ["requirements", "requirements-build", "requirements-pip"])
+def test_the_image_has_the_versions_of_the_lock(name: str) -> None:
+    of_image = PIN.findall((ROOT / "docker" / f"{name}.lock").read_text())
+    assert set(of_image) - set(PIN.findall((ROOT / "requirements.lock").read_text())) == set()
+
+
+def test_no_lock_names_a_package_index() -> None:
+    for lock in (ROOT / "requirements.lock", *ROOT.glob("docker/*.lock")):
+        assert not re.search(r"://|index|find-links", lock.read_text()), lock
+
+
+@pytest.mark.skipif(not os.environ.get("RECARGA_ALL_INSTALLED"), reason="only CI must have the locked versions")
+def test_the_tests_run_with_the_locked_versions() -> None:
+    locked = dict(PIN.findall((ROOT / "requirements.lock").read_text()))
+    installed = {canonicalize_name(package.name): package.version for package in distributions()}
+    assert {name: version for name, version in installed.items() if locked.get(name, version) != version} == {}
 
 
 def test_every_pin_has_hashes() -> None:

@@ -1,6 +1,10 @@
 """What `make help` shows is what can be had. (No engine is needed here.)"""
 
 import re
+import shutil
+import subprocess
+
+import pytest
 
 from tests.deploy.engine import ROOT, run
 
@@ -27,3 +31,23 @@ def test_every_target_that_users_know_is_shown_with_what_it_does() -> None:
     phony = re.search(r"^\.PHONY: ((?:.*\\\n)*.*)$", (ROOT / "Makefile").read_text(), re.MULTILINE)
     assert phony is not None
     assert shown.keys() == set(phony[1].replace("\\\n", " ").split())
+
+
+@pytest.mark.parametrize("is_lock_installable", [True, False])
+def test_an_installation_falls_back_to_the_ranges_and_says_so(tmp_path, is_lock_installable) -> None:
+    """Scripts stand in for uv and pip, because the real programs would need a package index."""
+    for name in ("Makefile", "pyproject.toml", "requirements.lock"):
+        shutil.copy(ROOT / name, tmp_path)
+    installer = f"""#!/bin/sh
+    case "$*" in *config*) exit 0;; *--constraint*) {"true" if is_lock_installable else "exit 1"};; esac
+    echo "$*" >>installed
+    """
+    (tmp_path / ".venv/bin").mkdir(parents=True)
+    for program in (tmp_path / ".venv/bin/python", tmp_path / ".venv/bin/uv"):
+        program.write_text(installer)
+        program.chmod(0o755)
+    made = subprocess.run(["make", ".venv/.run"], cwd=tmp_path, capture_output=True, text=True, check=True)
+    [installed] = (tmp_path / "installed").read_text().splitlines()
+    assert ("--constraint requirements.lock" in installed) == is_lock_installable
+    assert ("can't be installed here" in made.stderr) != is_lock_installable
+    assert (tmp_path / ".venv/.unlocked").exists() != is_lock_installable
