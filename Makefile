@@ -25,7 +25,7 @@ INTERACTIVE = $(TRIO) run --rm --service-ports --use-aliases
 
 .PHONY: run network explore nightly test test-all test-slow test-long test-containers test-web test-rest test-nightly test-lowest test-newest \
 	mutants check check-web bench soak rough schemas docs lock clean help \
-	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build down
+	build-client build-server build sbom run-client run-server1 run-server2 run-server3 run-servers up up-build token invite down
 
 help: ## list the targets
 	@awk -F ':.*## ' '/^[a-z0-9 -]+:.*## / {split($$1, names, " "); for (i = 1; i in names; i++) printf "%-17s%s\n", names[i], $$2}' $(MAKEFILE_LIST)
@@ -231,6 +231,14 @@ run-servers: ## start all servers in the background
 
 up: ## start servers, broker and client in the background
 	$(TRIO) up -d
+	@echo "server1: http://localhost:9007/ui/ (web client), http://localhost:9007/docs (API); server2 has port 9002, server3 9003"
+	@echo "'make invite' prints a link that signs you in, and 'make token' a token for Authorize in /docs."
+
+token: ## print an operator's token for the running servers (or ROLE=driver)
+	@$(TRIO) exec -T keeper recarga token --role $(or $(ROLE),operator) --sub me
+
+invite: ## print a link that signs an operator's browser in at the running servers
+	@$(TRIO) exec -T keeper recarga invite --sub me
 
 up-build: ## build the image, then 'make up'
 	$(TRIO) up -d --build
@@ -238,8 +246,8 @@ up-build: ## build the image, then 'make up'
 sbom: ## print the image's packages with versions and licences (CycloneDX)
 	@docker run --rm --entrypoint cat recarga:$(or $(RECARGA_TAG),dev) /venv/share/sbom/recarga.cdx.json
 
-down: ## stop all services; keeps databases and keys
-	$(TRIO) down
+down: ## stop all services; keeps databases and keys, unless DOWN_ARGS=--volumes
+	$(TRIO) down $(DOWN_ARGS)
 
 clean: ## remove .venv, build output and caches
 	rm -rf $(VENV) node_modules build dist .pytest_cache .mypy_cache .ruff_cache .hypothesis .import_linter_cache .cache

@@ -26,7 +26,10 @@ Requests about other nodes' points are forwarded to their owner, so clients may 
   `Authorization: Bearer …`. For drivers, other drivers' reservations, sessions and trips don't exist (404).
 """
 
-_BEARER = "A token, created by `recarga token`. A node without keys requires none, and every caller may do everything."
+_BEARER = (
+    "A token, created by `recarga token --keys FILE --role driver --sub NAME`. With Compose, run that command without "
+    "`--keys` in the service `keeper`, as `make token` does. A node without keys requires no token."
+)
 _COOKIE = (
     "A browser's session cookie, set by `POST /v1/session`; its name ends with the port in the address bar. "
     "Requests with it, except GET and HEAD, need the header `Recarga-Client: web`."

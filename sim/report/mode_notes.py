@@ -8,7 +8,7 @@ from sim.measure.run_metadata import connection_wait_words
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.scenario.modes import ignored_keys, ignored_without_nodes, ignored_words, is_of_clocks
-from sim.wording import count, duration, sentence, share
+from sim.wording import count, duration, listed, sentence, share
 
 _LATENCIES = ("latency_ms", "sent_latency_ms")
 _UNDECIDED_COUNTS = ("goodput", "unavailable", "unknown")
@@ -29,6 +29,7 @@ def ignored_in_run(files: RunFiles) -> list[str]:
 def mode_notes(files: RunFiles) -> Iterator[Note]:
     """Yield all notes about the run's mode."""
     yield from _about_ignored_keys(files)
+    yield from _about_late_faults(files)
     yield from _about_connections(files)
     yield from _about_other_clients(files)
     yield from _about_undecided_requests(files)
@@ -42,6 +43,14 @@ def _about_ignored_keys(files: RunFiles) -> Iterator[Note]:
     for is_warning in (True, False):
         if named := [key for key in keys if is_of_clocks(key) != is_warning]:
             yield Note(key=named[0], text=f"{ignored_words(named, begin.mode)}.", is_warning=is_warning)
+
+
+def _about_late_faults(files: RunFiles) -> Iterator[Note]:
+    scenario = files.scenario
+    late = [f"faults[{at}]" for at, fault in enumerate(scenario.faults) if fault.at_s >= scenario.time.duration_s]
+    if late and files.recording.begin.mode == "virtual":
+        text = f"A virtual run plays no fault from time.duration_s on. Lower at_s of {listed(late)}."
+        yield Note(key="faults", text=text)
 
 
 def _about_connections(files: RunFiles) -> Iterator[Note]:

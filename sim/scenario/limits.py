@@ -265,6 +265,10 @@ class _Parser:
         right = self._sum()
         if self._next in ("from", "until"):
             raise self._wrong("expected a window in seconds, such as from 60 s until 120 s")
+        if self._next in ("ms", "s"):
+            raise self._wrong(
+                "expected the number alone, in the unit that the figure names, as in p95(latency_ms) < 200"
+            )
         if self._next:
             raise self._error("expected the end of the limit")
         if self._window_s is not None and self._window_s[0] >= self._window_s[1]:
@@ -342,7 +346,7 @@ class _Parser:
         if following != "(":
             return self._parse_name(None)
         if self._next != RATE and not re.fullmatch(_OF_DISTRIBUTION, self._next):
-            raise self._error("expected mean, min, max, rate or a percentile such as p99.5 before a bracket")
+            raise self._error("expected mean, min, max, rate or a percentile before a bracket, as in p99.5(latency_ms)")
         function = self._take()
         return self._in_brackets(lambda: self._parse_name(function))
 

@@ -56,6 +56,15 @@ async def test_run_servers_starts_whatever_servers_need(trio: Project) -> None:
                 await asyncio.sleep(0.2)
 
 
+async def test_make_token_prints_a_token_that_the_servers_accept(trio: Project) -> None:
+    token = run("make", "--silent", "token", env=environment(trio)).strip()
+    async with session() as http:
+        url = f"http://127.0.0.1:{SERVERS['server1']}/v1/points"
+        async with http.get(url, headers={"Authorization": f"Bearer {token}"}) as response:
+            assert response.status == 200
+    assert "http://localhost:9007/ui/" in run("make", "--silent", "invite", env=environment(trio))
+
+
 def test_make_up_ends_with_every_service_healthy(trio: Project) -> None:
     """The terminal client too: it reaches a server."""
     make(trio, "up")

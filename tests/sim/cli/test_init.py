@@ -70,6 +70,12 @@ def test_the_contention_scenario_is_short_and_passes_with_races_and_a_crash(fold
     assert promises["P2"]["challenge"]["count"] == 1
 
 
+@pytest.mark.slow
+def test_a_run_that_ends_before_its_crash_says_so() -> None:
+    said = recarga("run", "contention", "--set", "time.duration_s=2m")
+    assert "WARNING: A virtual run plays no fault from time.duration_s on. Lower at_s of faults[0]." in said.out
+
+
 def test_existing_files_stay(folder: Path) -> None:
     (folder / "my_site.yaml").write_text("mine")
     (folder / "scenario.schema.json").write_text("{}")
