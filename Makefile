@@ -35,8 +35,8 @@ run: $(VENV)/.run ## run scenarios/city_evening.yaml with a control run (or SCEN
 network: $(VENV)/.run ## run three nodes and a broker on this machine, without Docker, until Ctrl-C
 	$(BIN)/recarga up
 
-# A third worker uses the time in which the others wait. Each further one would collect all tests once more.
-test: WORKERS = 3
+# The number of workers follows the cores and the memory (tests/workers.py).
+test: WORKERS = auto
 test: $(VENV)/.dev ## run the quick tests
 	$(BIN)/python -m pytest -m 'not (long or slow or system)' $(PARALLEL) $(PYTEST_ARGS)
 

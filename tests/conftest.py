@@ -5,8 +5,10 @@ import inspect
 import itertools
 import os
 import signal
+import sys
 from collections.abc import Callable, Generator, Iterator
 from functools import cache
+from pathlib import Path
 from random import Random
 from types import ModuleType
 from typing import Any, TypeVar
@@ -16,6 +18,9 @@ import pytest
 from xdist.scheduler import LoadFileScheduling
 
 from bench.postgres import Postgres, Unavailable, postgres
+from sim.processes.python import usable_cores
+from tests.quick_files import QUICK, has_only_slow_tests
+from tests.workers import available_memory_bytes, worker_count
 
 _MAY_SKIP = (
     "does not apply",
@@ -96,12 +101,41 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> LoadFileSche
     return _ByFixtures(config, log) if config.getvalue("dist") == "loadfile" else None
 
 
-@pytest.fixture(scope="session", autouse=True)
-def _frozen_modules() -> None:
-    """Exclude modules and test items from garbage collection."""
-    # Older versions of Hypothesis look for the references to their random generator on its first use, and miss frozen ones.
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_auto_num_workers() -> int:
+    """Answer ``-n auto``."""
+    return worker_count(usable_cores(), available_memory_bytes())
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Exclude modules and test items from garbage collection, while they are created and afterwards."""
+    # Hypothesis searches all objects for the references to its random generator on the first use, and misses frozen ones.
     hypothesis.given(hypothesis.strategies.none())(lambda _: None)()
-    gc.freeze()
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Don't import a file for ``make test`` if all tests of the file would be deselected."""
+    if config.getoption("markexpr") != QUICK or not collection_path.match("test_*.py"):
+        return None
+    return has_only_slow_tests(collection_path.read_text(encoding="utf-8")) or None
+
+
+@pytest.fixture(scope="session", autouse=True)
+def _copied_databases() -> Iterator[None]:
+    """Create the tables of SQLite files once for each worker."""
+    with pytest.MonkeyPatch.context() as patch:
+        if "nodes.store.database" in sys.modules:  # tests of pure rules need not wait for SQLAlchemy's import
+            from tests.support.databases import copy_new_databases
+
+            copy_new_databases(patch)
+        yield
 
 
 @pytest.fixture(scope="module", autouse=True)

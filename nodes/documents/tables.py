@@ -13,6 +13,7 @@ from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from itertools import islice
+from functools import lru_cache
 from pathlib import Path as FilePath
 from typing import NamedTuple, NoReturn, Self
 
@@ -176,6 +177,7 @@ def column_name(name: str) -> str:
     return text if len(text) <= _NAME_CHARS_MAX else f"{text[:_NAME_CHARS_MAX]}…"
 
 
+@lru_cache(maxsize=1024)  # each name in a header is compared with hundreds of known names
 def simplified(name: str) -> str:
     """Return a column's name without case, accents, spaces and punctuation."""
     return re.sub(r"[\W_]+", "", unicodedata.normalize("NFKD", name).casefold())

@@ -151,7 +151,7 @@ class Database:
                 # Unless a migration has just added it, fail now and not at the first write.
                 connection.execute(Row.metadata.tables[name].select().limit(0))
         with connection.begin():
-            points = load_points(connection, epoch, now_ms)
+            points = load_points(connection, epoch, now_ms) if known else {}
             keys = load_keys(connection, now_ms - self._retention_ms)
             start = Start(connection, now_ms, points)
             loaded = {load: load(start) for load in loaders}

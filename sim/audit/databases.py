@@ -3,6 +3,7 @@
 import sqlite3
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, field
+from functools import cache
 from pathlib import Path
 from types import NoneType
 from typing import Any, TypeVar, get_args, get_type_hints
@@ -319,6 +320,9 @@ def _journal(path: Path, connection: sqlite3.Connection, tables: set[str]) -> li
     ]
 
 
+_type_hints = cache(get_type_hints)
+
+
 def _table(path: Path, connection: sqlite3.Connection, name: str, row_type: type[T]) -> list[T]:
     """Return the rows of a table in the order of its key, with checked types.
 
@@ -326,7 +330,7 @@ def _table(path: Path, connection: sqlite3.Connection, name: str, row_type: type
     """
     there = {column[1] for column in connection.execute(f"PRAGMA table_info({name})")}
     columns = [column for column in row_type._fields if column in there or column not in row_type._field_defaults]
-    hints = get_type_hints(row_type)
+    hints = _type_hints(row_type)
     found = connection.execute(f"SELECT {', '.join(columns)} FROM {name} ORDER BY {columns[0]}").fetchall()  # noqa: S608 - our names
     by_column: list[Sequence[Any]] = list(zip(*found, strict=True))
     for at, values in enumerate(by_column):

@@ -7,7 +7,6 @@ from math import log10
 from pathlib import Path
 
 import orjson
-from jinja2 import ChoiceLoader, PackageLoader
 from markupsafe import Markup
 
 from sim.capacity.answer import CAUSE_WORDS, bracket, counted
@@ -80,9 +79,7 @@ def write_capacity(report: CapacityReport, folder: Path) -> None:
 
 
 def _render(report: CapacityReport) -> str:
-    environment = page_environment()
-    assert environment.loader is not None
-    environment.loader = ChoiceLoader([PackageLoader("sim.capacity", "assets"), environment.loader])
+    environment = page_environment("sim.capacity")
     environment.filters |= {"figure": figure, "milliseconds": milliseconds, "share": lambda part: share(part, 1)}
     steps = counted(report.steps)
     knee = None if report.capacity.requests_per_s is None else bracket(steps)[0]

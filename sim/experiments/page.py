@@ -7,6 +7,7 @@ import io
 from collections import Counter
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict
+from functools import cache
 from importlib.resources import files
 from importlib.resources.abc import Traversable
 from pathlib import Path
@@ -89,10 +90,15 @@ _STYLE_OF_RUNS = files("sim.report") / "assets"
 _OURS = files("sim.experiments") / "assets"
 
 
-def page_environment() -> Environment:
-    """Return the templates' environment for the pages of sweeps and comparisons."""
+@cache
+def page_environment(*packages: str) -> Environment:
+    """Return the templates' environment for the pages of sweeps and comparisons, which keeps the compiled templates.
+
+    ``packages`` have further templates in their folder ``assets``, and get an environment of their own.
+    """
+    loaders = [PackageLoader(package, "assets") for package in (*packages, "sim.experiments", "sim.report")]
     environment = Environment(
-        loader=ChoiceLoader([PackageLoader("sim.experiments", "assets"), PackageLoader("sim.report", "assets")]),
+        loader=ChoiceLoader(loaders),
         autoescape=True,
         undefined=StrictUndefined,
         trim_blocks=True,

@@ -8,7 +8,6 @@ from pathlib import Path
 from typing import Any
 
 import orjson
-from jinja2 import ChoiceLoader, PackageLoader
 from markupsafe import Markup
 
 from nodes.redaction import redacted
@@ -260,10 +259,8 @@ def write_history(servers: Servers, races: Sequence[Race], path: Path) -> None:
 
 def write_report(report: RaceReport, path: Path) -> None:
     """Write ``report.json`` and ``report.html`` into a folder. Raises ``ReportError``."""
-    environment = page_environment()
+    environment = page_environment("sim.outside")
     folder = RunFolder(path)
-    assert environment.loader is not None
-    environment.loader = ChoiceLoader([PackageLoader("sim.outside", "assets"), environment.loader])
     environment.filters["sequence_figures"] = sequence_figures
     own_style = Markup((files("sim.report") / "assets" / "sequence.css").read_text(encoding="utf-8"))  # noqa: S704 - ours
     page = environment.get_template("races.html").render(report=report, style=style_of_pages() + own_style)

@@ -7,6 +7,7 @@ is up to date.
 import json
 import sys
 from copy import deepcopy
+from functools import cache
 from typing import Any
 
 from nodes.api_documents.json_schema import DescribedJsonSchema
@@ -21,9 +22,15 @@ DATE_PATTERN = r"^\d{4}-\d\d-\d\d"
 _TIME_DISTRIBUTION = "DistributionOfDurations"
 
 
+@cache
+def _schema_of_model() -> str:
+    """Return pydantic's schema of a scenario. The result is JSON text, so that each caller gets a copy to change."""
+    return json.dumps(Scenario.model_json_schema(by_alias=True, schema_generator=DescribedJsonSchema))
+
+
 def plain_json_schema() -> dict[str, Any]:
     """Return the schema of a scenario file whose durations are plain numbers, including ``extends``."""
-    schema = Scenario.model_json_schema(by_alias=True, schema_generator=DescribedJsonSchema)
+    schema: dict[str, Any] = json.loads(_schema_of_model())
     schema["properties"]["extends"] = {
         "type": "string",
         "description": "Path of a scenario file, relative to this one, or the name of a scenario that comes with Recarga. Its "

@@ -3,6 +3,7 @@
 import re
 from dataclasses import replace
 from difflib import get_close_matches
+from functools import lru_cache
 
 from nodes.documents import Problem
 from sim.scenario.keys import all_paths
@@ -64,6 +65,7 @@ def _is_misspelling(key: str, real_key: str) -> bool:
     return bool(get_close_matches(key.lower(), [real_key], cutoff=_TYPO_SIMILARITY))
 
 
+@lru_cache(maxsize=1024)  # each unknown key is compared with all known keys
 def _plain_word(key: str) -> str:
     """Return a key without its unit and its style of spelling: ``maxduration`` for ``max_duration_s`` and ``maxDuration``."""
     return re.sub(r"[_-]", "", _UNIT_SUFFIX.sub("", key.lower()))

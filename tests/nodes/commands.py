@@ -3,9 +3,8 @@
 from dataclasses import dataclass
 from pathlib import Path
 
-from typer.testing import CliRunner
-
 from nodes.cli import app
+from tests.cli_runner import CliRunner
 
 
 @dataclass

@@ -42,6 +42,15 @@ def schema() -> list[str]:
     return statements
 
 
+@cache
+def _empty_database() -> bytes:
+    """Return the content of a database file with the tables of ``schema``."""
+    with closing(sqlite3.connect(":memory:")) as connection:
+        for statement in schema():
+            connection.execute(statement)
+        return connection.serialize()
+
+
 @dataclass
 class RunFolder:
     """History lines and database rows of a run."""
@@ -228,10 +237,11 @@ class RunFolder:
 
 
 def write_database(path: Path, rows: dict[str, list[Row]]) -> None:
+    with path.open("xb") as file:
+        file.write(_empty_database())
     with closing(sqlite3.connect(path)) as connection:
-        connection.execute("BEGIN")  # or each table is committed and synced by itself
-        for statement in schema():
-            connection.execute(statement)
+        connection.execute("PRAGMA synchronous = OFF")
+        connection.execute("PRAGMA journal_mode = MEMORY")
         for table, found in rows.items():
             for row in found:
                 plain = {name: _plain(name, value) for name, value in row.items()}

@@ -8,11 +8,11 @@ import sqlalchemy
 from ruamel.yaml import YAML
 
 from nodes.store import models
-from nodes.store.database import create_tables
 from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sqlite.file import open_engine
 from sim.history import HistoryWriter
 from sim.runs.run_folder import RunFolder
+from tests.support.databases import empty_database
 
 START_MS = 1_777_921_200_000
 """2026-05-04 16:00 at UTC-3."""
@@ -241,9 +241,10 @@ class MadeRun:
                 history.write(round(self.duration_s * 1e9), "run", "info", "end", value=end | self.end_more)
 
     def _write_database(self, folder: RunFolder, node: str) -> None:
-        engine = open_engine(folder.nodes / f"{node}.db", ("PRAGMA synchronous = OFF",))
+        path = folder.nodes / f"{node}.db"
+        path.write_bytes(empty_database())
+        engine = open_engine(path, ("PRAGMA synchronous = OFF", "PRAGMA journal_mode = MEMORY"))
         with engine.begin() as connection:
-            create_tables(connection)
             row = {"id": node, "schema_version": SCHEMA_VERSION, "epoch": 1, "ver": 42}
             connection.execute(models.NodeRow.__table__.insert(), _whole(models.NodeRow.__table__, row))
             for point in self.points:
