@@ -35,10 +35,11 @@ run: $(VENV)/.run ## run scenarios/city_evening.yaml with a control run (or SCEN
 network: $(VENV)/.run ## run three nodes and a broker on this machine, without Docker, until Ctrl-C
 	$(BIN)/recarga up
 
-# The number of workers follows the cores and the memory (tests/workers.py).
+# The number of workers follows the cores and the memory (tests/workers.py). The folder of a test that has passed is
+# removed at once, or each run would write over a gigabyte to the disk.
 test: WORKERS = auto
 test: $(VENV)/.dev ## run the quick tests
-	$(BIN)/python -m pytest -m 'not (long or slow or system)' $(PARALLEL) $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m 'not (long or slow or system)' -o tmp_path_retention_policy=failed $(PARALLEL) $(PYTEST_ARGS)
 
 test-all: $(VENV)/.dev ## run the tests that 'make test' leaves out: 'make test-slow', 'make test-long', 'make test-containers', 'make test-nightly'
 	$(MAKE) test-slow

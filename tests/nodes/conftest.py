@@ -7,13 +7,17 @@ from types import SimpleNamespace
 import pytest
 
 from nodes.cluster.lease import Lease
+from nodes.http_server.uvicorn_server import HttpServer
 from nodes.runtime import assembly
+from tests.nodes.quick_shutdown import shut_down_when_idle
 from tests.nodes.running import Client, running_node
 from tests.nodes.stations.virtual_site import VirtualSite
 from tests.nodes.threaded_store import ThreadedStore
 
 _ABOUT_STORAGE = {"deprecated", "history", "runtime", "store"}
 """The folders whose nodes all have a writer process."""
+_ABOUT_STOPPING = {"http_server", "runtime"}
+"""The folders whose HTTP servers shut down exactly as in production."""
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -22,6 +26,15 @@ def _threaded_stores(request: pytest.FixtureRequest) -> Iterator[None]:
     with pytest.MonkeyPatch.context() as patch:
         if request.path.parent.name not in _ABOUT_STORAGE and not request.node.get_closest_marker("writer_process"):
             patch.setattr(assembly, "SqlStore", ThreadedStore)
+        yield
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _quick_shutdowns(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Let HTTP servers stop as soon as they are idle, unless their test is about stopping."""
+    with pytest.MonkeyPatch.context() as patch:
+        if request.path.parent.name not in _ABOUT_STOPPING:
+            patch.setattr(HttpServer, "shutdown", shut_down_when_idle)
         yield
 
 
