@@ -4,9 +4,12 @@ import gc
 import inspect
 import itertools
 import os
+import shutil
 import signal
 import sys
+import tempfile
 from collections.abc import Callable, Generator, Iterator
+from contextlib import ExitStack
 from functools import cache
 from pathlib import Path
 from random import Random
@@ -31,6 +34,10 @@ _MAY_SKIP = (
 )
 """What a test may be skipped for even in CI: the reason has one of these texts. ``.ci/run`` fails without an engine where it
 could have one."""
+
+_MEMORY_FOLDER = Path("/dev/shm")
+_MEMORY_FOLDER_BYTES_MIN = 4_000_000_000
+"""Room for the PostgreSQL servers of all workers. A container's folder has only 64 MB by default."""
 
 Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 
@@ -193,8 +200,13 @@ def sweeps_in_process(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture(scope="session")
 def postgres_server() -> Iterator[Postgres]:
-    """A PostgreSQL that all tests share, each with databases of its own."""
-    with postgres(shared_buffers="32MB") as server:
+    """A PostgreSQL that all tests share, each with databases of its own. Its files are in memory if there is room."""
+    with ExitStack() as stack:
+        with pytest.MonkeyPatch.context() as patch:
+            # Nodes refuse a server without fsync, and creating their tables waits for the disk a hundred times.
+            if os.access(_MEMORY_FOLDER, os.W_OK) and shutil.disk_usage(_MEMORY_FOLDER).free > _MEMORY_FOLDER_BYTES_MIN:
+                patch.setattr(tempfile, "tempdir", str(_MEMORY_FOLDER))
+            server = stack.enter_context(postgres(shared_buffers="32MB", max_wal_size="128MB"))
         if isinstance(server, Unavailable):
             pytest.skip(server.reason)
         yield server

@@ -1,18 +1,21 @@
-"""The number of workers for pytest's option ``-n auto``: one for each usable core, as far as the memory allows."""
+"""The number of workers for pytest's option ``-n auto``: one more than the usable cores, as far as the memory allows."""
 
 import os
 import re
 from pathlib import Path
 
 WORKER_BYTES = 1_000_000_000
-"""Memory for one worker of the quick tests. The largest one that was measured had about 800 MB."""
+"""Memory for one worker of the quick tests. Each of two workers grows to about 900 MB, and more workers stay smaller."""
 WORKERS_MAX = 12
 """Each worker collects all tests, and the tests of reports run in one worker, so further workers gain nothing."""
 
 
 def worker_count(cores: int, memory_bytes: int) -> int:
-    """Return how many workers to start on a machine with so many usable cores and so much available memory."""
-    return max(1, min(cores, memory_bytes // WORKER_BYTES, WORKERS_MAX))
+    """Return how many workers to start on a machine with so many usable cores and so much available memory.
+
+    The tests wait for a quarter of their time, which the additional worker uses.
+    """
+    return max(1, min(cores + 1, memory_bytes // WORKER_BYTES, WORKERS_MAX))
 
 
 def available_memory_bytes(root: Path = Path("/")) -> int:

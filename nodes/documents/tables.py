@@ -12,8 +12,8 @@ from collections import Counter
 from collections.abc import Callable, Iterable, Iterator
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
-from itertools import islice
 from functools import lru_cache
+from itertools import islice
 from pathlib import Path as FilePath
 from typing import NamedTuple, NoReturn, Self
 
