@@ -134,11 +134,13 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
     return has_only_slow_tests(collection_path.read_text(encoding="utf-8")) or None
 
 
-@pytest.fixture(scope="session", autouse=True)
-def _copied_databases() -> Iterator[None]:
-    """Create the tables of SQLite files once for each worker."""
+@pytest.fixture(scope="module", autouse=True)
+def _copied_databases(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Create the tables of SQLite files once for each worker, except for tests of the store and of released names."""
+    is_exempt = request.path.parent.name in ("deprecated", "store") or request.path.name == "test_released_names.py"
     with pytest.MonkeyPatch.context() as patch:
-        if "nodes.store.database" in sys.modules:  # tests of pure rules need not wait for SQLAlchemy's import
+        # Tests of pure rules need not wait for SQLAlchemy's import.
+        if "nodes.store.database" in sys.modules and not is_exempt:
             from tests.support.databases import copy_new_databases
 
             copy_new_databases(patch)
