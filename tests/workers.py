@@ -5,7 +5,7 @@ import re
 from pathlib import Path
 
 WORKER_BYTES = 1_000_000_000
-"""Memory for one worker of the quick tests. Each of two workers grows to about 900 MB, and more workers stay smaller."""
+"""Memory for one worker of the quick tests. Each of two workers grows to nearly this size, and more workers stay smaller."""
 WORKERS_MAX = 12
 """Each worker collects all tests, and the tests of reports run in one worker, so further workers gain nothing."""
 

@@ -1,7 +1,7 @@
 """Reads the nodes' databases without changing them."""
 
 import sqlite3
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import cache
 from pathlib import Path
@@ -320,7 +320,7 @@ def _journal(path: Path, connection: sqlite3.Connection, tables: set[str]) -> li
     ]
 
 
-_type_hints = cache(get_type_hints)
+_type_hints: Callable[[type], dict[str, Any]] = cache(get_type_hints)
 
 
 def _table(path: Path, connection: sqlite3.Connection, name: str, row_type: type[T]) -> list[T]:
