@@ -4,9 +4,14 @@ import gc
 import inspect
 import itertools
 import os
+import shutil
 import signal
+import sys
+import tempfile
 from collections.abc import Callable, Generator, Iterator
+from contextlib import ExitStack
 from functools import cache
+from pathlib import Path
 from random import Random
 from types import ModuleType
 from typing import Any, TypeVar
@@ -16,6 +21,9 @@ import pytest
 from xdist.scheduler import LoadFileScheduling
 
 from bench.postgres import Postgres, Unavailable, postgres
+from sim.processes.python import usable_cores
+from tests.quick_files import QUICK, has_only_slow_tests
+from tests.workers import available_memory_bytes, worker_count
 
 _MAY_SKIP = (
     "does not apply",
@@ -26,6 +34,10 @@ _MAY_SKIP = (
 )
 """What a test may be skipped for even in CI: the reason has one of these texts. ``.ci/run`` fails without an engine where it
 could have one."""
+
+_MEMORY_FOLDER = Path("/dev/shm")
+_MEMORY_FOLDER_BYTES_MIN = 4_000_000_000
+"""Room for the PostgreSQL servers of all workers. A container's folder has only 64 MB by default."""
 
 Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 
@@ -96,12 +108,43 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> LoadFileSche
     return _ByFixtures(config, log) if config.getvalue("dist") == "loadfile" else None
 
 
-@pytest.fixture(scope="session", autouse=True)
-def _frozen_modules() -> None:
-    """Exclude modules and test items from garbage collection."""
-    # Older versions of Hypothesis look for the references to their random generator on its first use, and miss frozen ones.
+@pytest.hookimpl(optionalhook=True)
+def pytest_xdist_auto_num_workers() -> int:
+    """Answer ``-n auto``."""
+    return worker_count(usable_cores(), available_memory_bytes())
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_collection() -> Generator[None, object, object]:
+    """Exclude modules and test items from garbage collection, while they are created and afterwards."""
+    # Hypothesis searches all objects for the references to its random generator on the first use, and misses frozen ones.
     hypothesis.given(hypothesis.strategies.none())(lambda _: None)()
-    gc.freeze()
+    gc.disable()
+    try:
+        return (yield)
+    finally:
+        gc.freeze()
+        gc.enable()
+
+
+def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
+    """Don't import a file for ``make test`` if all tests of the file would be deselected."""
+    if config.getoption("markexpr") != QUICK or not collection_path.match("test_*.py"):
+        return None
+    return has_only_slow_tests(collection_path.read_text(encoding="utf-8")) or None
+
+
+@pytest.fixture(scope="module", autouse=True)
+def _copied_databases(request: pytest.FixtureRequest) -> Iterator[None]:
+    """Create the tables of SQLite files once for each worker, except for tests of the store and of released names."""
+    is_exempt = request.path.parent.name in ("deprecated", "store") or request.path.name == "test_released_names.py"
+    with pytest.MonkeyPatch.context() as patch:
+        # Tests of pure rules need not wait for SQLAlchemy's import.
+        if "nodes.store.database" in sys.modules and not is_exempt:
+            from tests.support.databases import copy_new_databases
+
+            copy_new_databases(patch)
+        yield
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -159,8 +202,13 @@ def sweeps_in_process(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture(scope="session")
 def postgres_server() -> Iterator[Postgres]:
-    """A PostgreSQL that all tests share, each with databases of its own."""
-    with postgres(shared_buffers="32MB") as server:
+    """A PostgreSQL that all tests share, each with databases of its own. Its files are in memory if there is room."""
+    with ExitStack() as stack:
+        with pytest.MonkeyPatch.context() as patch:
+            # Nodes refuse a server without fsync, and creating their tables waits for the disk a hundred times.
+            if os.access(_MEMORY_FOLDER, os.W_OK) and shutil.disk_usage(_MEMORY_FOLDER).free > _MEMORY_FOLDER_BYTES_MIN:
+                patch.setattr(tempfile, "tempdir", str(_MEMORY_FOLDER))
+            server = stack.enter_context(postgres(shared_buffers="32MB", max_wal_size="128MB"))
         if isinstance(server, Unavailable):
             pytest.skip(server.reason)
         yield server
