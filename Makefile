@@ -40,8 +40,9 @@ network: $(VENV)/.run ## run three nodes and a broker on this machine, without D
 # The number of workers follows the cores and the memory (tests/workers.py). The folder of a test that has passed is
 # removed at once, or each run would write over a gigabyte to the disk.
 test: WORKERS = auto
+test: UNLOCKED_FILTERS = $$(test ! -e $(UNLOCKED) || echo -W default::DeprecationWarning -W default::FutureWarning)
 test: $(VENV)/.dev ## run the quick tests
-	$(BIN)/python -m pytest -m 'not (long or slow or system)' -o tmp_path_retention_policy=failed $(PARALLEL) $(PYTEST_ARGS)
+	$(BIN)/python -m pytest -m 'not (long or slow or system)' -o tmp_path_retention_policy=failed $(UNLOCKED_FILTERS) $(PARALLEL) $(PYTEST_ARGS)
 
 test-all: $(VENV)/.dev ## run the tests that 'make test' leaves out: 'make test-slow', 'make test-long', 'make test-containers', 'make test-nightly'
 	$(MAKE) test-slow

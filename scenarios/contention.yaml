@@ -1,5 +1,5 @@
 # yaml-language-server: $schema=scenario.schema.json
-# A test of contention: crowds race for a few points, and a node is killed.
+# Crowds race for a few points, and a node is killed.
 name: contention
 description: Crowds race for six points, and one of the two nodes is killed.
 seed: 1                   # in virtual time, the same seed gives the same run

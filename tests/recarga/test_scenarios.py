@@ -55,6 +55,6 @@ def test_every_problem_is_reported_at_once() -> None:
 
 def test_a_shipped_scenario_is_extended_by_its_name() -> None:
     assert recarga.scenarios()["supermarket"].startswith("Are four chargers enough")
-    with pytest.warns(UserWarning, match="these limits are not checked|have no effect: virtual"):
+    with pytest.warns(UserWarning, match="these limits are not checked|have no effect: fleet.crowds_per_hour"):
         run = recarga.run(recarga.scenario("smoke", fleet={"vehicles": 5}), mode="model")
     assert run.summary["vehicles"] == 5
