@@ -1,163 +1,179 @@
-"""The source that protects money, the fuse, the lease, access and what other nodes say, and the tests that have to miss its guards."""
+"""Which source files ``make mutants`` takes, and which tests have to miss their guards."""
 
 from pathlib import Path
 
+PACKAGES = ("nodes", "sim", "recarga")
 
-class Area:
-    """Source files and test files, each given as patterns."""
+PROTECTED = {
+    "money": [
+        "nodes/billing/corrections.py",
+        "nodes/billing/issuer.py",
+        "nodes/billing/lists.py",
+        "nodes/billing/periods.py",
+        "nodes/billing/service.py",
+        "nodes/domain/billing/rules.py",
+        "nodes/domain/billing/running_cost.py",
+        "nodes/domain/billing/usage.py",
+        "nodes/domain/partners",
+        "nodes/domain/tariffs/rules.py",
+        "nodes/ocpi/cards.py",
+        "nodes/ocpi/late_consent.py",
+        "nodes/ocpi/outbox.py",
+        "nodes/ocpi/sessions.py",
+        "nodes/partners",
+        "nodes/series",
+    ],
+    "the fuse": [
+        "nodes/sites/client_link.py",
+        "nodes/sites/controller.py",
+        "nodes/sites/decision.py",
+        "nodes/sites/limits.py",
+        "nodes/sites/link.py",
+        "nodes/sites/safety.py",
+        "nodes/sites/service.py",
+        "nodes/sites/slot.py",
+        "nodes/sites/station_link.py",
+        "nodes/sites/usage.py",
+    ],
+    "the lease": ["nodes/cluster/lease.py", "nodes/runtime/standby.py", "nodes/store/postgres/election.py"],
+    "access": [
+        "nodes/api/middleware/auth.py",
+        "nodes/api/middleware/caller.py",
+        "nodes/api/middleware/csrf.py",
+        "nodes/auth/authenticator.py",
+        "nodes/auth/grants.py",
+        "nodes/auth/key_file.py",
+        "nodes/auth/keys.py",
+        "nodes/auth/permissions.py",
+        "nodes/auth/rate_limits.py",
+        "nodes/auth/revocations.py",
+        "nodes/auth/tokens.py",
+        "nodes/domain/drivers.py",
+        "nodes/domain/mail.py",
+        "nodes/domain/reservation_rules.py",
+        "nodes/domain/waiting",
+        "nodes/driver_import",
+        "nodes/drivers/blocks.py",
+        "nodes/drivers/invitations.py",
+        "nodes/drivers/notices.py",
+        "nodes/mail",
+        "nodes/ocpi/client.py",
+        "nodes/ocpi/commands.py",
+        "nodes/ocpi/handshake.py",
+        "nodes/ocpi/parties.py",
+        "nodes/ocpi/routes/transport.py",
+        "nodes/ocpi/token*.py",
+        "nodes/waiting/choice.py",
+        "nodes/waiting/entries.py",
+    ],
+    "what other nodes say": [
+        "nodes/cells",
+        "nodes/cluster/guests.py",
+        "nodes/cluster/rivals.py",
+        "nodes/drivers/directory",
+        "nodes/trips/replies.py",
+    ],
+    "verdicts": [
+        "sim/audit/balance.py",
+        "sim/fleet/battery_reserve.py",
+        "sim/measure/balance",
+        "sim/outside/checks.py",
+        "sim/outside/gaps.py",
+        "sim/outside/record.py",
+        "sim/outside/recount.py",
+        "sim/outside/report.py",
+        "sim/outside/supply.py",
+    ],
+}
+"""The source that the command takes without a path, by what it protects."""
 
-    def __init__(self, name, sources, tests):
-        self.name = name
-        self.sources = _files(sources)
-        self.tests = _files(tests)
+_ACCESS_TESTS = ["nodes/auth", "nodes/drivers", "nodes/attacks"]
+_BILLING_TESTS = [
+    "nodes/billing",
+    "nodes/domain/billing",
+    "nodes/domain/tariffs/test_rules.py",
+    "nodes/tariffs/test_routes.py",
+    "nodes/mail/test_kinds.py",
+    "nodes/stations/test_bays.py",
+    "nodes/stations/test_idle_fees.py",
+    "nodes/stations/test_station_clock.py",
+    "nodes/stations/test_signed_values.py",
+    "nodes/attacks/test_group_prices.py",
+]
+_LEASE_TESTS = ["nodes/runtime/test_standby*.py", "nodes/cluster/test_lease*.py", "nodes/store/test_election*.py"]
+
+FURTHER_TESTS = {
+    "nodes/api/middleware": _ACCESS_TESTS,
+    "nodes/auth": _ACCESS_TESTS,
+    "nodes/billing": _BILLING_TESTS,
+    "nodes/cluster/guests.py": ["nodes/partners"],
+    "nodes/cluster/lease.py": _LEASE_TESTS,
+    "nodes/cluster/rivals.py": ["nodes/partners"],
+    "nodes/domain/billing": _BILLING_TESTS,
+    "nodes/domain/drivers.py": _ACCESS_TESTS,
+    "nodes/domain/reservation_rules.py": _ACCESS_TESTS,
+    "nodes/domain/tariffs": _BILLING_TESTS,
+    "nodes/drivers": _ACCESS_TESTS,
+    "nodes/runtime/standby.py": _LEASE_TESTS,
+    "nodes/series": ["nodes/sites/test_prices.py", "sim/fleet/test_site_series.py"],
+    "nodes/store/postgres/election.py": _LEASE_TESTS,
+    "nodes/trips/replies.py": ["nodes/partners"],
+    "sim/audit/balance.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
+    "sim/fleet/battery_reserve.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
+}
+"""For source whose guards are also tested outside its mirrored folder: those tests, relative to ``tests``."""
 
 
-def _files(patterns):
-    files = []
+class PathError(Exception):
+    """A path names no source file or no test."""
+
+
+def protected_sources():
+    """Return the source files of ``PROTECTED``."""
+    return source_files(path for patterns in PROTECTED.values() for path in _matches(Path(), patterns))
+
+
+def source_files(paths):
+    """Return the source files at or below the paths, relative to the project's root."""
+    files = set()
+    for path in paths:
+        if not any(path.resolve().is_relative_to(Path(package).resolve()) for package in PACKAGES):
+            raise PathError(f"{path} is not in one of the packages {', '.join(PACKAGES)}")
+        found = _files_at(path.resolve().relative_to(Path.cwd()), "*.py")
+        if not found:
+            raise PathError(f"{path} is neither a Python file nor a folder with Python files")
+        files.update(found)
+    return sorted(files)
+
+
+def tests_of(source):
+    """Return the test files for a source file: those of its mirrored folder, and its ``FURTHER_TESTS``."""
+    mirror = next(folder for folder in Path("tests", source).parents if folder.is_dir())
+    places = [mirror]
+    if source.is_relative_to("nodes/domain"):
+        places.append(Path("tests/nodes", Path(source.parts[2]).stem))
+    for path, patterns in FURTHER_TESTS.items():
+        if source.is_relative_to(path):
+            places += _matches(Path("tests"), patterns)
+    return sorted({file for place in places for file in _files_at(place, "test_*.py")})
+
+
+def _files_at(path, pattern):
+    is_wanted_file = path.is_file() and path.match(pattern)
+    return [path] if is_wanted_file else list(path.rglob(pattern))
+
+
+def _matches(folder, patterns):
+    paths = []
     for pattern in patterns:
-        found = sorted(Path().glob(pattern))
-        assert found, f"{pattern} has moved: change it in tests/mutants/areas.py"
-        files += found
-    return files
+        found = list(folder.glob(pattern))
+        if not found:
+            raise PathError(f"{folder / pattern} has moved: change it in tests/mutants/areas.py")
+        paths += found
+    return paths
 
 
 def accepted_guards():
     """Return the names in ``accepted.txt``, where they are indented below their reason."""
     lines = Path(__file__).with_name("accepted.txt").read_text(encoding="utf-8").splitlines()
     return {line.strip() for line in lines if line.startswith(" ")}
-
-
-AREAS = [
-    Area(
-        "billing",
-        sources=[
-            "nodes/billing/service.py",
-            "nodes/billing/issuer.py",
-            "nodes/billing/corrections.py",
-            "nodes/billing/lists.py",
-            "nodes/billing/periods.py",
-            "nodes/domain/billing/rules.py",
-            "nodes/domain/billing/running_cost.py",
-            "nodes/domain/billing/usage.py",
-            "nodes/domain/tariffs/rules.py",
-        ],
-        tests=[
-            "tests/nodes/billing/test_*.py",
-            "tests/nodes/tariffs/test_routes.py",
-            "tests/nodes/domain/billing/test_usage*.py",
-            "tests/nodes/domain/tariffs/test_rules.py",
-            "tests/nodes/mail/test_kinds.py",
-            "tests/nodes/stations/test_bays.py",
-            "tests/nodes/stations/test_idle_fees.py",
-            "tests/nodes/stations/test_station_clock.py",
-            "tests/nodes/stations/test_signed_values.py",
-            "tests/nodes/attacks/test_group_prices.py",
-        ],
-    ),
-    Area(
-        "sites",
-        sources=[
-            "nodes/sites/service.py",
-            "nodes/sites/controller.py",
-            "nodes/sites/client_link.py",
-            "nodes/sites/link.py",
-            "nodes/sites/station_link.py",
-            "nodes/sites/safety.py",
-            "nodes/sites/limits.py",
-            "nodes/sites/decision.py",
-            "nodes/sites/slot.py",
-            "nodes/sites/usage.py",
-        ],
-        tests=["tests/nodes/sites/test_*.py"],
-    ),
-    Area(
-        "standby",
-        sources=["nodes/runtime/standby.py", "nodes/cluster/lease.py", "nodes/store/postgres/election.py"],
-        tests=[
-            "tests/nodes/runtime/test_standby*.py",
-            "tests/nodes/cluster/test_lease*.py",
-            "tests/nodes/store/test_election*.py",
-        ],
-    ),
-    Area(
-        "access",
-        sources=[
-            "nodes/auth/grants.py",
-            "nodes/auth/authenticator.py",
-            "nodes/auth/key_file.py",
-            "nodes/auth/keys.py",
-            "nodes/auth/permissions.py",
-            "nodes/auth/rate_limits.py",
-            "nodes/auth/revocations.py",
-            "nodes/auth/tokens.py",
-            "nodes/api/middleware/auth.py",
-            "nodes/api/middleware/caller.py",
-            "nodes/api/middleware/csrf.py",
-            "nodes/drivers/blocks.py",
-            "nodes/drivers/invitations.py",
-            "nodes/drivers/notices.py",
-            "nodes/domain/reservation_rules.py",
-            "nodes/domain/drivers.py",
-        ],
-        tests=[
-            "tests/nodes/auth/test_*.py",
-            "tests/nodes/drivers/test_*.py",
-            "tests/nodes/domain/test_moving.py",
-            "tests/nodes/domain/test_terms.py",
-            "tests/nodes/attacks/test_between_nodes.py",
-            "tests/nodes/attacks/test_cookies.py",
-            "tests/nodes/attacks/test_drivers.py",
-            "tests/nodes/attacks/test_operators.py",
-            "tests/nodes/attacks/test_strange_pages.py",
-            "tests/nodes/attacks/test_tokens.py",
-        ],
-    ),
-    Area(
-        "partners",
-        sources=[
-            "nodes/partners/*.py",
-            "nodes/cluster/guests.py",
-            "nodes/domain/partners/*.py",
-            "nodes/cluster/rivals.py",
-            "nodes/trips/replies.py",
-        ],
-        tests=["tests/nodes/partners/test_*.py"],
-    ),
-    Area(
-        "ocpi",
-        sources=[
-            "nodes/ocpi/cards.py",
-            "nodes/ocpi/client.py",
-            "nodes/ocpi/commands.py",
-            "nodes/ocpi/handshake.py",
-            "nodes/ocpi/outbox.py",
-            "nodes/ocpi/parties.py",
-            "nodes/ocpi/sessions.py",
-            "nodes/ocpi/token*.py",
-            "nodes/ocpi/routes/transport.py",
-        ],
-        tests=["tests/nodes/ocpi/test_*.py"],
-    ),
-    Area(
-        "waiting",
-        sources=["nodes/waiting/choice.py", "nodes/waiting/entries.py", "nodes/domain/waiting/*.py"],
-        tests=["tests/nodes/waiting/test_*.py"],
-    ),
-    Area("mail", sources=["nodes/mail/*.py", "nodes/domain/mail.py"], tests=["tests/nodes/mail/test_*.py"]),
-    Area(
-        "series",
-        sources=["nodes/series/*.py"],
-        tests=[
-            "tests/nodes/series/test_*.py",
-            "tests/nodes/sites/test_prices.py",
-            "tests/sim/fleet/test_site_series.py",
-        ],
-    ),
-    Area("cells", sources=["nodes/cells/*.py"], tests=["tests/nodes/cells/test_*.py"]),
-    Area("directory", sources=["nodes/drivers/directory/*.py"], tests=["tests/nodes/drivers/test_directory*.py"]),
-    Area(
-        "balance",
-        sources=["sim/measure/balance/*.py", "sim/audit/balance.py", "sim/fleet/battery_reserve.py"],
-        tests=["tests/sim/measure/test_balance.py", "tests/sim/measure/test_site_battery.py"],
-    ),
-]

@@ -24,7 +24,7 @@ SWITCH = "__guard__"
 @dataclass(frozen=True)
 class Guard:
     name: str
-    """Area, function and condition. It stays the same when the function moves."""
+    """Module, function and condition. It stays the same when the function moves within its module."""
     path: Path
     line: int
     version: str
@@ -41,9 +41,9 @@ class Switches:
         """The guards that had another value than their removal gives them. A test can miss only these."""
         self._names: Counter[str] = Counter()
 
-    def compile(self, area: str, path: Path) -> CodeType:
+    def compile(self, module: str, path: Path) -> CodeType:
         def add(function, text, line, version):
-            name = f"{area}: {function}: {text}"
+            name = f"{module}: {function}: {text}"
             self._names[name] += 1
             if self._names[name] > 1:
                 name += f" ({self._names[name]})"
@@ -59,6 +59,21 @@ class Switches:
             if name == self.removed:
                 return when_removed
         return value
+
+
+def module_of(source: Path) -> str:
+    """Return the dotted name with which the names of a source file's guards begin."""
+    return ".".join(source.with_suffix("").parts)
+
+
+def outdated(names: set[str]) -> list[str]:
+    """Return the names that belong to no guard of today's source."""
+    switches = Switches()
+    for module in {name.partition(":")[0] for name in names}:
+        source = Path(*module.split(".")).with_suffix(".py")
+        if source.exists():
+            switches.compile(module, source)
+    return sorted(names - {guard.name for guard in switches.guards})
 
 
 def digest(text: str) -> str:

@@ -17,7 +17,7 @@ from time import monotonic
 
 import pytest
 
-from tests.mutants.guards import SWITCH, Switches, digest
+from tests.mutants.guards import SWITCH, Switches, digest, module_of
 
 FORK = multiprocessing.get_context("fork")
 PATIENCE_S = 15
@@ -34,22 +34,24 @@ class Verdict(StrEnum):
 class Runner:
     """Create it before the source is imported, and give it to ``pytest.main`` with its ``test_paths``."""
 
-    def __init__(self, areas, paths, accepted, cache_file, tries=None):
+    def __init__(self, tests_by_source, accepted, cache_file, tries=None):
         self._switches = Switches()
-        _load_instead({path: self._switches.compile(area.name, path) for area in areas for path in area.sources})
+        _load_instead({source: self._switches.compile(module_of(source), source) for source in tests_by_source})
         setattr(builtins, SWITCH, self._switches.value)
-        everything = self._switches.guards
-        self.guards = [guard for guard in everything if any(map(guard.path.is_relative_to, paths))]
-        self.outdated = sorted(accepted - {guard.name for guard in everything})
+        self.guards = self._switches.guards
         self.verdicts = {}
         self._accepted = accepted
         self._cache_file = cache_file
         self._tries = tries
-        self._areas = [area for area in areas if any(guard.path in area.sources for guard in self.guards)]
-        self.test_paths = sorted({str(path) for area in self._areas for path in area.tests})
+        self._tests_by_source = {guard.path: tests_by_source[guard.path] for guard in self.guards}
+        self.test_paths = sorted({str(path) for paths in self._tests_by_source.values() for path in paths})
+        self._versions = {
+            source: digest(str([guard.name + guard.version for guard in self.guards if guard.path == source]))
+            for source in self._tests_by_source
+        }
         known = json.loads(cache_file.read_text()) if cache_file.exists() else {}
         self._traces = known.get("traces", {})
-        """By test: its time, and the guards that fire in it."""
+        """By test: its time, the guards that fire in it, and the versions of the source files that were traced."""
         self._results = known.get("results", {})
         """By guard and test: whether the test passes without the guard."""
         self._has_failed = False
@@ -65,18 +67,20 @@ class Runner:
         if session.testsfailed:
             raise session.Failed("the tests could not be collected")
         # What the first test imports and compiles, no fork has to.
-        session.ihook.pytest_runtest_protocol(item=session.items[0], nextitem=None)
+        for item in session.items[:1]:
+            session.ihook.pytest_runtest_protocol(item=item, nextitem=None)
         gc.freeze()
-        for area in self._areas:
-            paths = {path.resolve() for path in area.tests}
-            self._judge_area(area, [item for item in session.items if item.path in paths])
+        for source, test_files in self._tests_by_source.items():
+            paths = {path.resolve() for path in test_files}
+            self._judge_source(source, [item for item in session.items if item.path in paths])
         return True
 
-    def _judge_area(self, area, items):
+    def _judge_source(self, source, items):
+        """Judge the guards of a source file. The other tests run only if the tests of guards leave a guard open."""
         tests = {_key(item) for item in items}
         open_guards = []
         for guard in self.guards:
-            if guard.path not in area.sources:
+            if guard.path != source:
                 continue
             if guard.name in self._accepted:
                 self.verdicts[guard] = Verdict.ACCEPTED
@@ -84,25 +88,33 @@ class Runner:
                 self.verdicts[guard] = Verdict.KILLED
             else:
                 open_guards.append(guard)
-        if open_guards:
-            self._trace(area, items)
-        for number, guard in enumerate(open_guards, 1):
-            self.verdicts[guard] = self._judge(guard, items)
-            print(f"{number}/{len(open_guards)} {self.verdicts[guard]}: {guard.name}", file=sys.stderr)
-            self._save()
+        for tried in ([item for item in items if "guards" in item.path.name], items):
+            if open_guards:
+                self._trace(source, tried)
+            for guard in open_guards:
+                self.verdicts[guard] = self._judge(guard, tried)
+            open_guards = [guard for guard in open_guards if self.verdicts[guard] is not Verdict.KILLED]
+        self._save()
+        print(f"{source}: no test misses {len(open_guards)} of its guards", file=sys.stderr)
 
-    def _trace(self, area, items):
-        """Run the tests with all guards, and note which fire. An area that has other guards is traced again."""
-        names = digest(str(sorted(guard.name for guard in self._switches.guards if guard.path in area.sources)))
-        new = [item for item in items if names not in self._traces.get(_key(item), {}).get("areas", ())]
-        print(f"{area.name}: running {len(new)} tests with all guards", file=sys.stderr)
+    def _trace(self, source, items):
+        """Run the tests with all guards, and note which fire. A source file whose guards changed is traced again."""
+        new = [item for item in items if self._versions[source] not in self._trace_of(item)["versions"]]
+        if new:
+            print(f"{source}: running {len(new)} tests with all guards", file=sys.stderr)
+        names = {guard.name for guard in self.guards}
         with closing(self._forked(new, None)) as runs:
             for item, passes, trace in runs:
                 if not passes:
                     self._save()
                     pytest.exit(f"{item.nodeid} fails with all guards in place", returncode=2)
-                areas = self._traces.get(_key(item), {}).get("areas", [])
-                self._traces[_key(item)] = trace | {"areas": [*areas, names]}
+                known = self._trace_of(item)
+                known["seconds"] = trace["seconds"]
+                known["fired"] = [name for name in known["fired"] if name not in names] + trace["fired"]
+                known["versions"] = sorted({*known["versions"], *self._versions.values()})
+
+    def _trace_of(self, item):
+        return self._traces.setdefault(_key(item), {"fired": [], "versions": []})
 
     def _judge(self, guard, items):
         firing = [item for item in items if guard.name in self._traces[_key(item)]["fired"]]
@@ -179,7 +191,7 @@ class Runner:
 @cache
 def _key(item):
     """Return a name for a test that changes with its function."""
-    return f"{item.name} {digest(inspect.getsource(item.function))}"
+    return f"{item.nodeid} {digest(inspect.getsource(item.function))}"
 
 
 def _load_instead(code_by_path):
