@@ -104,8 +104,11 @@ class Supply:
         return not self._has_pairs_as_ids
 
     def _check(self, point: Point) -> None:
-        if not isinstance(point.id, (str, int, tuple)) and point.id.__hash__ is None:
-            raise TargetError(f"{self._adapter.file}: expected a point's id, such as a text, found {point.id!r:.80}")
+        try:
+            hash(point.id)
+        except TypeError:
+            found = f"found {point.id!r:.80}"
+            raise TargetError(f"{self._adapter.file}: expected a point's id, such as a text, {found}") from None
         if type(point.places) is not int or (point.creation is not None and not 0 < point.places <= PLACES_MAX):
             found = f"found {point.places!r:.80} for {point.id!r}"
             raise TargetError(f"{self._adapter.file}: expected a number of places from 1 to {PLACES_MAX}, {found}")

@@ -1,0 +1,35 @@
+"""What a report says beside its verdict."""
+
+from sim.outside.record import Kind
+from sim.outside.report import build_report
+from tests.sim.outside.records import OTHER, bench_of, bench_with, booking, point, race, reading, returning
+
+
+def crowd():
+    bay = point()
+    return race(Kind.CROWD, booking(200, bay), booking(409, bay))
+
+
+def report_of(bench, *races):
+    return build_report("shop", "recarga run", bench, races)
+
+
+async def test_a_pass_says_how_to_get_more_races():
+    ample = bench_of(create=returning())
+    scarce, _ = await bench_with(["p1"])
+    planned = [crowd() for _ in range(ample.servers.settings.points)]
+    assert "A rare violation may need more races" in report_of(ample, *planned).sentence
+    assert "the others were undecided" in report_of(ample, crowd()).sentence
+    assert "each free point has only one race" in report_of(scarce, crowd()).sentence
+
+
+def test_only_a_list_that_shows_a_grant_gives_a_time_of_listing():
+    def listed_within_s(bay, is_taken):
+        read = reading(bay, is_taken)
+        read.call.target = OTHER
+        return report_of(bench_of(create=returning()), race(Kind.CROWD, in_the_end=[read])).listed_within_s
+
+    (won,) = crowd().points
+    assert listed_within_s(won, True) == {OTHER: 100}
+    assert listed_within_s(won, None) == {}
+    assert listed_within_s(point(), False) == {}
