@@ -127,3 +127,11 @@ async def test_an_entry_that_could_not_be_booked_holds_nobody_back(yard):
     await yard.change(POINT, terms=(("max_window_s", 3_600),))
     assert (await yard.send(POINT, PlugIn("bia")))["code"] == 201
     assert (await yard.send(POINT, PlugIn("bia")))["code"] == 200
+
+
+@in_yard
+async def test_a_change_of_a_site_keeps_its_line(yard):
+    await yard.fill()
+    entry = await yard.wait("ana")
+    yard.define(POINT, SECOND, limit_w=50_000)
+    assert await yard.statuses(entry) == ["WAITING"]
