@@ -77,7 +77,9 @@ def test_a_mail_about_a_wait_for_the_next_free_time_names_the_point(tmp_path, ma
         give_address(place)
         await place.ask(ReserveAny("holder", point_id=POINT, duration_s=3_600))
         until_ms = place.clock.now_ms() + 60_000
-        await place.ask(ReserveAny("ana", point_id=POINT, duration_s=600, wait=True, wait_until_ms=until_ms), status=202)
+        await place.ask(
+            ReserveAny("ana", point_id=POINT, duration_s=600, wait=True, wait_until_ms=until_ms), status=202
+        )
         await asyncio.sleep(120)
         (letter,) = mailer.letters
         assert letter.kind == "expired"

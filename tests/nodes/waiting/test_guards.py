@@ -135,3 +135,12 @@ async def test_a_change_of_a_site_keeps_its_line(yard):
     entry = await yard.wait("ana")
     yard.define(POINT, SECOND, limit_w=50_000)
     assert await yard.statuses(entry) == ["WAITING"]
+
+
+@in_yard
+async def test_a_node_that_is_stopping_cancels_no_entry_of_a_deleted_site(yard):
+    await yard.fill()
+    entry = await yard.wait("ana")
+    yard.node.waiting.halt()
+    yard.node.sites.define((), deleted=[YARD])
+    assert await yard.statuses(entry) == ["WAITING"]
