@@ -19,6 +19,7 @@ PROTECTED = {
         "nodes/ocpi/cards.py",
         "nodes/ocpi/late_consent.py",
         "nodes/ocpi/outbox.py",
+        "nodes/ocpi/retry_queue.py",
         "nodes/ocpi/sessions.py",
         "nodes/partners",
         "nodes/series",

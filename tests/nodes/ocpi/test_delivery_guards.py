@@ -51,7 +51,7 @@ async def test_no_list_is_pulled_from_a_party_whose_drivers_are_not_accepted(qua
 
 
 @at_quay
-async def test_a_page_that_was_asked_for_before_a_new_registration_is_dropped(quay):
+async def test_a_page_from_before_a_new_registration_does_not_end_the_pull_of_the_whole_list(quay):
     north = quay.north
     north.takes_s = 5
     north.pulls.clear()
@@ -59,9 +59,8 @@ async def test_a_page_that_was_asked_for_before_a_new_registration_is_dropped(qu
         await asyncio.sleep(1)
     north.takes_s = 0
     await quay.connect(north)
-    north.intercept = lambda asked: "offset=0" in asked.url and len(north.pulls) == 1 and page(quay, "OLD")
     await asyncio.sleep(10)
-    assert (await quay.call(north, "GET", "tokens/DE/NOR/OLD")).status == 404
+    assert ["date_from" in pull for pull in north.pulls] == [True, False]
 
 
 @pytest.mark.parametrize(("status", "set_aside_max", "set_aside"), [(500, 1, 1), (429, 1, 0), (500, 0, 0)])

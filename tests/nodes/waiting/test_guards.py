@@ -3,6 +3,7 @@
 import asyncio
 
 from nodes.domain.commands import PlugIn, ReserveAny
+from nodes.domain.point import Connector
 from nodes.drivers.blocks import driver_subject
 from nodes.drivers.notices import Notices
 from nodes.requests.request import LeaveLine, Request
@@ -144,3 +145,9 @@ async def test_a_node_that_is_stopping_cancels_no_entry_of_a_deleted_site(yard):
     yard.node.waiting.halt()
     yard.node.sites.define((), deleted=[YARD])
     assert await yard.statuses(entry) == ["WAITING"]
+
+
+@in_yard
+async def test_a_refusal_is_that_of_a_point_with_the_wanted_connector(yard):
+    await yard.change(SECOND, connector=Connector.CHADEMO)
+    assert (await yard.ask("ana", connector="CHADEMO", **hours(0, 0.01)))["problem"] == "window-too-short"
