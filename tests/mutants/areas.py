@@ -106,7 +106,7 @@ _LEASE_TESTS = ["nodes/runtime/test_standby*.py", "nodes/cluster/test_lease*.py"
 FURTHER_TESTS = {
     "nodes/api/middleware": _ACCESS_TESTS,
     "nodes/auth": _ACCESS_TESTS,
-    "nodes/billing": [*_BILLING_TESTS, "nodes/partners"],
+    "nodes/billing": [*_BILLING_TESTS, "nodes/partners/test_guards_bills.py"],
     "nodes/cluster/guests.py": ["nodes/partners"],
     "nodes/cluster/lease.py": _LEASE_TESTS,
     "nodes/cluster/rivals.py": ["nodes/partners"],
