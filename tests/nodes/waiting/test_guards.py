@@ -3,6 +3,7 @@
 import asyncio
 
 from nodes.domain.commands import PlugIn, ReserveAny
+from nodes.domain.point import Connector
 from nodes.drivers.blocks import driver_subject
 from nodes.drivers.notices import Notices
 from nodes.requests.request import LeaveLine, Request
@@ -127,3 +128,26 @@ async def test_an_entry_that_could_not_be_booked_holds_nobody_back(yard):
     await yard.change(POINT, terms=(("max_window_s", 3_600),))
     assert (await yard.send(POINT, PlugIn("bia")))["code"] == 201
     assert (await yard.send(POINT, PlugIn("bia")))["code"] == 200
+
+
+@in_yard
+async def test_a_change_of_a_site_keeps_its_line(yard):
+    await yard.fill()
+    entry = await yard.wait("ana")
+    yard.define(POINT, SECOND, limit_w=50_000)
+    assert await yard.statuses(entry) == ["WAITING"]
+
+
+@in_yard
+async def test_a_node_that_is_stopping_cancels_no_entry_of_a_deleted_site(yard):
+    await yard.fill()
+    entry = await yard.wait("ana")
+    yard.node.waiting.halt()
+    yard.node.sites.define((), deleted=[YARD])
+    assert await yard.statuses(entry) == ["WAITING"]
+
+
+@in_yard
+async def test_a_refusal_is_that_of_a_point_with_the_wanted_connector(yard):
+    await yard.change(SECOND, connector=Connector.CHADEMO)
+    assert (await yard.ask("ana", connector="CHADEMO", **hours(0, 0.01)))["problem"] == "window-too-short"
