@@ -91,6 +91,7 @@ nav:
           - guides/deploy_on_kubernetes.md
           - guides/monitor_nodes.md
           - guides/back_up_and_restore.md
+          - guides/correct_a_clock.md
           - guides/upgrade.md
           - guides/archive_history.md
       - Use or write a client:

@@ -52,6 +52,7 @@ from nodes.requests.request import (
 )
 from nodes.responses.answer import Answer
 from nodes.util.hooks import ExtensionPoint, Hook
+from nodes.util.trusted_clock import TrustedClock
 
 if TYPE_CHECKING:
     from prometheus_client import Metric
@@ -115,12 +116,11 @@ class Core:
         """
         self.config = config
         self.url = url
-        self.clock = clock
+        self.clock = clock = TrustedClock.of(clock)
         self.store = store
         self.bus = bus
         self.lease = lease
         self.random_bytes = random_bytes
-        self.started_ms = clock.now_ms()
         self.failed: asyncio.Future[StoreError] = asyncio.get_running_loop().create_future()
         """Future that completes, with the error, when the store has failed and the node must stop."""
 
@@ -151,7 +151,10 @@ class Core:
             on_failed=events.store_failed,
             buggify=faults,
             transactions=transactions,
+            on_opened=self.clock.resume,
+            amnesty=self.clock.amnesty,
         )
+        self.started_ms = clock.now_ms()
         self._build_cluster(peers if lease is None else LeasedPeers(peers, lease), key_limits, faults)
         self._build_requests(faults)
         self._observe()

@@ -128,6 +128,10 @@ class DeadlineExceeded(RequestError):
         self.started = started
 
 
+class ClockInDoubt(RequestError):
+    """The node has started at a time that doesn't fit its database, so it can't tell when a new booking's window is."""
+
+
 class Forked(RequestError):
     """The node's database is an outdated copy, such as a restored backup. Serving would create a second history."""
 

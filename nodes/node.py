@@ -38,6 +38,7 @@ from nodes.stations.feature import StationsFeature
 from nodes.stations.queries import load as load_stations
 from nodes.tariffs.feature import TariffsFeature
 from nodes.tariffs.queries import load as load_tariffs
+from nodes.timekeeping.feature import TimekeepingFeature
 from nodes.trips.feature import TripsFeature
 from nodes.trips.queries import load as load_trips
 from nodes.waiting.feature import WaitingFeature
@@ -148,6 +149,7 @@ class Node(Core):
         self.features: list[Feature] = []
         """The features, in the order in which they start. A feature depends only on earlier features."""
         add = self._add
+        self.timekeeping = add(TimekeepingFeature(self))
         self.sites = sites = add(SitesFeature(self))
         self.tariffs = tariffs = add(TariffsFeature(self, sites))
         self.directory = directory = add(DirectoryFeature(self))

@@ -32,6 +32,7 @@ from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.station import Card, Station, Withdrawal
 from nodes.domain.tariffs.catalog import Catalog, Company, GroupVersion, TariffVersion
+from nodes.domain.timekeeping import ClockMark, StartTime
 from nodes.domain.trips.trip import Trip, TripEvent
 from nodes.domain.waiting.entry import WaitingEntry
 from nodes.requests.request import Request
@@ -73,8 +74,8 @@ class Clock(Protocol):
     """A source of two kinds of time: *civil* time for reservations, and *process* time for timeouts.
 
     A simulation may run civil time faster than process time. A clock on which both run at the same speed sets the
-    optional attribute ``runs_in_process_time``. A node then detects forward steps of civil time, and doesn't bill the
-    skipped time.
+    optional attribute ``runs_in_process_time``. A node then detects steps of civil time (``nodes.util.trusted_clock``),
+    and doesn't bill skipped time. The optional method ``slept_s`` returns how long the machine has been suspended.
     """
 
     def now_ms(self) -> int:
@@ -116,6 +117,7 @@ Registered = (
     StationEvent
     | OnlineSpan
     | NodeRun
+    | ClockMark
     | Withdrawal
     | Alert
     | WebhookMessage
@@ -228,6 +230,8 @@ class Recovered:
     """
     loaded: dict[Loader, Any]
     """The result of each loader."""
+    start_time: StartTime | None = None
+    """What the store knows about the present time; None if the store has no trusted time."""
 
 
 class Store(Protocol):

@@ -20,6 +20,7 @@ from nodes.domain.point import Holdings, Point
 from nodes.domain.refusals import UnknownPoint
 from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
+from nodes.domain.timekeeping import Amnesty, StartTime
 from nodes.domain.waiting.line import Line
 from nodes.domain.waiting.used_days import UsedDays
 from nodes.domain.waiting.walk_ins import WalkIns
@@ -63,12 +64,14 @@ class NodeActor:
         on_failed: Callable[[StoreError], None],
         buggify: Buggify | None = None,
         transactions: MakeTransactions | None = None,
+        on_opened: Callable[[StartTime | None], None] = lambda _start_time: None,
+        amnesty: Amnesty | None = None,
     ) -> None:
         """Open the store, and recover the points, the idempotency keys and the state that the ``loaders`` read.
 
         Raises ``StoreError``. ``on_durable`` is called with events once they are on disk. ``on_time`` is called with
         the id of a point whose timer has fired. ``transactions`` replace the concurrency control of the configured
-        strategy.
+        strategy. ``on_opened`` may set the clock by the store's time, before any point reads the clock.
         """
         self.config = config
         self.actors: dict[str, PointActor] = {}
@@ -99,7 +102,10 @@ class NodeActor:
         self._on_time = on_time
         self._on_failed = on_failed
         self._buggify = buggify
-        recovered = _open(store, now_ms := clock.now_ms(), loaders)
+        self._amnesty = amnesty or Amnesty()
+        recovered = _open(store, clock.now_ms(), loaders)
+        on_opened(recovered.start_time)
+        now_ms = clock.now_ms()
         self._loaded = recovered.loaded
         self.tariffs = recovered.catalog
         limits = config.limits
@@ -140,12 +146,16 @@ class NodeActor:
             on_start_repeated=self.start_repeated,
         )
         self._holdings: Holdings = {}
-        for point_id, point in recovered.points.items():
-            point.restored_ms = now_ms  # nobody could charge while the node was down
-            self._share_with(point)
-            for held in point.reservations.values():
-                self._holdings.setdefault(held.driver_id, {})[held.id] = held
-            self.actors[point_id] = PointActor(point, self._context)
+        for point in recovered.points.values():
+            self._restore(point, now_ms)
+
+    def _restore(self, point: Point, now_ms: int) -> None:
+        """Give a recovered point its actor."""
+        point.restored_ms = now_ms  # nobody could charge while the node was down
+        self._share_with(point)
+        for held in point.reservations.values():
+            self._holdings.setdefault(held.driver_id, {})[held.id] = held
+        self.actors[point.id] = PointActor(point, self._context)
 
     @property
     def epoch(self) -> int:
@@ -319,6 +329,7 @@ class NodeActor:
         point.line = self.line
         point.walk_ins = self.walk_ins
         point.used_days = self.used_days
+        point.amnesty = self._amnesty
         point.node_points = self._points
         self._points[point.id] = point
 

@@ -56,6 +56,8 @@ from nodes.responses.problems import PRECONDITION_FAILED, STATION_NOT_READY, STA
 from nodes.store.journal import Journal
 
 _TICK = Tick()
+_REWIND = Tick()
+"""The tick that first brings a point back from the future."""
 _FREEING = (ReservationReleased, ReservationMoved, SessionStopped, PointChanged, StationStateChanged)
 """Events after which an entry of the waiting line may fit into the point's calendar."""
 _BOOKING = (ReservationReserved, ReservationConfirmed, ReservationMoved)
@@ -134,6 +136,10 @@ class PointActor:
         """
         self.mailbox.offer(_TICK)
 
+    def rewind(self) -> None:
+        """Queue a tick that sets the point's time back to the clock's, after a wrong clock has put the point ahead."""
+        self.mailbox.offer(_REWIND)
+
     def reprice(self) -> None:
         """Make the point adopt the tariff and site in force, and serve the waiting line, before its next request."""
         self._timer_ms = 0
@@ -178,6 +184,8 @@ class PointActor:
         """Handle one message. Called by the mailbox, and by the strategies for study that bypass it."""
         try:
             # 1. The time of this message: the clock's, but never before the point's last change.
+            if message is _REWIND:
+                self._rewind(self._context.clock.now_ms())
             now_ms = point_time_ms(self.point, self._context.clock.now_ms())
             # 2. Apply what was due before: the timer may be late, and a command must not see an expired reservation.
             if self._timer_ms is not None and self._timer_ms <= now_ms:
@@ -204,6 +212,15 @@ class PointActor:
             self._context.journal.fail(failure)
             _refuse(message, failure)
             raise
+
+    def _rewind(self, now_ms: int) -> None:
+        """Restate the point's settings at the present time. A charge can't end before it has begun, and so prevents that."""
+        point = self.point
+        if not point.has_unfinished_charge:
+            point.restored_ms = now_ms
+            point.station_changed_ms = min(point.station_changed_ms, now_ms)
+            self._change([PointChanged(point.spec, point.maintenance, point.fault)], now_ms, None)
+            self._timer_ms = now_ms
 
     def _catch_up(self, now_ms: int) -> None:
         """Apply the timed changes that are due by now, in turn, because each change may make another change due."""

@@ -27,6 +27,7 @@ from nodes.sites.service import PowerControl
 from nodes.stations.gateway import StationGateway
 from nodes.store.queries import size_bytes
 from nodes.store.sql_store import SqlStore
+from nodes.util.trusted_clock import ADVICE
 
 
 class Disk(NamedTuple):
@@ -242,6 +243,7 @@ class Conditions:
 
 
 _SENTENCES = {
+    AlertKind.CLOCK_IN_DOUBT: f"Check the clock of {{subject}}: {{details.fault}}. To go on, {ADVICE}",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
     AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",
     AlertKind.BILL_DISPUTED: "Bills between this node and {subject} are refused or disputed, such as {details.bill_id}",

@@ -68,6 +68,7 @@ WINDOW_PROBLEMS = (
     "too-many-days",
     "point-restricted",
     "others-waiting",
+    "clock-in-doubt",
 )
 """Problems of every operation that reserves a given window."""
 _FORWARDED = (

@@ -53,6 +53,7 @@ BODIES: dict[str, dict[str, Any]] = {
         }
     },
     "signIn": {},
+    "confirmClock": {},
     "inviteDriver": _DRIVER,
     "openInvitation": {"code": "server1.what-the-link-ends-with"},
     "blockDriver": {**_DRIVER, "blocked": False},

@@ -8,9 +8,10 @@ from nodes.auth.grants import Authority, Secret, check_token, new_grant, new_sea
 from nodes.auth.key_file import KeySource
 from nodes.auth.keys import Key, KeySet
 from nodes.auth.tokens import LIFETIME_S_MAX, Grant, key_of, sign, unverified_claims, verify
-from nodes.errors import DriverBlocked, Forbidden, Unauthenticated
+from nodes.errors import ConfigError, DriverBlocked, Forbidden, Unauthenticated
 from nodes.ports import Clock
 from nodes.requests.principal import Caller, Principal, Role
+from nodes.util.trusted_clock import TrustedClock
 
 OWN_TOKEN_S = 600
 """Lifetime of a node's own token, and so the longest time that a node with a revoked key is still trusted."""
@@ -38,7 +39,7 @@ class Authenticator:
         Set by the node that uses this authenticator.
         """
         self._source = source
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._node_id = node_id
         self._remembered_max = remembered_max
         self._keys = source.keys()
@@ -78,6 +79,8 @@ class Authenticator:
             raise Unauthenticated("the token's key is unknown")
         if looking is not None:
             looking()
+        if self._clock.is_in_doubt():
+            now_ms = _time_of_benefit(token, now_ms, self._clock.machine.now_ms())
         check_grants = partial(check_token, self._keys, self.cluster)
         found = verify(token, key, self.cluster, self._node_id, now_ms, self._keys.revoked, check_grants)
         if len(self._remembered) >= self._remembered_max:
@@ -129,11 +132,18 @@ class Authenticator:
         keys = self.keys()
         now_ms = self._clock.now_ms()
         own = self._own.get(to)
-        if own is None or now_ms >= own.until_ms or not self._counts(own, keys):
+        if own is None or not own.issued_s * 1000 <= now_ms < own.until_ms or not self._counts(own, keys):
             key = self.own_key()
-            token = sign(key, Grant(self.cluster, Role.NODE, self._node_id, to), now_ms, OWN_TOKEN_S)
+            token = sign(key, Grant(self.cluster, Role.NODE, self._node_id, to), now_ms, self._own_lifetime_s(now_ms))
             own = self._own[to] = _OwnToken(token, key.kid, now_ms // 1000, now_ms + OWN_TOKEN_S * 500)
         return own.text
+
+    def _own_lifetime_s(self, now_ms: int) -> int:
+        """Return the lifetime of an own token. A node that has started at a doubted time may be behind its peers."""
+        if self._clock.is_count_exact:
+            return OWN_TOKEN_S
+        behind_s = abs(self._clock.machine.now_ms() - now_ms) // 1000
+        return min(OWN_TOKEN_S + behind_s, LIFETIME_S_MAX)
 
     def own_key(self) -> Key:
         """Return the key with which this node signs."""
@@ -167,3 +177,22 @@ class Authenticator:
             self._keys = keys
             self._remembered.clear()
         return keys
+
+
+def _time_of_benefit(token: str, counted_ms: int, machine_ms: int) -> int:
+    """Return the time at which to verify a token while the machine's clock is in doubt.
+
+    Either time may be the right one, and the operator needs a token to settle the doubt. So a token counts unless it
+    has expired by the node's own count, and is invalid by the machine's clock too.
+    """
+    try:
+        claims = unverified_claims(token)
+    except ConfigError:
+        return counted_ms  # the verification names the flaw
+    issued_s = claims.get("iat")
+    expires_s = claims.get("exp")
+    if not isinstance(issued_s, int) or not isinstance(expires_s, int):
+        return counted_ms
+    if issued_s * 1000 <= machine_ms < expires_s * 1000:
+        return machine_ms
+    return max(counted_ms, issued_s * 1000)

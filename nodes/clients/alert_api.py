@@ -28,6 +28,23 @@ class WebhookOutcome(ApiObject, ClientModelOf[schemas.WebhookOutcome, "status", 
     """The result of sending a test event to a node's webhook receiver."""
 
 
+class ConfirmedClock(ApiObject):
+    """A node's answer to the confirmation of its clock."""
+
+    node: str
+    points_ahead: list[str] = []
+
+
+async def confirm_clocks(network: Network, now_ms: int) -> ListResult:
+    """Confirm the clock of each node that shows about ``now_ms``, and return the nodes' answers."""
+
+    async def confirm(node_id: str) -> list[ConfirmedClock]:
+        reply = await network.client.ask("POST", f"/v1/clock/confirm?node={node_id}", body={"now_ms": now_ms})
+        return read_items(ConfirmedClock, {"items": [reply.data]})
+
+    return await network.everywhere(confirm)
+
+
 async def send_test_events(network: Network) -> ListResult:
     """Have all nodes send a test event, and return the outcomes."""
 

@@ -24,6 +24,8 @@ class AlertKind(StrEnum):
     NO_STANDBY = "no_standby"
     ARCHIVE_UNWRITABLE = "archive_unwritable"
     CLOCK_JUMPED = "clock_jumped"
+    CLOCK_IN_DOUBT = "clock_in_doubt"
+    """The machine's clock has leapt, or points are in the future after such a leap. `fault` gives the times."""
     UNPRICED_ENERGY = "unpriced_energy"
     """Energy has no price. The subject is the version of a tariff."""
     BILLING_FAILED = "billing_failed"

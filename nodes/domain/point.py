@@ -31,6 +31,7 @@ from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.sites.site import SiteId
 from nodes.domain.tariffs.catalog import Catalog
+from nodes.domain.timekeeping import Amnesty
 from nodes.domain.waiting.line import Line
 from nodes.domain.waiting.used_days import UsedDays
 from nodes.domain.waiting.walk_ins import WalkIns
@@ -283,6 +284,7 @@ class Point:
     """All points of the node by id. Rules only read the other points."""
     station_changed_ms: Annotated[Millis, IN_MEMORY] = field(default=0, compare=False)
     """When ``station_state`` last changed; 0 if that was before the node's start."""
+    amnesty: Annotated[Amnesty, IN_MEMORY] = field(default_factory=Amnesty, compare=False, repr=False)
 
     @property
     def is_working(self) -> bool:
@@ -297,6 +299,12 @@ class Point:
             return None
         has_stayed = ended.station_id is not None and (ended.ended_ms or 0) >= self.restored_ms
         return ended if has_stayed else None
+
+    @property
+    def has_unfinished_charge(self) -> bool:
+        """Whether a charge is running, its station has yet to report the end, or its car is still parked."""
+        is_parked = self.ended_session is not None and self.ended_session.is_parked
+        return self.session is not None or bool(self.open_sessions) or is_parked
 
     @property
     def out_of_service(self) -> PointStatus | None:
@@ -357,10 +365,10 @@ class Point:
 
     def is_excused(self, reservation: Reservation) -> bool:
         """Whether the driver may have come in vain: at some time since the reservation's start, the point was out of service,
-        or its station was offline, unavailable or occupied.
+        or its station was offline, unavailable or occupied, or the node's clock was unreliable.
         """
         is_unusable = self.out_of_service is not None or self.station_state is not None
-        return is_unusable or self.restored_ms > reservation.start_ms
+        return is_unusable or max(self.restored_ms, self.amnesty.until_ms) > reservation.start_ms
 
     def has_charged_nearby(self, reservation: Reservation) -> bool:
         """Whether the driver has charged at another point of the site since the reservation could be started."""

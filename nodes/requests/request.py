@@ -92,6 +92,10 @@ class PingPayload:
     """Whether the contact in ``met`` was at the receiver's configured address."""
     sample_hash: _Count | None = None
     """The hash of the sample of the locations of the sender's points, by which large networks divide the map."""
+    doubts_clock: bool = False
+    """Whether the sender doubts its machine's clock, and so asks for the receiver's time."""
+    time_ms: _Count | None = None
+    """The sender's time, for a receiver that doubts its own clock. A sender that doubts its clock gives no time."""
 
 
 PING_PAYLOAD: TypeAdapter[PingPayload] = TypeAdapter(PingPayload)

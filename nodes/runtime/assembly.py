@@ -23,11 +23,12 @@ from nodes.errors import ConfigError
 from nodes.extras import install_command
 from nodes.http_server.uvicorn_server import url_of
 from nodes.node import Node
-from nodes.ports import Bus, Mailer
+from nodes.ports import Bus, Clock, Mailer
 from nodes.requests.principal import Role
 from nodes.runtime.http_web import HttpWeb
 from nodes.store.sql_store import SqlStore
 from nodes.util.clocks import LaboratoryTime, LiveClock
+from nodes.util.trusted_clock import TrustedClock
 from nodes.web.tiles import OPENSTREETMAP, Tiles
 
 if TYPE_CHECKING:
@@ -98,6 +99,8 @@ class Settings:
     """The private key of ``broker_cert``, if in a separate file."""
     broker_client_id: str | None = None
     """The node's MQTT client id; by default a random id."""
+    trusts_clock: bool = False
+    """Whether the start takes the machine's time as right, however far that is from the database's last time."""
 
     @property
     def has_keys(self) -> bool:
@@ -115,7 +118,7 @@ def assemble(
 ) -> tuple[Node, Authenticator | None]:
     """Return the node, not started, and the authenticator. A standby passes ``store``. Raises ``RecargaError``."""
     config = replace(settings.config, hears_addresses=not settings.has_keys)
-    clock = clock_of(settings)
+    clock = TrustedClock(clock_of(settings))
     authenticator = _authenticator(settings, clock)
     url = _url_of(settings, port)
     holder = holder_of(settings, port)
@@ -167,7 +170,7 @@ def holder_of(settings: Settings, port: int) -> str:
     return f"pid {os.getpid()}, node {settings.config.node_id} at {_url_of(settings, port)}"
 
 
-def _mqtt_bus(address: BrokerAddress | Sequence[BrokerAddress], settings: Settings, clock: LiveClock) -> Bus:
+def _mqtt_bus(address: BrokerAddress | Sequence[BrokerAddress], settings: Settings, clock: Clock) -> Bus:
     from nodes.cluster.gossip.mqtt import MqttBus  # a node without a broker needs no MQTT client
 
     config = settings.config
@@ -187,7 +190,7 @@ def traces_of(settings: Settings) -> "Traces | None":
     return Traces(settings.config.node_id)
 
 
-def _authenticator(settings: Settings, clock: LiveClock) -> Authenticator | None:
+def _authenticator(settings: Settings, clock: Clock) -> Authenticator | None:
     """Return the authenticator; None without keys. Raises ``ConfigError``."""
     source: KeySource
     config = settings.config

@@ -264,6 +264,15 @@ def node(
     broker_cert: BrokerCert = None,
     broker_key: BrokerKey = None,
     broker_client_id: BrokerClientId = None,
+    trust_clock: Annotated[
+        bool,
+        typer.Option(
+            "--trust-clock",
+            envvar="RECARGA_TRUST_CLOCK",
+            help="Take the machine's time as right at this start, also if the database was last used long ago "
+            "(docs/guides/correct_a_clock.md).",
+        ),
+    ] = False,
 ) -> None:
     """Run a node until Ctrl-C or SIGTERM. It then finishes running requests and writes everything to disk."""
     survive_hangups()
@@ -332,6 +341,7 @@ def node(
             webhook_secret=os.environ.get("RECARGA_WEBHOOK_SECRET") or None,
             mailer=_mailer(mail_url, mail_from),
             public_url=_public_url(public_url),
+            trusts_clock=trust_clock,
         )
         code = run_server(serve(settings, ready, waiting), stop_with_parent=stop_with_parent)
         say(json, f"{node_id} has stopped", event="stopped", node=node_id, code=code)

@@ -26,7 +26,7 @@ from nodes.store.models import (
     NodeRow,
     Row,
 )
-from nodes.store.queries import load_keys, load_points
+from nodes.store.queries import find_start_time, load_keys, load_points
 from nodes.store.schema_version import MIGRATIONS, SCHEMA_VERSION
 from nodes.store.sqlite.file import DURABLE, SqliteFile
 from nodes.store.sqlite.writer_process import WriterProcess
@@ -146,7 +146,11 @@ class Database:
                     detail = f"it is no Recarga database, it holds {', '.join(sorted(known))}"
                     raise StoreForeign(self.medium.name, detail)
                 self._create(connection, now_ms)
-            epoch, ver = self._raise_epoch(connection, now_ms)
+            epoch, ver = self._raise_epoch(connection)
+            start_time = find_start_time(connection, ver)
+            if start_time is not None and not start_time.believes(now_ms):
+                now_ms = start_time.last_ms  # so that nothing in force is left out as expired
+            connection.execute(update(NodeRow).values(started_ms=now_ms))
             for name in sorted(Row.metadata.tables.keys() - known) if known else ():
                 # Unless a migration has just added it, fail now and not at the first write.
                 connection.execute(Row.metadata.tables[name].select().limit(0))
@@ -155,7 +159,8 @@ class Database:
             keys = load_keys(connection, now_ms - self._retention_ms)
             start = Start(connection, now_ms, points)
             loaded = {load: load(start) for load in loaders}
-            return Recovered(epoch, ver, points, keys, load_catalog(connection, points.values()), loaded)
+            catalog = load_catalog(connection, points.values())
+            return Recovered(epoch, ver, points, keys, catalog, loaded, start_time)
 
     def _create(self, connection: Connection, now_ms: int) -> None:
         self.medium.make_room(connection)
@@ -163,7 +168,7 @@ class Database:
         row = {"id": self._node_id, "schema_version": SCHEMA_VERSION, "epoch": 0, "ver": 0}
         connection.execute(insert(NodeRow), [row | {"created_ms": now_ms, "started_ms": now_ms}])
 
-    def _raise_epoch(self, connection: Connection, now_ms: int) -> tuple[int, int]:
+    def _raise_epoch(self, connection: Connection) -> tuple[int, int]:
         """Check that the database belongs to this node, and start the next epoch. Returns epoch and ``ver``."""
         path = self.medium.name
         in_every_schema = select(NodeRow.id, NodeRow.schema_version, NodeRow.epoch, NodeRow.ver)
@@ -179,7 +184,7 @@ class Database:
         if head != row.ver:
             raise StoreCorrupt(path, f"the journal ends at {head}, the tables at {row.ver}")
         migrate(connection, row.schema_version)
-        connection.execute(update(NodeRow).values(epoch=row.epoch + 1, started_ms=now_ms))
+        connection.execute(update(NodeRow).values(epoch=row.epoch + 1))
         return row.epoch + 1, row.ver
 
     @contextmanager

@@ -22,6 +22,7 @@ from nodes.domain.reservation import IN_FORCE, Reservation, ReservationStatus
 from nodes.domain.session import Session, SessionStatus
 from nodes.domain.stations.ocmf import SignedValue
 from nodes.domain.stations.readings import Reading
+from nodes.domain.timekeeping import StartTime
 from nodes.domain.trips.trip import Trip, TripStatus
 from nodes.ports import DriverBooking, JournalEvent, T
 from nodes.requests.request import BookingKind, ReadBookings
@@ -32,6 +33,7 @@ from nodes.store.models import (
     HOLDS_WINDOW,
     OF_SETTINGS,
     AnswerRow,
+    ClockMarkRow,
     JournalRow,
     PointRow,
     ReadingRow,
@@ -183,6 +185,16 @@ def settings_at(connection: Connection, point_id: str, at_ms: int) -> PointSpec 
     event = decode_event(row.type, row.data)
     assert isinstance(event, (PointCreated, PointChanged))
     return event.spec
+
+
+def find_start_time(connection: Connection, last_ver: int) -> StartTime | None:
+    """Return what the database knows about the present time; None if no trusted time is stored."""
+    mark_ms = connection.scalar(select(ClockMarkRow.at_ms))
+    if mark_ms is None:
+        return None
+    last_event_ms = connection.scalar(select(JournalRow.at_ms).where(JournalRow.ver == last_ver)) or 0
+    booking = connection.scalar(select(ReservationRow.id).where(HOLDS_WINDOW).limit(1))
+    return StartTime.of(mark_ms, last_event_ms, has_bookings=booking is not None)
 
 
 def load_keys(connection: Connection, created_after_ms: int) -> list[str]:

@@ -15,6 +15,8 @@ from nodes.ports import Timer
 
 _TIMER_WAIT_MAX_S = 60.0
 """Longest timer on the machine's time, so that a jump of the clock is noticed."""
+_CLOCK_WITH_SLEEP: int = getattr(time, "CLOCK_BOOTTIME", time.CLOCK_MONOTONIC)
+"""The system's monotonic clock that runs on during a suspend: the first on Linux, the second on macOS."""
 _LAB_READ_S = 0.02
 """How often the file is read while laboratory time stands still, to see whether the time has been started."""
 _LAB_WAIT_MAX_S = 1.0
@@ -126,6 +128,10 @@ class LiveClock:
     def monotonic_s(self) -> float:
         """Return the event loop's time in seconds."""
         return self._loop.time()
+
+    def slept_s(self) -> float:
+        """Return how long the machine has been suspended, from an arbitrary start. Process time leaves that time out."""
+        return time.clock_gettime(_CLOCK_WITH_SLEEP) - time.monotonic()
 
     def stopwatch_s(self) -> float:
         """Return the performance counter in seconds: with uvloop, the loop's time has whole milliseconds only."""

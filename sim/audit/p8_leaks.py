@@ -6,6 +6,7 @@ A node may be down when something is due; it must be done soon after the last fa
   no-show.
 - No no-show is left at a node that was running when it was due. Two events show that: one within 5 minutes, and one
   after more than 10. Nodes with wrong clocks are exempt.
+- No event has a time from a leap of the clock (``leap-believed``), so no booking ends and no fee is due by such a time.
 - From 90 s after the last fault, no no-show, session or stop in doubt is overdue.
 - From 60 s after it, five requests get at least one decision (``never-answered``, ``never-resolved``). "Busy",
   "unreachable" and no response aren't decisions.
@@ -18,6 +19,7 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
 from sim.audit.history import Operation
 from sim.audit.moves import check_driver_limits
+from sim.audit.p8_leaps import check_leaps
 from sim.audit.point_model import AGAINST_TERMS, Anomaly, PointLog
 from sim.audit.requests import is_decision
 from sim.audit.rows import Event, ReservationRow
@@ -153,6 +155,7 @@ _BY_TIME = frozenset({"no-show", "not-taken", "window-over"})
 def check_leaks(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P8."""
     check_no_shows(audit_input, findings)
+    check_leaps(audit_input, findings)
     check_progress(audit_input, findings)
     check_driver_limits(audit_input, findings)
     metadata = audit_input.history.metadata

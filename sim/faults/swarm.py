@@ -147,6 +147,11 @@ _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
 _LOST_BROKER_SHARE = 0.2
 _LOST_BROKER_S = (300.0, 900.0)
+_LEAP_SHARE = 0.3
+_LEAP_DAYS = (2, 7, 30, 365, 3_650)
+_LEAP_FROM_S = 300.0
+"""Earliest leap. A new database has no trusted time with which a node could compare its clock."""
+_LEAP_FOR_S = (30.0, 900.0)
 _OLD_BACKUP_SHARE = 0.04
 _OLD_BACKUP_AT_S = (600.0, 2_400.0)
 _OLD_BACKUP_AGE_S = (900.0, 1_800.0)
@@ -231,7 +236,8 @@ def swarm(data: Json, seed: int) -> Json:
         faults = _old_backup(randomness, scenario, virtual, with_peers)
     elif faults:
         with_crashes = [*faults, *_final_crashes(randomness, scenario), *_lost_broker(randomness, scenario)]
-        faults = sorted(with_crashes, key=lambda fault: (fault["at_s"], fault["kind"], fault.get("node", "")))
+        with_leap = [*with_crashes, *_clock_leap(randomness, scenario)]
+        faults = sorted(with_leap, key=lambda fault: (fault["at_s"], fault["kind"], fault.get("node", "")))
     return {name: value for name, value in drawn.items() if name != "random_faults"} | {"faults": faults}
 
 
@@ -300,6 +306,20 @@ def _lost_broker(randomness: Randomness, scenario: Scenario) -> list[Json]:
     node = [rng.choice(scenario.network.node_ids)]
     cut = {"at_s": at_s, "kind": "one_way", "for_s": for_s}
     return [cut | {"from": node, "to": [BROKER]}, cut | {"from": [BROKER], "to": node}]
+
+
+def _clock_leap(randomness: Randomness, scenario: Scenario) -> list[Json]:
+    """Return, for some seeds, a leap of one node's clock by days or years, in either direction."""
+    rng = randomness.stream("swarm", "clock_leap")
+    end_s = scenario.time.duration_s
+    jumps = scenario.random_faults.clock_jump
+    if rng.random() >= _LEAP_SHARE or (jumps is not None and jumps.per_hour == 0) or end_s < 2 * _LEAP_FROM_S:
+        return []
+    for_s = round(min(rng.uniform(*_LEAP_FOR_S), end_s - _LEAP_FROM_S), 3)
+    at_s = round(rng.uniform(_LEAP_FROM_S, end_s - for_s), 3)
+    by_s = rng.choice((-1, 1)) * rng.choice(_LEAP_DAYS) * 86_400
+    node = rng.choice(scenario.network.node_ids)
+    return [{"at_s": at_s, "kind": "clock_jump", "for_s": for_s, "node": node, "by_s": by_s}]
 
 
 def _world(randomness: Randomness, node_ids: list[str]) -> Json:

@@ -22,6 +22,7 @@ if TYPE_CHECKING:
     from nodes.errors import RecargaError
     from nodes.requests.request import Query
     from nodes.responses.answer import Answer, Witness
+    from nodes.util.trusted_clock import TrustedClock
 
 
 def _next_free_one_ms_early(
@@ -110,6 +111,15 @@ def clock_that_went_back_believed(original: Callable[..., int], point: Point, cl
     Reported as ``overlap-in-table``.
     """
     return clock_ms
+
+
+@planted_bug("nodes.util.trusted_clock:TrustedClock._compare", "P8", budget_seeds=30, scenario=("clock_jump",))
+def clock_leap_believed(original: Callable[..., int], self: TrustedClock, machine_ms: int) -> int:
+    """A node follows its machine's clock wherever the clock leaps, and ends all bookings that are over by then.
+
+    Reported as ``leap-believed``.
+    """
+    return machine_ms
 
 
 _copies: dict[int, tuple[Point, Answer]] = {}

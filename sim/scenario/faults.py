@@ -259,12 +259,18 @@ class Move(NodeFault):
     """How long the old process keeps running after becoming reachable again."""
 
 
+JUMP_S_MAX = 20 * YEAR_S
+
+
 class ClockJump(NodeFault):
     """A node's wall clock jumps, and is corrected at the end."""
 
     kind: Literal["clock_jump"]
-    by_s: Annotated[float, Field(ge=-86_400, le=86_400, allow_inf_nan=False)]
-    """Size of the jump in seconds: positive values put the clock ahead, negative values behind."""
+    by_s: Annotated[float, Field(ge=-JUMP_S_MAX, le=JUMP_S_MAX, allow_inf_nan=False)]
+    """Size of the jump in seconds: positive values put the clock ahead, negative values behind.
+
+    A node doubts a jump of over an hour, and counts the time by itself.
+    """
 
 
 class ClockDrift(NodeFault):

@@ -6,10 +6,11 @@ from typing import Annotated, Literal
 from pydantic import Field
 
 from sim.scenario.distribution import Distribution, DurationMs, DurationS, ShareDrawn, Within
+from sim.scenario.faults import JUMP_S_MAX
 from sim.scenario.quantities import NodeId, PerHour, ScenarioModel, Share
 
 Factor = Annotated[Distribution, Within(1, 1_000_000)]
-JumpS = Annotated[Distribution, Within(-86_400, 86_400)]
+JumpS = Annotated[Distribution, Within(-JUMP_S_MAX, JUMP_S_MAX)]
 Ppm = Annotated[Distribution, Within(-100_000, 100_000)]
 PerSecond = Annotated[Distribution, Within(0, 1_000)]
 OldS = Annotated[Distribution, Within(0.001, 3_600)]

@@ -263,6 +263,8 @@ class LocalWorld:
             arguments += ["--keep-history", f"{self._keep_history_s}s", "--archive", str(self._folder / FOLDER)]
         if self._civil_time.exists():
             arguments += ["--civil-time", str(self._civil_time)]
+        else:
+            arguments.append("--trust-clock")  # a sample network's folder may be weeks old
         return arguments
 
 

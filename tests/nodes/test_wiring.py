@@ -22,6 +22,7 @@ from tests.nodes.manual_clock import ManualClock
 from tests.nodes.running import running_node
 
 GUEST = "Guests.check"
+CLOCK = "TimekeepingFeature.check_request"
 BLOCK = "Blocks.check_request"
 FOR_BLOCKED_DRIVERS = {
     "Reserve",
@@ -51,8 +52,8 @@ async def test_a_whole_node_has_these_guards_in_this_order():
         for kind, route in new_node().dispatcher.routes.items()
     }
     assert found == {
-        kind.__name__: [GUEST, BLOCK] if kind.__name__ in FOR_BLOCKED_DRIVERS else [GUEST] for kind in KINDS
-    }
+        kind.__name__: [GUEST, CLOCK, BLOCK] if kind.__name__ in FOR_BLOCKED_DRIVERS else [GUEST] for kind in KINDS
+    } | {"StartReservation": [GUEST, BLOCK]}
 
 
 async def test_cards_and_tokens_are_checked_against_the_nodes_blocks(tmp_path):

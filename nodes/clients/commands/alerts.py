@@ -1,4 +1,4 @@
-"""``recarga alerts``: list and dismiss alerts, and test the webhooks."""
+"""``recarga alerts``: list and dismiss alerts, confirm the clocks, and test the webhooks."""
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Annotated
@@ -68,6 +68,20 @@ async def _test(context: CommandContext) -> None:
         raise typer.Exit(int(ExitCode.ERROR))
 
 
+async def _confirm_clock(context: CommandContext) -> None:
+    """Tell the nodes that their clocks are right. A node whose clock differs from this machine's refuses."""
+    from nodes.clients.alert_api import confirm_clocks
+    from nodes.clients.times import now_ms
+
+    found = await confirm_clocks(context.network, now_ms())
+    for item in found.items:
+        key = "clock_points_ahead" if item.points_ahead else "clock_confirmed"
+        points = plain(", ".join(item.points_ahead))
+        context.print_object(item, context.localizer(key, node=plain(item.node), points=points))
+    if found.errors:
+        raise found.errors[0]
+
+
 def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -> Table:
     table = _table(localizer, "alert.since", "node", "alert.subject", "alert.kind")
     for item in items:
@@ -85,4 +99,5 @@ def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -
 alerts = _group("List alerts, such as stations that are offline, and test the webhooks. For operators.")
 add_command(alerts, _list, "list")
 add_command(alerts, _dismiss, "dismiss")
+add_command(alerts, _confirm_clock, "confirm-clock")
 add_command(alerts, _test, "test")

@@ -114,6 +114,8 @@ class PeerStatus:
     """Other nodes that suspect the peer."""
     members_hash: str = ""
     """The hash of the membership claims in the peer's last message."""
+    doubts_clock: bool = False
+    """Whether the peer's last message asked for this node's time."""
     refuted_s: float = float("-inf")
     """When the peer was last pinged to deliver a refutation. Kept only for another company's node."""
 

@@ -21,6 +21,7 @@ from nodes.requests.request import PING_PAYLOAD, Claim, Ping, PingPayload, Reque
 from nodes.responses.answer import Answer
 from nodes.responses.problems import UNKNOWN_NODE, error_answer, problem
 from nodes.util.hooks import Hook
+from nodes.util.trusted_clock import TrustedClock
 
 FAREWELL = "left"
 """Reason in a death message that is a farewell, not a last will."""
@@ -63,7 +64,7 @@ class Membership:
         self.hash_for: Hook[[str, str | None], str | None] = Hook(lambda _node_id, of_all: of_all)
         """Returns the hash of this node's points held by a peer."""
         self._view = view
-        self._clock = clock
+        self._clock = TrustedClock.of(clock)
         self._limits = limits
         self._fencing = fencing
         self._state_of_points = state_of_points
@@ -114,7 +115,12 @@ class Membership:
         digest = members.digest.text
         points_hash = self.hash_for(to, points_hash)
         sample_hash = self._view.own_sample.hash
-        return PingPayload(claim, points, ver, points_hash, digest, met, news, vouched=vouched, sample_hash=sample_hash)
+        doubts_clock = self._clock.is_in_doubt()
+        tells_time = status is not None and status.doubts_clock and not doubts_clock
+        time_ms = self._clock.now_ms() if tells_time else None
+        return PingPayload(
+            claim, points, ver, points_hash, digest, met, news, None, vouched, sample_hash, doubts_clock, time_ms
+        )
 
     def read(self, payload: PingPayload, answered_at: str | None) -> None:
         """Process the payload of a peer that sent a ping, or that responded at the address ``answered_at``.
@@ -140,6 +146,18 @@ class Membership:
         if payload.met > members.claim.epoch:
             self.prober.doubt(sender.node)
         self._process_claims(payload, now)
+        self._compare_clocks(payload)
+
+    def _compare_clocks(self, payload: PingPayload) -> None:
+        """Note whether a peer asks for the time, and believe the machine's clock if a peer of the same company agrees."""
+        peer_id = payload.sender.node
+        status = self.members.status_of(peer_id)
+        if payload.doubts_clock and not status.doubts_clock:
+            self.prober.doubt(peer_id)  # the peer's own pings may be refused, because its token has the wrong time
+        status.doubts_clock = payload.doubts_clock
+        is_witness = payload.time_ms is not None and self._clock.agrees_with(payload.time_ms)
+        if is_witness and self._clock.is_in_doubt() and not self.is_rival(peer_id):
+            self._clock.believe(f"{peer_id} has the same time")
 
     def _process_claims(self, payload: PingPayload, now: Now) -> None:
         """Process a peer's claims about other nodes, and the peer's points hash."""

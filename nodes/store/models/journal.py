@@ -3,6 +3,7 @@
 from sqlalchemy import INTEGER, Index, text
 from sqlmodel import Field
 
+from nodes.domain.timekeeping import ClockMark
 from nodes.store.models.base import JSON_TEXT, SERIAL, Row, counter_key
 
 
@@ -18,6 +19,16 @@ class NodeRow(Row, table=True):
     """The ``ver`` of the last event."""
     created_ms: int
     started_ms: int
+
+
+class ClockMarkRow(Row, table=True):
+    """The last time that the node has trusted; one row. A start compares the machine's clock with that time."""
+
+    record = ClockMark
+    __tablename__ = "clock_mark"
+
+    id: str = Field(primary_key=True)
+    at_ms: int
 
 
 OF_SETTINGS = text("type in ('point.created', 'point.changed')")

@@ -144,6 +144,12 @@ CREATE TABLE charging_point (
   PRIMARY KEY (id)
 ) WITHOUT ROWID;
 
+CREATE TABLE clock_mark (
+  id VARCHAR NOT NULL,
+  at_ms BIGINT NOT NULL,
+  PRIMARY KEY (id)
+);
+
 CREATE TABLE company (
   id VARCHAR NOT NULL,
   name VARCHAR,

@@ -8,7 +8,7 @@ import { icon } from "../../core/icons.js";
 import { addStyles } from "../../core/lazy_view.js";
 import { address, section, statusNote } from "../../core/page_parts.js";
 import { toastError } from "../../core/problems.js";
-import { dismissAlert, followAlerts } from "./alerts.js";
+import { confirmClock, dismissAlert, followAlerts } from "./alerts.js";
 
 await addStyles("alerts.css");
 
@@ -35,6 +35,7 @@ const URGENCY = [
   "archive_unwritable",
   "disk_filling",
   "rival_claim",
+  "clock_in_doubt",
 ]; // rising: many stations that are offline hide nothing else
 
 const OF_STATEMENTS = ["bill_disputed", "month_ahead", "totals_differ"];
@@ -63,7 +64,10 @@ function fillRow(row, alert) {
     free: quantity((details.free_bytes ?? 0) / 1e6, 0),
   };
   row.dataset.alert = alert.id;
-  row.lastChild.hidden = !DOUBTS.includes(kind);
+  row.dataset.node = alert.node;
+  const [, dismissButton, clockButton] = row.children;
+  dismissButton.hidden = !DOUBTS.includes(kind);
+  clockButton.hidden = kind !== "clock_in_doubt";
   setProp(row.firstChild, "href", hrefOf(alert));
   setText(row.querySelector("strong"), tOrNull(key, values) ?? alert.text);
   setText(
@@ -91,7 +95,12 @@ export function alertList(root) {
       if (await confirm(t("alert.dismiss_ask"), t("unassigned.dismiss")))
         dismissAlert(row.dataset.alert).catch(toastError);
     };
-    const row = h("li", {}, link, linkButton(t("unassigned.dismiss"), dismiss));
+    const believe = async () => {
+      if (await confirm(t("alert.confirm_clock_ask"), t("alert.confirm_clock")))
+        confirmClock(row.dataset.node).catch(toastError);
+    };
+    const buttons = [linkButton(t("unassigned.dismiss"), dismiss), linkButton(t("alert.confirm_clock"), believe)];
+    const row = h("li", {}, link, ...buttons);
     return row;
   }
 

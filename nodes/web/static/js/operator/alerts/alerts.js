@@ -20,6 +20,12 @@ export async function dismissAlert(id) {
   await read();
 }
 
+/** Tell a server that its clock is right, and read the alerts again. The server refuses if this device's clock differs. */
+export async function confirmClock(node) {
+  await call("POST", `/v1/clock/confirm?node=${encodeURIComponent(node)}`, { body: { now_ms: Date.now() } });
+  await read();
+}
+
 /** Call `listener(items, missingNodeIds)` after each reading, and `onError(error)` after a failed one. Returns a function that ends that. */
 export function followAlerts(listener, onError = (_error) => {}) {
   const unsubscribe = changed.subscribe(({ items, missing, error }) =>

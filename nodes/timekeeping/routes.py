@@ -1,0 +1,38 @@
+"""``/v1/clock/confirm``."""
+
+from collections.abc import Awaitable, Callable
+
+from fastapi import APIRouter, Response
+from fastapi import Request as HttpRequest
+
+from nodes.api.operations import OPERATORS, Operations
+from nodes.api.parameters import AskedNode, invalid
+from nodes.api.request_handler import RequestHandler, ok
+from nodes.responses.answer import Answer
+from nodes.timekeeping.schemas import ClockAnswer, ConfirmClockBody
+from nodes.util.trusted_clock import utc_text
+
+
+def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[list[str]]]) -> APIRouter:
+    """Return the route. ``confirm`` ends the doubt, and returns the points that stay in the future."""
+    api = Operations("alerts", "/v1")
+    node = handler.node
+
+    @api.post("/clock/confirm", "confirmClock", "Confirm that a node's clock is right", OPERATORS, ClockAnswer)
+    async def confirm_clock(body: ConfirmClockBody, http: HttpRequest, asked: AskedNode = None) -> Response:
+        """The node takes its machine's time as right, and ends the reservations that are over by then, without fees.
+
+        Points whose time is in the future come back to the present, unless a charge is running there.
+        """
+
+        async def answer() -> Answer:
+            if body.now_ms is not None and not node.clock.agrees_with(body.now_ms):
+                shown = utc_text(node.clock.machine.now_ms())
+                message = f"the clock of {node.id} shows {shown}; correct that clock first"
+                raise invalid("body", "now_ms", message, body.now_ms)
+            points_ahead = await confirm()
+            return ok({"node": node.id, "now_ms": node.clock.now_ms(), "points_ahead": points_ahead})
+
+        return await handler.answer_at(http, asked, answer, body.model_dump())
+
+    return api.router

@@ -1,0 +1,25 @@
+"""Bodies of ``/v1/clock/confirm``."""
+
+from pydantic import Field
+
+from nodes.api.schemas.fields import Body, Millis, NodeId, PointId
+from nodes.api.schemas.responses import AnswerModel
+
+
+class ConfirmClockBody(Body):
+    """An operator's confirmation of a node's clock."""
+
+    now_ms: Millis | None = Field(
+        default=None,
+        description="the time by the operator's own clock; the node refuses if its clock differs by over five minutes",
+    )
+
+
+class ClockAnswer(AnswerModel):
+    """A node's time after the confirmation."""
+
+    node: NodeId
+    now_ms: Millis
+    points_ahead: list[PointId] = Field(
+        description="the points that stay in the future because of a charge; stop the charge, and confirm again"
+    )

@@ -1,0 +1,147 @@
+"""The node's clock, which notices when the machine's clock leaps, and then counts the time by itself."""
+
+import logging
+from collections.abc import Callable
+from datetime import UTC, datetime, timedelta
+from math import inf
+from typing import Any
+
+from nodes.domain.fields import MS_MAX
+from nodes.domain.timekeeping import LEAP_MIN_MS, Amnesty, StartTime
+from nodes.ports import Clock, Timer
+from nodes.util.hooks import Observers
+
+_log = logging.getLogger(__name__)
+
+ADVICE = (
+    "correct the machine's clock, or, if the clock is right, run 'recarga alerts confirm-clock' or start the node with "
+    "--trust-clock"
+)
+"""What an operator can do about a time in doubt."""
+_COMPARE_MS = 1_000
+"""Interval at which the machine's time is compared with process time. Any larger step is compared at once."""
+_STEP_MIN_MS = 300_000
+"""Smallest forward step for which drivers are excused, and largest difference at which another clock agrees."""
+_TIMER_WAIT_MAX_S = 60.0
+"""Longest timer while the time is in doubt, because the doubt may end at any moment."""
+
+
+class TrustedClock:
+    """A ``Clock`` that follows the machine's clock, unless that clock leaps.
+
+    1. The clock compares the machine's time with its own count, which is the last trusted time plus the process time
+       since then. A starting node takes the last trusted time from its database (``resume``).
+    2. After a leap the time is *in doubt*, and ``now_ms`` returns the count. So no timer fires early, nothing is stored
+       with the machine's time, and durations stay right.
+    3. The doubt ends when the machine's clock returns to the count, or when ``believe`` is called.
+
+    A laboratory's clock, which doesn't run in process time, is always believed.
+    """
+
+    def __init__(self, machine: Clock) -> None:
+        self.machine = machine
+        self.is_watching: bool = getattr(machine, "runs_in_process_time", False)
+        self.doubted_since_ms: int | None = None
+        """When the present doubt began, by the node's own count. None: the machine's time is trusted."""
+        self.is_count_exact = True
+        """False during a doubt that began at the start, when the count lacks the time for which the node was off."""
+        self.amnesty = Amnesty()
+        self.on_believed: Observers[[]] = Observers()
+        """Called when the time has moved to the machine's, after a doubt or a large step."""
+        self.monotonic_s = machine.monotonic_s
+        self.stopwatch_s = machine.stopwatch_s
+        self.call_later_s = machine.call_later_s
+        self.sleep_s = machine.sleep_s
+        self._machine_ms = machine.now_ms
+        self._slept_s: Callable[[], float] = getattr(machine, "slept_s", lambda: 0.0)
+        self._leap_min_ms = LEAP_MIN_MS
+        self._compared_ms: float = -inf
+        self._count_from(machine.now_ms())
+
+    @classmethod
+    def of(cls, clock: Clock) -> "TrustedClock":
+        """Return the trusted clock over a machine's clock. A trusted clock is returned unchanged."""
+        return clock if isinstance(clock, cls) else cls(clock)
+
+    def __getattr__(self, name: str) -> Any:
+        """Return a further attribute of the machine's clock, such as a simulated clock's ``jump``."""
+        return getattr(self.machine, name)
+
+    def now_ms(self) -> int:
+        """Return the machine's time, or the node's own count while the machine's time is in doubt."""
+        machine_ms = self._machine_ms()
+        if 0 <= machine_ms - self._compared_ms < _COMPARE_MS or not self.is_watching:
+            return machine_ms
+        return self._compare(machine_ms)
+
+    def call_at_ms(self, when_ms: int, callback: Callable[[], None]) -> Timer:
+        """Call back when ``now_ms`` reaches ``when_ms``, or earlier: the callback must check the clock."""
+        now_ms = self.now_ms()
+        if self.doubted_since_ms is None:
+            return self.machine.call_at_ms(when_ms, callback)
+        return self.call_later_s(min(_TIMER_WAIT_MAX_S, max(0, when_ms - now_ms) / 1000), callback)
+
+    def is_in_doubt(self) -> bool:
+        """Whether the machine's time is in doubt at this moment."""
+        self.now_ms()
+        return self.doubted_since_ms is not None
+
+    def resume(self, start: StartTime | None) -> None:
+        """Doubt the machine's time if it doesn't fit the database. ``start`` is None if the database has no trusted time."""
+        if start is None or not self.is_watching or start.believes(self._machine_ms()):
+            return
+        self._count_from(start.last_ms)
+        self._leap_min_ms = start.gap_max_ms
+        self.is_count_exact = False
+        self._doubt(start.last_ms)
+
+    def agrees_with(self, other_ms: int) -> bool:
+        """Whether another clock, such as a peer's or an operator's, shows about the machine's time."""
+        return abs(other_ms - self._machine_ms()) <= _STEP_MIN_MS
+
+    def believe(self, reason: str) -> None:
+        """Take the machine's time as right. No driver pays for a reservation that has begun meanwhile."""
+        machine_ms = self._machine_ms()
+        _log.warning("the clock's time, %s, is taken as right: %s", utc_text(machine_ms), reason)
+        self._count_from(machine_ms)
+        self._leap_min_ms = LEAP_MIN_MS
+        self.doubted_since_ms = None
+        self.is_count_exact = True
+        self.amnesty.until_ms = machine_ms
+        self.on_believed()
+
+    def _count_from(self, trusted_ms: int) -> None:
+        self._origin_ms = trusted_ms - 1000 * self.monotonic_s()
+        self._slept_before_s = self._slept_s()
+
+    def _compare(self, machine_ms: int) -> int:
+        """Compare the machine's time with the count, and return the time to use."""
+        counted_ms = round(self._origin_ms + 1000 * self.monotonic_s())
+        slept_ms = round(1000 * (self._slept_s() - self._slept_before_s))  # process time stands still during a suspend
+        step_ms = machine_ms - counted_ms
+        if abs(step_ms - slept_ms) >= self._leap_min_ms:
+            self._doubt(counted_ms)
+            return counted_ms
+        self._compared_ms = machine_ms
+        if self.doubted_since_ms is not None:
+            self.believe("the clock has returned")
+        elif step_ms >= _STEP_MIN_MS:
+            self.believe("the machine has slept, or its clock was set by less than an hour")
+        else:
+            self._count_from(machine_ms)
+        return machine_ms
+
+    def _doubt(self, counted_ms: int) -> None:
+        if self.doubted_since_ms is not None:
+            return
+        self.doubted_since_ms = counted_ms
+        self._compared_ms = -inf
+        self.amnesty.until_ms = MS_MAX
+        times = utc_text(self._machine_ms()), utc_text(counted_ms)
+        _log.error("the clock shows %s, but the node has counted %s; %s", *times, ADVICE)
+
+
+def utc_text(time_ms: int) -> str:
+    """Return a time for messages, such as ``2026-05-04 07:00 UTC``."""
+    time = datetime(1970, 1, 1, tzinfo=UTC) + timedelta(milliseconds=time_ms)
+    return f"{time:%Y-%m-%d %H:%M} UTC"

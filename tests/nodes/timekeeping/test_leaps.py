@@ -1,0 +1,205 @@
+"""A node whose machine's clock leaps, in virtual time."""
+
+import asyncio
+
+import pytest
+
+from nodes.domain.billing.bill import BillCause
+from nodes.domain.commands import ChangePoint, PlugIn, Reserve, Stop
+from nodes.errors import ClockInDoubt
+from nodes.requests.request import ReadReservation
+from tests.nodes.billing.charges import bills, with_tariff
+from tests.nodes.stations.idle_cars import assign_tariff
+from tests.nodes.stations.virtual_site import POINT, SECOND, VERSIONS, charging, play
+
+MINUTE_MS = 60_000
+HOUR_MS = 60 * MINUTE_MS
+DAY_MS = 24 * HOUR_MS
+LEAPS_MS = [2 * HOUR_MS, 30 * DAY_MS, 3_650 * DAY_MS, -2 * HOUR_MS, -365 * DAY_MS]
+
+
+async def booked(place, in_ms=DAY_MS, point_id=POINT):
+    """Return the id of a reservation whose no-show costs 5.00."""
+    await with_tariff(place, energy=0.4, reservation={"no_show_fee": 5})
+    await (await place.box()).shows("Available")
+    start_ms = place.node.clock.now_ms() + in_ms
+    return (await place.ask(Reserve("ana", start_ms, start_ms + HOUR_MS), point_id))["id"]
+
+
+async def status_of(place, reservation_id):
+    return (await place.ask(ReadReservation(reservation_id)))["status"]
+
+
+async def clock_alerts(place):
+    return [alert["text"] for alert in await place.node.alerts.read() if alert["kind"] == "clock_in_doubt"]
+
+
+async def restart_with_leap(place, by_ms):
+    await place.node.stop()
+    place.clock.jump(by_ms)
+    await place.start()
+
+
+def test_a_driver_who_stays_away_pays_if_the_clock_is_right(tmp_path):
+    async def story(place):
+        reservation_id = await booked(place, HOUR_MS)
+        await asyncio.sleep(3 * 3_600)
+        assert (await status_of(place, reservation_id), await bills(place)) == (
+            "NO_SHOW",
+            [(BillCause.NO_SHOW, 0, 500)],
+        )
+        assert await clock_alerts(place) == []
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("leap_ms", LEAPS_MS)
+def test_a_running_node_counts_the_time_by_itself_until_the_clock_returns(tmp_path, leap_ms):
+    async def story(place):
+        reservation_id = await booked(place, HOUR_MS)
+        place.clock.jump(leap_ms)
+        await asyncio.sleep(600)
+        true_ms = place.clock.now_ms() - leap_ms
+        assert place.node.clock.now_ms() == pytest.approx(true_ms, abs=2)
+        [alert] = await clock_alerts(place)
+        assert "recarga alerts confirm-clock" in alert
+        another = await place.ask(Reserve("bia", true_ms + DAY_MS, true_ms + DAY_MS + HOUR_MS))
+        assert another["created_ms"] == pytest.approx(true_ms, abs=1_000)
+        place.clock.jump(-leap_ms)
+        await asyncio.sleep(60)
+        assert (await status_of(place, reservation_id), await clock_alerts(place)) == ("RESERVED", [])
+        await asyncio.sleep(3 * 3_600)
+        assert await bills(place) == [
+            (BillCause.NO_SHOW, 0, 500)
+        ]  # the driver is excused no longer than the doubt lasts
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("step_ms", [50 * MINUTE_MS, 30 * DAY_MS])
+def test_no_fee_is_charged_for_a_window_that_a_step_has_skipped_or_that_passes_in_doubt(tmp_path, step_ms):
+    async def story(place):
+        reservation_id = await booked(place, 10 * MINUTE_MS)
+        place.clock.jump(step_ms)
+        await asyncio.sleep(2 * 3_600)
+        assert (await status_of(place, reservation_id), await bills(place)) == ("CANCELED", [])
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("leap_ms", [30 * DAY_MS, -365 * DAY_MS])
+def test_a_running_charge_is_billed_as_without_the_leap(tmp_path, version, leap_ms):
+    async def story(place):
+        await assign_tariff(place.node)
+        box, session_id = await charging(place, version)
+        place.clock.jump(leap_ms)
+        await asyncio.sleep(1_200)
+        await box.meter(9_000, ago_s=leap_ms / 1000)  # the station's own clock is right
+        await box.end(9_000, ago_s=leap_ms / 1000)
+        await box.shows("Available")
+        await asyncio.sleep(120)
+        session = await place.session(session_id)
+        assert session["ended_ms"] - session["started_ms"] == pytest.approx(2_400_000, abs=5_000)
+        assert await bills(place) == [(BillCause.SESSION, 8_000, 400)]
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize("leap_ms", [2 * DAY_MS, 365 * DAY_MS, -2 * DAY_MS, -20_000 * DAY_MS])
+def test_a_start_with_a_wrong_clock_changes_nothing(tmp_path, leap_ms):
+    async def story(place):
+        reservation_id = await booked(place)
+        later = Reserve("bia", place.clock.now_ms() + 2 * DAY_MS, place.clock.now_ms() + 2 * DAY_MS + HOUR_MS)
+        await restart_with_leap(place, leap_ms)
+        await asyncio.sleep(7_200)
+        assert (await status_of(place, reservation_id), len(await clock_alerts(place))) == ("RESERVED", 1)
+        with pytest.raises(ClockInDoubt, match="--trust-clock"):
+            await place.ask(later)
+        await restart_with_leap(place, -leap_ms)
+        await (await place.box()).shows("Available")
+        await place.ask(later)
+        assert (await status_of(place, reservation_id), await clock_alerts(place)) == ("RESERVED", [])
+
+    play(tmp_path, story)
+
+
+def test_a_clock_that_is_set_after_the_start_ends_the_doubt(tmp_path):
+    """A machine without a clock battery starts in 1970, and gets the time from the network five hours after its stop."""
+
+    async def story(place):
+        await booked(place)
+        await restart_with_leap(place, -20_000 * DAY_MS)
+        place.clock.jump(20_000 * DAY_MS + 5 * HOUR_MS)
+        assert place.node.clock.now_ms() == place.clock.now_ms()
+        assert await clock_alerts(place) == []
+
+    play(tmp_path, story)
+
+
+@pytest.mark.parametrize(
+    ("has_booking", "off_days", "is_doubted"), [(True, 0.9, False), (False, 27, False), (False, 29, True)]
+)
+def test_how_long_a_node_may_be_off_depends_on_its_bookings(tmp_path, has_booking, off_days, is_doubted):
+    async def story(place):
+        if has_booking:
+            await booked(place, 20 * DAY_MS)
+        await asyncio.sleep(3 * 86_400)  # a node that is only idle isn't off
+        await restart_with_leap(place, off_days * DAY_MS)
+        assert place.node.clock.is_in_doubt() == is_doubted
+
+    play(tmp_path, story)
+
+
+def test_a_confirmation_after_a_long_time_off_ends_old_bookings_without_fees(tmp_path):
+    async def story(place):
+        reservation_id = await booked(place)
+        await restart_with_leap(place, 7 * DAY_MS)
+        await (await place.box()).shows("Available")
+        assert await place.node.timekeeping.confirm() == []
+        await asyncio.sleep(61)
+        assert (await status_of(place, reservation_id), await bills(place)) == ("CANCELED", [])
+        await place.restart()
+        assert await clock_alerts(place) == []
+
+    play(tmp_path, story)
+
+
+def test_a_machine_that_wakes_after_a_week_is_believed_at_once(tmp_path):
+    async def story(place):
+        slept_s = [0.0]
+        place.clock.slept_s = lambda: slept_s[0]
+        await place.restart()
+        reservation_id = await booked(place)
+        slept_s[0] = 7 * 86_400
+        place.clock.jump(7 * DAY_MS)
+        assert place.node.clock.now_ms() == place.clock.now_ms()
+        assert await clock_alerts(place) == []
+        assert (await status_of(place, reservation_id), await bills(place)) == ("CANCELED", [])
+
+    play(tmp_path, story)
+
+
+def test_a_confirmation_brings_points_back_from_the_future_unless_they_are_charging(tmp_path):
+    async def story(place):
+        box = await place.box()
+        await box.shows("Available")
+        await box.shows("Preparing", 2)
+        place.clock.jump(365 * DAY_MS)
+        await place.node.timekeeping.confirm()  # the operator's mistake
+        await place.ask(ChangePoint(name="Centro 1"))
+        session = await place.ask(PlugIn("bia"), SECOND)
+        place.clock.jump(-365 * DAY_MS)
+        tomorrow = Reserve("ana", place.clock.now_ms() + DAY_MS, place.clock.now_ms() + DAY_MS + HOUR_MS)
+        assert await place.node.timekeeping.confirm() == [SECOND]
+        await place.ask(tomorrow)
+        await place.ask(tomorrow, SECOND, status=422)
+        [alert] = await clock_alerts(place)
+        assert f"the point {SECOND} is at 2027-05-04" in alert
+        await place.ask(Stop(session["id"]), SECOND)
+        assert await place.node.timekeeping.confirm() == []
+        await place.restart()
+        assert await clock_alerts(place) == []
+        assert (await place.point(SECOND))["updated_ms"] <= place.clock.now_ms()
+
+    play(tmp_path, story)

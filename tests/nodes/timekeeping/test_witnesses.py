@@ -1,0 +1,118 @@
+"""Who ends the doubt about a clock: operators and peers, with their tokens, on running nodes."""
+
+import asyncio
+import os
+import subprocess
+import sys
+from collections import defaultdict
+from dataclasses import replace
+
+import pytest
+
+from nodes.auth.key_file import signing_key
+from nodes.auth.tokens import Grant, sign
+from nodes.requests.principal import Role
+from nodes.runtime import assembly
+from nodes.util.clocks import LiveClock, MachineTime
+from tests.nodes.drivers.companies import companies
+from tests.nodes.running import running_node
+from tests.support.waiting import until
+
+DAY_MS = 86_400_000
+ANA = Grant("recarga", Role.DRIVER, "ana")
+
+
+class _WrongTime(MachineTime):
+    ahead_ms = 0
+
+    def now_ms(self):
+        return super().now_ms() + self.ahead_ms
+
+
+@pytest.fixture
+def machines(monkeypatch):
+    """The time of each node's machine, by node id."""
+    times = defaultdict(_WrongTime)
+    monkeypatch.setattr(assembly, "clock_of", lambda settings: LiveClock(times[settings.config.node_id]))
+    return times
+
+
+async def use_long_ago(folder, machines):
+    machines["server1"].ahead_ms = -7 * DAY_MS
+    async with running_node(folder) as client:
+        await client.create()
+        assert (await client.reserve()).status == 201
+    machines["server1"].ahead_ms = 0
+
+
+@pytest.mark.system
+async def test_an_old_database_names_the_step_that_makes_it_usable(tmp_path, machines):
+    await use_long_ago(tmp_path, machines)
+    async with running_node(tmp_path) as client:
+        refused = await client.reserve(minute=120)
+        assert (refused.status, refused.problem) == (503, "clock-in-doubt")
+        assert "recarga alerts confirm-clock" in refused.body["detail"]
+        english = os.environ | {"RECARGA_LANGUAGE": "en"}
+        confirming = [sys.executable, "-m", "sim", "alerts", "confirm-clock", "--server", client.url]
+        said = await asyncio.to_thread(subprocess.run, confirming, capture_output=True, text=True, env=english)
+        assert (said.returncode, said.stdout) == (0, "server1: the clock is confirmed\n"), said.stderr
+        assert (await client.reserve(minute=120)).status == 201
+
+
+async def test_an_old_database_is_usable_at_once_with_the_option(tmp_path, machines):
+    await use_long_ago(tmp_path, machines)
+    async with running_node(tmp_path, trusts_clock=True) as client:
+        assert (await client.reserve()).status == 201
+
+
+async def test_an_operator_whose_own_clock_differs_confirms_nothing(tmp_path, machines):
+    async with running_node(tmp_path) as client:
+        machines["server1"].ahead_ms = 30 * DAY_MS
+        refused = await client.post("/v1/clock/confirm", {"now_ms": MachineTime().now_ms()})
+        assert (refused.status, client.node.clock.is_in_doubt()) == (422, True)
+        assert "correct that clock first" in refused.body["detail"]
+
+
+@pytest.mark.slow
+async def test_a_peer_with_the_same_time_ends_the_doubt(tmp_path, machines):
+    machines["server1"].ahead_ms = -40 * DAY_MS
+    async with running_node(tmp_path):
+        pass
+    machines["server1"].ahead_ms = 0
+    async with companies(tmp_path) as net:
+        await until(lambda: not net.nodes["server1"].clock.is_in_doubt())
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("leaping", [["server1"], ["server1", "server2"]])
+async def test_a_peer_with_another_time_or_its_own_doubt_ends_no_doubt(tmp_path, machines, leaping):
+    async with companies(tmp_path) as net:
+        driver = net.caller(net.token(Role.DRIVER, "ana"))
+        for node_id in leaping:
+            machines[node_id].ahead_ms = 365 * DAY_MS
+        for _ in range(3):
+            assert await net.nodes["server1"].membership.prober.reach("server2")
+        assert net.nodes["server1"].clock.is_in_doubt()
+        assert (await driver.get("/v1/points/server2.a")).status == 200
+
+
+async def test_another_companys_node_ends_no_doubt(tmp_path, machines, monkeypatch):
+    async with companies(tmp_path) as net:
+        node = net.nodes["server1"]
+        monkeypatch.setattr(node.rivals, "includes", lambda _node_id: True)
+        machines["server1"].ahead_ms = 30 * DAY_MS
+        lie = net.nodes["server2"].membership.write("server1", None)
+        node.membership.read(replace(lie, time_ms=machines["server1"].now_ms()), None)
+        assert node.clock.is_in_doubt()
+        monkeypatch.undo()
+        node.membership.read(replace(lie, time_ms=machines["server1"].now_ms()), None)
+        assert not node.clock.is_in_doubt()
+
+
+async def test_a_token_that_has_expired_by_both_times_stays_refused(tmp_path, machines):
+    async with companies(tmp_path) as net:
+        expired = sign(signing_key(net.keys, (Role.DRIVER, "ana")), ANA, MachineTime().now_ms() - DAY_MS, 3_600)
+        for ahead_ms in (365 * DAY_MS, -365 * DAY_MS):
+            machines["server1"].ahead_ms = ahead_ms
+            assert (await net.caller(expired).get("/v1/points")).status == 401
+            assert (await net.caller(net.token(Role.DRIVER, "ana")).get("/v1/points")).status == 200
