@@ -136,6 +136,7 @@ nav:
       - explanation/promises.md
       - explanation/cluster.md
       - explanation/concurrency.md
+      - explanation/fairness.md
       - explanation/simulation.md
       - explanation/decisions.md
   - Project:

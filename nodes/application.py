@@ -1,5 +1,6 @@
 """The FastAPI application of one node."""
 
+from collections.abc import Callable
 from functools import partial
 from typing import Any
 
@@ -15,6 +16,7 @@ from nodes.api.middleware.auth import AuthMiddleware, guard, permitted_roles
 from nodes.api.middleware.body_limit import BodyLimit
 from nodes.api.middleware.csrf import CsrfProtection
 from nodes.api.middleware.direct_calls import DirectCalls
+from nodes.api.middleware.fair_share import FairShare
 from nodes.api.middleware.mount import Mount
 from nodes.api.middleware.reads import ReadRequests
 from nodes.api.request_handler import RequestHandler
@@ -31,6 +33,7 @@ from nodes.api.routes.sessions import sessions_router
 from nodes.auth.authenticator import Authenticator
 from nodes.auth.permissions import LegacyApi
 from nodes.node import Node
+from nodes.util.fair_queue import CallerClass, Flow
 from nodes.version import VERSION
 from nodes.web.files import web_routes
 from nodes.web.tiles import OPENSTREETMAP, Tiles
@@ -81,6 +84,11 @@ class _Application(FastAPI):
         return errors.UnexpectedErrors(app)
 
 
+def _for_parties(create: Callable[[], ASGIApp], node: Node) -> ASGIApp:
+    """Create an application for outside parties, whose expensive requests share one turn."""
+    return FairShare(create(), node, Flow(CallerClass.PARTY))
+
+
 def create_app(
     node: Node,
     authenticator: Authenticator | None = None,
@@ -110,6 +118,7 @@ def create_app(
     )
     roles_of = None if authenticator is None else partial(permitted_roles, seed_contract=seed_contract)
     app.add_middleware(DirectCalls, routes=app.router.routes, permitted=roles_of)
+    app.add_middleware(FairShare, node=node)
     limits = node.config.limits
     app.add_middleware(BodyLimit, bytes_max=limits.body_bytes_max, guest_bytes_max=limits.guest_body_bytes_max)
     own_url = node.url if authenticator is None else None
@@ -119,7 +128,7 @@ def create_app(
         app.add_middleware(AuthMiddleware, authenticator=authenticator, node=node)
     for feature in node.features:
         for prefix, create in feature.applications().items():
-            app.add_middleware(Mount, prefix=prefix, create=create)
+            app.add_middleware(Mount, prefix=prefix, create=partial(_for_parties, create, node))
     app.add_middleware(ReadRequests)
     errors.install(app)
     handler = RequestHandler(node, authenticator)

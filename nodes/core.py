@@ -51,6 +51,7 @@ from nodes.requests.request import (
     Request,
 )
 from nodes.responses.answer import Answer
+from nodes.util.fair_queue import FairQueue
 from nodes.util.hooks import ExtensionPoint, Hook
 from nodes.util.trusted_clock import TrustedClock
 
@@ -217,6 +218,7 @@ class Core:
         config = self.config
         limits = config.limits
         clock = self.clock
+        self.fair_queue = FairQueue(clock, lambda: self.actor.in_flight > 0)
         self.point_index = PointIndex(self.actor, self.view, clock, self.bus)
         self.search = PointSearch(self.actor, self.point_index, clock)
         self.dispatcher = Dispatcher(

@@ -20,9 +20,10 @@ from nodes.cluster.peers.circuit_breaker import BreakerState, CircuitBreakerPeer
 from nodes.domain.cluster import Refused
 from nodes.domain.point import PointStatus
 from nodes.point_search.index import PointIndex
-from nodes.ports import Clock
+from nodes.util.fair_queue import CallerClass, FairQueue
 from nodes.util.hooks import Hook
 from nodes.util.process import cpu_times
+from nodes.util.trusted_clock import TrustedClock
 
 _SECONDS = (0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1.0, 2.0, 5.0)
 CPU_METRICS = {
@@ -38,8 +39,9 @@ class _Components(Protocol):
 
     actor: NodeActor
     anti_entropy: AntiEntropy
-    clock: Clock
+    clock: TrustedClock
     event_stream: EventStream
+    fair_queue: FairQueue
     peers: CircuitBreakerPeers
     point_index: PointIndex
     publisher: GossipPublisher | None
@@ -69,6 +71,7 @@ class NodeMetrics:
         self._registry.register(_State(node))
         self._registry.register(self._answers)
         self._registry.register(self._refusals)
+        self._registry.register(_Turns(node.fair_queue))
 
     def text(self) -> bytes:
         """Return all metrics in Prometheus' text format."""
@@ -121,6 +124,25 @@ class _Refusals(Collector):
         for reason, count in sorted(self._counts.items()):
             refused.add_metric([reason], count)
         yield refused
+
+
+class _Turns(Collector):
+    """Reads how long each class of callers has waited for its turn at expensive work."""
+
+    def __init__(self, fair_queue: FairQueue) -> None:
+        self._fair_queue = fair_queue
+
+    def collect(self) -> Iterable[Metric]:
+        queue = self._fair_queue
+        for name, text, amounts in (
+            ("recarga_turns_delayed", "Expensive requests and messages that waited for their turn", queue.delayed),
+            ("recarga_turn_wait_seconds", "Time that expensive work waited for its turn", queue.waited_s),
+            ("recarga_turns_refused", "Expensive requests refused because too many were waiting", queue.refused),
+        ):
+            family = CounterMetricFamily(name, text, labels=["caller"])
+            for caller_class in CallerClass:
+                family.add_metric([caller_class.value], amounts[caller_class])
+            yield family
 
 
 class _State(Collector):

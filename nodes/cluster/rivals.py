@@ -50,6 +50,11 @@ class Rivals:
         """Whether a rival may announce the address of a new node: by the keys, the new node is another company's."""
         return self._is_one_company(node_id) and not self._is_one_company(self._node_id, node_id)
 
+    def company_of(self, node_id: str) -> str:
+        """Return a name for a node's company: the first of the nodes with which the node shares a key."""
+        limits = [] if self._key_limits is None else self._key_limits()
+        return min((min(nodes) for nodes in limits if nodes is not None and node_id in nodes), default=node_id)
+
     def disregards(self, peer: str, claim: str) -> bool:
         """Whether to ignore a peer's claim that this process must not serve.
 

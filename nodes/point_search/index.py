@@ -66,6 +66,11 @@ class PointIndex:
         node_actor.point_changed.add(self._update)
         view.on_point.add(self._update)
 
+    @property
+    def size(self) -> int:
+        """The number of points of all nodes that this node knows."""
+        return len(self._known)
+
     def page(
         self, filters: Filters, after: str, limit: int, after_at: Coordinates | None = None
     ) -> tuple[list[Json], str | None]:

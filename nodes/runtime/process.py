@@ -205,7 +205,7 @@ def _application(
     settings: Settings, node: Node, authenticator: Authenticator | None, traces: "Traces | None"
 ) -> ASGIApp:
     app: ASGIApp = create_app(node, authenticator, settings.seed_contract, settings.web_broker, settings.web_tiles)
-    app = StationEndpoint(app, node.stations, node.clock, node.metrics.refused)
+    app = StationEndpoint(app, node.stations, node.clock, node.metrics.refused, node.fair_queue)
     return app if traces is None else traces.app(app)
 
 

@@ -12,6 +12,7 @@ from urllib.parse import quote, unquote_to_bytes
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
+from nodes.api.costs import BODY_BYTE_MS
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import STATION_ID_PATTERN, Registration, Station
@@ -22,6 +23,7 @@ from nodes.ports import CLIENT_CERTIFICATE, TRUST, Clock
 from nodes.stations.actor import StationActor
 from nodes.stations.gateway import StationGateway
 from nodes.stations.warnings import CONNECTION_REFUSED, NEEDS_RESTART
+from nodes.util.fair_queue import ANONYMOUS, CHEAP_MS, CallerClass, FairQueue, Flow
 from nodes.util.tasks import end
 from nodes.util.upgrade_required import upgrade_required
 
@@ -58,8 +60,16 @@ _log = logging.getLogger(__name__)
 class StationEndpoint:
     """ASGI middleware: serves the connections of stations, and leaves HTTP to the application."""
 
-    def __init__(self, app: ASGIApp, gateway: StationGateway, clock: Clock, refused: Callable[[str], None]) -> None:
-        """``refused`` is called with the reason of each rejection."""
+    def __init__(
+        self,
+        app: ASGIApp,
+        gateway: StationGateway,
+        clock: Clock,
+        refused: Callable[[str], None],
+        fair_queue: FairQueue | None = None,
+    ) -> None:
+        """``refused`` is called with the reason of each rejection. Without the node's ``fair_queue``, stations have their own."""
+        self._fair_queue = fair_queue or FairQueue(clock, lambda: False)
         self._app = app
         self._gateway = gateway
         self._refused = refused
@@ -183,7 +193,7 @@ class StationEndpoint:
         """Pass on all messages of a connection, no faster than they are processed."""
         while (message := await receive())["type"] == "websocket.receive":
             data = message.get("bytes") or message.get("text") or b""
-            connection.receive(data)
+            await self._pass_on(actor, connection, data)
             await connection.wait_for_room()
             if actor.is_trusted:
                 await asyncio.sleep(0)  # ``receive`` lets nobody else run while it has messages
@@ -194,6 +204,19 @@ class StationEndpoint:
             reason = message.get("reason") or message["code"]
             connection.close_reason = f"a limit was exceeded: {reason}"
             actor.warnings.warn_of_message(f"a connection was closed because of a limit: {reason}{advice}")
+
+    async def _pass_on(self, actor: StationActor, connection: Connection, data: str | bytes) -> None:
+        """Hand a message to its connection, in the station's turn if the message is large or the station unknown.
+
+        No message is refused, because the station's next message isn't read meanwhile.
+        """
+        cost_ms = len(data) * BODY_BYTE_MS
+        if actor.is_trusted and cost_ms < CHEAP_MS:
+            connection.receive(data)
+            return
+        flow = Flow(CallerClass.STATION, actor.id) if actor.is_trusted else ANONYMOUS
+        async with self._fair_queue.turn(flow, cost_ms, may_refuse=False):
+            connection.receive(data)
 
 
 class _WebSocketLink:

@@ -119,11 +119,11 @@ class AuthMiddleware:
         if (guest := self._roaming.current.guest_of(shown.behalf, node.sub)) is not None:
             if shown.is_doubtful:
                 raise UntrustedNode(f"{BEHALF_HEADER}: {node.sub} can only vouch for one contract")
-            return CallerIdentity(guest.principal, guest)
+            return CallerIdentity(guest.principal, guest, sent_by=node.sub)
         principal = self._authenticator.principal(shown.behalf)
         if principal.role is Role.NODE or shown.is_doubtful:
             raise UntrustedNode(f"{BEHALF_HEADER}: expected one token, of a caller that is not a node")
-        return CallerIdentity(principal, Caller(principal, shown.behalf), token=shown.behalf)
+        return CallerIdentity(principal, Caller(principal, shown.behalf), token=shown.behalf, sent_by=node.sub)
 
     def _count(self, principal: Principal, scope: Scope) -> None:
         if principal.role is Role.GUEST:

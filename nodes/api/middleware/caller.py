@@ -168,6 +168,8 @@ class CallerIdentity:
     """Why the token of a guest was rejected."""
     token: str | None = field(default=None, repr=False)
     """The credentials of the request."""
+    sent_by: str | None = None
+    """The node that has sent the request on the caller's behalf."""
 
 
 def identity_of(http: HttpRequest) -> CallerIdentity | None:

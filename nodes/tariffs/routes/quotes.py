@@ -1,6 +1,8 @@
 """Cost estimates: a driver's quote at a point, and typical charges under a tariff."""
 
+from collections.abc import Callable
 from datetime import datetime, time, timedelta
+from functools import partial
 from typing import Annotated, Any
 from zoneinfo import ZoneInfo
 
@@ -8,6 +10,7 @@ from fastapi import APIRouter, Query, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.middleware.caller import caller_of, driver_of, identity_of
+from nodes.api.middleware.fair_share import flow_of
 from nodes.api.operations import ANY_TOKEN, Operations
 from nodes.api.parameters import PointPath, invalid
 from nodes.api.request_handler import RequestHandler, ok
@@ -30,17 +33,19 @@ from nodes.requests.principal import Role
 from nodes.responses.answer import Answer
 from nodes.responses.problems import refusal_answer
 from nodes.tariffs.schemas import QuoteAnswer
+from nodes.util.fair_queue import CHEAP_MS
 from nodes.util.long_work import Calculations
 
 _STAY_MAX_S = 30 * 86_400
 """Maximum duration of a quoted stay: the longest window that a point's terms can allow."""
 _START_WITHIN_MS = 400 * 86_400_000
 """How far from now a quoted charge may start. This is more than the longest booking horizon."""
-_PRICES_AT_ONCE = 200
-"""Largest product of tariff elements and days for which a quote is calculated without a thread.
-
-Each element and day may mean four periods, which take 20 us each.
-"""
+_PRICE_MS = 0.08
+"""Estimated cost of a tariff element for each day of a stay: up to four periods, which take 20 us each."""
+_ON_LOOP_MS_MAX = 25.0
+"""Highest estimated cost of a quote that is calculated without a thread."""
+_SHORT_MS_MAX = 200.0
+"""Highest estimated cost of a short quote, which doesn't wait for the calculations of long quotes."""
 _TYPICAL_WH = 40_000
 """Default energy of a quote: about a charge from 10 to 80 % of a car's battery."""
 _TYPICAL = (("fast", 12, 30, 5, 40_000), ("evening", 19, 120, 30, 20_000), ("overnight", 22, 240, 300, 40_000))
@@ -51,7 +56,17 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
     """Return the route of quotes."""
     api = Operations("tariffs")
     node = handler.node
-    calculations = Calculations()
+    short_calculations = Calculations()
+    long_calculations = Calculations()
+
+    async def calculate(http: HttpRequest, cost_ms: float, work: Callable[[], Answer]) -> Answer:
+        """Return a quote, in the caller's turn if the quote is expensive."""
+        if cost_ms < CHEAP_MS:
+            return work()
+        async with node.fair_queue.turn(flow_of(http.scope, node), cost_ms):
+            if cost_ms <= _ON_LOOP_MS_MAX:
+                return work()
+            return await (short_calculations if cost_ms <= _SHORT_MS_MAX else long_calculations).run(work)
 
     @api.get(
         "/v1/points/{id}/quote",
@@ -126,8 +141,8 @@ def quotes_router(handler: RequestHandler) -> APIRouter:
             )
             asked = offered, tariff, point.spec.max_power_w
             stay_s = (duration_s or min(_STAY_MAX_S, energy_wh * 3600 // asked[2])) + idle_s
-            is_long = len(tariff.elements) * (1 + stay_s // 86_400) > _PRICES_AT_ONCE
-            answer = await calculations.run(quote, *asked) if is_long else quote(*asked)
+            cost_ms = _PRICE_MS * len(tariff.elements) * (1 + stay_s // 86_400)
+            answer = await calculate(http, cost_ms, partial(quote, *asked))
             await node.actor.flushed()
             return answer
 

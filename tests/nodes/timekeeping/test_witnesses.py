@@ -53,7 +53,7 @@ async def test_an_old_database_names_the_step_that_makes_it_usable(tmp_path, mac
         assert (refused.status, refused.problem) == (503, "clock-in-doubt")
         assert "recarga alerts confirm-clock" in refused.body["detail"]
         english = os.environ | {"RECARGA_LANGUAGE": "en"}
-        confirming = [sys.executable, "-m", "sim", "alerts", "confirm-clock", "--server", client.url]
+        confirming = [sys.executable, "-m", "sim", "alerts", "confirm-clock", "--node", client.url]
         said = await asyncio.to_thread(subprocess.run, confirming, capture_output=True, text=True, env=english)
         assert (said.returncode, said.stdout) == (0, "server1: the clock is confirmed\n"), said.stderr
         assert (await client.reserve(minute=120)).status == 201

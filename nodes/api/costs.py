@@ -1,0 +1,55 @@
+"""Estimates what a request costs the event loop, from the request's kind and size, before any work is done.
+
+The estimates are in milliseconds on a slow core, and have to be right only within a factor of about three. They read no
+clock, so a virtual run stays deterministic. ``python -m bench stalls`` shows the real costs.
+"""
+
+from contextlib import suppress
+from urllib.parse import parse_qsl
+
+BODY_BYTE_MS = 0.000_2
+"""Cost of parsing and checking a byte of JSON, in a request's body or in a station's message."""
+_ROW_MS = 0.025
+"""Cost of one item of a list."""
+_SCANNED_POINT_MS = 0.002
+"""Cost of testing a point against a search's filters."""
+_NETWORK_RADIUS_M = 20_000.0
+"""Radius within which a search is assumed to meet all points."""
+_POINTS = "/v1/points"
+_PLAIN_SEARCH = frozenset({"limit", "cursor", "near", "radius_m"})
+"""Parameters of a search that the index answers without testing points."""
+_OF_ALL_POINTS = ("/", "/metrics", "/v1/point-summary")
+"""Paths whose responses are made from all points."""
+_OF_MANY_ROWS = (".json", "/driver-data", "/pages", "/readings", "/signed-values", "/statements", "/bills", "/charges")
+"""Endings of the paths whose responses may be large without the request saying so."""
+_MANY_ROWS = 200
+
+
+def read_cost_ms(path: str, query: str, points: int, page_size: int) -> float:
+    """Return the cost of a GET request at a node that knows ``points`` points, and lists ``page_size`` by default."""
+    if path in _OF_ALL_POINTS:
+        return points * _SCANNED_POINT_MS
+    rows = _MANY_ROWS if path.endswith(_OF_MANY_ROWS) else 0
+    if path != _POINTS and "limit" not in query and "%" not in query:
+        return rows * _ROW_MS
+    parameters = dict(parse_qsl(query))
+    if path != _POINTS:
+        return max(rows, _number(parameters, "limit", 0)) * _ROW_MS
+    radius_m = _number(parameters, "radius_m", 5_000) if "near" in parameters else None
+    is_filtered = not parameters.keys() <= _PLAIN_SEARCH
+    return search_cost_ms(points, _number(parameters, "limit", page_size), radius_m, is_filtered=is_filtered)
+
+
+def search_cost_ms(points: int, limit: float, radius_m: float | None, *, is_filtered: bool) -> float:
+    """Return the cost of a search for up to ``limit`` of ``points`` points, within a radius or everywhere."""
+    share = 1.0 if radius_m is None else min(1.0, radius_m / _NETWORK_RADIUS_M) ** 2
+    scanned = points * share if is_filtered else 0
+    return min(limit, points) * _ROW_MS + scanned * _SCANNED_POINT_MS
+
+
+def _number(parameters: dict[str, str], name: str, default: float) -> float:
+    """Return a parameter as a number. The default stands for a missing or invalid value, which the route refuses."""
+    with suppress(KeyError, ValueError):
+        if 0 <= (number := float(parameters[name])) <= (1_000 if name == "limit" else 1e8):
+            return number
+    return default
