@@ -63,6 +63,11 @@ class RefusalTracker:
         """The broker's present refusal, if any. The result of a check names a cause, and so takes precedence."""
         return self._misfit or self._refusal or self._hanging_up
 
+    @property
+    def has_misfit(self) -> bool:
+        """Whether the last check has found a kind of message that the broker doesn't deliver."""
+        return self._misfit is not None
+
     def on_checked(self, misfit: BrokerRefusal | None) -> None:
         """Record the result of a check: the kind of message that the broker doesn't deliver, if any."""
         if misfit is not None and misfit != self._misfit:

@@ -5,11 +5,12 @@ import logging
 import ssl
 from collections import deque
 from collections.abc import Sequence
+from contextlib import suppress
 
 from aiomqtt import MqttError, Will
 
 from nodes.cluster.gossip.broker_address import BrokerAddress
-from nodes.cluster.gossip.broker_check import check_fit, connected
+from nodes.cluster.gossip.broker_check import BrokerFit, check_fit, connected
 from nodes.cluster.gossip.broker_connection import BrokerConnection, LoginRefused
 from nodes.cluster.gossip.broker_refusals import RefusalTracker
 from nodes.cluster.gossip.topics import for_all_points, with_joined_id, with_split_ids
@@ -22,6 +23,8 @@ from nodes.util.tasks import end
 
 _KEEPALIVE_S = 10
 """MQTT keep-alive interval. A node counts as gone after a silence of 1.5 intervals, a broker after 1 to 2."""
+_RECHECK_S = 20.0
+"""Interval at which a broker that has failed its check is checked again."""
 _HOSTED_FILTERS_MAX = 50
 """Maximum number of topic filters per connection at AWS IoT."""
 _CROWDED_TRIES = 2
@@ -168,6 +171,23 @@ class MqttBus:
             fit = await check_fit(client, topics, self._limits)
         # If the next login fails, the broker has refused what only that one has, such as the retained last will.
         self._logged_in_s = asyncio.get_running_loop().time()
+        self._note_fit(address, fit)
+
+    async def _recheck(self, address: BrokerAddress, connection: BrokerConnection) -> None:
+        """Check a broker again at intervals while its check fails, because a reload of the broker ends no connection.
+
+        The check has a connection of its own, which the broker may close.
+        """
+        while self._check_topics is not None and self._refusals.has_misfit:
+            await self._clock.sleep_s(_RECHECK_S)
+            splits_dots = self._splits_dots
+            with suppress(MqttError, OSError):
+                async with connected(address, f"{self._client_id}c", self._limits) as client:
+                    self._note_fit(address, await check_fit(client, self._check_topics, self._limits))
+            if self._splits_dots != splits_dots:
+                connection.abort()  # its subscriptions have the wrong form
+
+    def _note_fit(self, address: BrokerAddress, fit: BrokerFit) -> None:
         # An access list may forbid the check's topics and allow all gossip. The echo of the node's birth shows the truth.
         is_forbidden = fit.refusal is not None and fit.refusal.what is Refused.MESSAGES
         if not is_forbidden:
@@ -211,6 +231,7 @@ class MqttBus:
             self._last_used = address
             self._connection = connection
             listener.on_connected()
+            rechecking = asyncio.create_task(self._recheck(address, connection))
             try:
                 for message in early:
                     deliver(message)
@@ -219,6 +240,7 @@ class MqttBus:
             finally:
                 self._connection = None
                 listener.on_disconnected()
+                await end(rechecking)
         finally:
             await connection.close()
 

@@ -103,6 +103,29 @@ def test_the_broker_updates_statuses_while_the_server_is_down(
 @pytest.mark.system
 @pytest.mark.long
 @pytest.mark.timeout(600)
+def test_a_status_that_may_have_changed_unheard_is_shown_as_unknown(
+    tmp_path: Path, broker: WebSocketBroker, user: BrowserUser
+) -> None:
+    """The restarted broker has no retained states for the new subscription, as RabbitMQ never has."""
+    server = node(tmp_path, "server2", {"farol": "Dois"}, "--broker", broker.url, "--web-broker", broker.web_url)
+    try:
+        page = user.open(server.url, "/ui/", expects=is_connection_error)
+        wait_until(page, f"{STATUS} === 'AVAILABLE'")
+        wait_until(page, "document.documentElement.classList.contains('has-feed')")
+        server.kill()
+        page.wait_for_selector(".lost")
+        broker.stop()
+        wait_until(page, "!document.documentElement.classList.contains('has-feed')")
+        broker.start()
+        page.wait_for_selector(".lost >> text=Points whose status cannot be confirmed are shown as unknown.")
+        wait_until(page, f"{STATUS} === 'UNKNOWN'")
+    finally:
+        server.stop()
+
+
+@pytest.mark.system
+@pytest.mark.long
+@pytest.mark.timeout(600)
 def test_without_the_broker_the_page_uses_its_servers_events(
     network: WebNetwork, broker: WebSocketBroker, user: BrowserUser
 ) -> None:

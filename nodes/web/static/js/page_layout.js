@@ -104,8 +104,9 @@ export function pageLayout(app, { onLanguage }) {
     banner.hidden = connection.state !== "away";
     if (connection.state !== "away") return;
     const left = Math.max(0, (connection.retryAtMs ?? 0) - Date.now());
+    const hasUnknown = points.all().some((point) => point.status === "UNKNOWN");
     const asOf = broker.isLive
-      ? ` ${t("link.broker")}`
+      ? ` ${t(hasUnknown ? "link.broker_partly" : "link.broker")}`
       : points.asOfMs > connection.sinceMs
         ? ` ${t("link.as_of", { when: clockExact(points.asOfMs) })}`
         : "";

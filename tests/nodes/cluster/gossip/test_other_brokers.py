@@ -87,6 +87,18 @@ async def test_a_broker_that_does_not_fit_opens_an_alert_until_it_is_mended(
         await until(lambda: index.connected and index.refusal is None)
 
 
+async def test_a_limit_that_is_raised_without_a_restart_ends_the_refusal(gate, tmp_path, monkeypatch):
+    monkeypatch.setattr(broker_check, "_ECHO_S", 0.2)
+    monkeypatch.setattr(mqtt, "_RECHECK_S", 0.05)
+    gate.rule = limit_size
+    async with running_node(tmp_path, limits=ONLY_GOSSIP, broker=gate.url) as client:
+        index = client.node.point_index
+        await until(lambda: index.connected and index.refusal)
+        gate.rule = lambda _type, body: body
+        await until(lambda: index.refusal is None)
+        assert client.node.bus.connects == 1
+
+
 async def test_a_broker_that_hangs_up_on_a_missing_right_is_reported_with_the_topic(gate, tmp_path):
     gate.rule = lambda kind, body: None if kind == PUBLISH and text_at(body).startswith(b"pontos/") else body
     async with running_node(tmp_path, limits=Limits(broker_retry_ms=(10, 60_000)), broker=gate.url) as client:

@@ -2,7 +2,6 @@
 // shows the points' statuses even if no node responds. Reservations never depend on it.
 
 import { backoff } from "./backoff.js";
-import { connection } from "./connection.js";
 import { pageSetting } from "./dom.js";
 import { emitter } from "./emitter.js";
 import { isLocal, onScope } from "./scope.js";
@@ -11,18 +10,18 @@ import { now } from "./server_time.js";
 const STATES = "pontos/+/disponibilidade";
 const SPLIT_STATES = "pontos/+/+/disponibilidade"; // RabbitMQ takes the dot in a point's id for a slash
 const VALIDITY = "pontos/+/validade"; // a broker with the access list of an earlier version refuses it
-const VALIDITY_CHECK_MS = 5_000;
+const FIRST_VALIDITY_MS = 60_000; // a running node announces its validity three times within this period
 const CONNECT_MS = 10_000;
 const KEEPALIVE_S = 60;
 
 const url = pageSetting("broker") ?? null;
-const heard = new Map(); // the last state of each point
+const heardIds = new Set(); // the points with a message on the present connection
 const validUntilMs = new Map(); // by node: after that, its points' states are unknown
 const messages = emitter();
 const changed = emitter();
 
-/** `isLive`: whether the subscription is active. */
-export const broker = { isLive: false };
+/** `isLive`: whether the subscription is active. `sinceMs`: when the present subscription began. */
+export const broker = { isLive: false, sinceMs: 0 };
 
 /**
  * Call `listener` with `{point, isRetained}` for every message. `isRetained`: the message is older than the
@@ -57,6 +56,7 @@ export async function followBroker() {
   });
   client.on("close", () => {
     client.options.reconnectPeriod = waits.next();
+    heardIds.clear();
     setLive(false);
   });
   client.on("error", () => {}); // `close` follows, and a reconnect
@@ -64,22 +64,21 @@ export async function followBroker() {
     if (topic.endsWith("/validade")) return readValidity(topic, payload);
     const point = read(topic, payload);
     if (point === null) return;
-    heard.set(point.id, point);
+    heardIds.add(point.id);
     messages.emit({ point, isRetained: packet.retain });
   });
   onScope(() => isLocal() && client.end(true)); // it would bring every point of a large network
-  setInterval(expire, VALIDITY_CHECK_MS);
 }
 
-/** Mark the points of nodes that have stopped or died as unknown. While a server responds, it knows better. */
-function expire() {
-  if (connection.state !== "away") return;
-  for (const [id, point] of heard) {
-    if (point.status === "UNKNOWN" || (validUntilMs.get(point.node) ?? Infinity) > now()) continue;
-    const unknown = { ...point, status: "UNKNOWN" };
-    heard.set(id, unknown);
-    messages.emit({ point: unknown, isRetained: false });
-  }
+/**
+ * Whether the subscription shows that a point's stored status is current. `listedMs`: when the server last listed the
+ * points. The point's node must be alive, and no message may have been missed. Some brokers, such as RabbitMQ, don't
+ * repeat the retained states for a new subscription.
+ */
+export function isConfirmed(point, listedMs) {
+  const isAlive = (validUntilMs.get(point.node) ?? broker.sinceMs + FIRST_VALIDITY_MS) > now();
+  const hasMissedNothing = listedMs >= broker.sinceMs || heardIds.has(point.id);
+  return isAlive && hasMissedNothing;
 }
 
 function readValidity(topic, payload) {
@@ -125,5 +124,6 @@ function isPoint({ name, status, currency, price_per_kwh_minor: price, max_power
 function setLive(isLive) {
   if (broker.isLive === isLive) return;
   broker.isLive = isLive;
+  if (isLive) broker.sinceMs = now();
   changed.emit(broker);
 }

@@ -2,8 +2,8 @@
 // newest version of a point wins.
 
 import { get, query } from "./api.js";
-import { onPointHeard } from "./broker.js";
-import { connection } from "./connection.js";
+import { broker, isConfirmed, onBroker, onPointHeard } from "./broker.js";
+import { connection, onConnection } from "./connection.js";
 import { emitter } from "./emitter.js";
 import { onEvent, onReconnect, watchPoints } from "./event_stream.js";
 import { folded } from "./format.js";
@@ -23,6 +23,7 @@ const DEBOUNCE_MS = 150; // one change often causes several events
 const SINGLE_READS_MAX = 12; // with more changed points, read the whole list
 const POLL_MS = 30_000; // windows begin and end without an event
 const POLL_PER_POINT_MS = 20;
+const CONFIRMATION_CHECK_MS = 5_000;
 
 const known = new Map();
 const retired = new Map(); // kept for their names in a driver's history
@@ -38,6 +39,7 @@ let refreshing = null;
 let center = null; // of the points that are read, if not all are
 let search = {}; // the filters that these are to be read with
 let lastRead = { filters: {}, center, items: [], hasMore: false }; // the search that the stored points come from
+let listedMs = 0; // when the last successful reading of the list began
 let restTimer = null;
 const named = new Set(); // ids that a view has asked for, which may be anywhere
 
@@ -133,6 +135,13 @@ export function followPoints() {
     refreshPoints();
   });
   onPointHeard(handleBrokerPoint);
+  onBroker(async () => {
+    markUnconfirmed();
+    await refreshing;
+    if (broker.isLive && connection.state !== "away") refreshPoints(); // messages may have been missed
+  });
+  onConnection(markUnconfirmed);
+  setInterval(markUnconfirmed, CONFIRMATION_CHECK_MS);
   const poll = async () => {
     if (!document.hidden && connection.state !== "away") await refreshPoints();
     setTimeout(poll, POLL_MS + POLL_PER_POINT_MS * known.size);
@@ -162,6 +171,7 @@ export function storePoint(point) {
 }
 
 async function readAll() {
+  const beganMs = now();
   const wasLocal = isLocal();
   const asked = { filters: wasLocal ? search : {}, center };
   const pages = await (wasLocal ? readNearest(asked.filters) : readPages()).catch(() => null);
@@ -184,6 +194,7 @@ async function readAll() {
       announce(id);
     }
   }
+  listedMs = beganMs;
   points.isLoaded = true;
   points.asOfMs = now();
 }
@@ -236,12 +247,21 @@ function handleEvent({ type, node, subject, data }) {
 
 /**
  * Store a point from the broker. A retained message may be of a point that no longer exists: the API's list takes
- * precedence.
+ * precedence, except for the status of a listed point while no server responds.
  */
 function handleBrokerPoint({ point, isRetained }) {
-  if (isRetained && points.isLoaded) return;
+  const isOnlySource = connection.state === "away" && known.has(point.id);
+  if (isRetained && points.isLoaded && !isOnlySource) return;
   points.asOfMs = now();
   storePoint(point);
+}
+
+/** Mark the points as unknown whose status the broker doesn't confirm. While a server responds, it knows better. */
+function markUnconfirmed() {
+  if (connection.state !== "away" || !broker.isLive) return;
+  for (const point of known.values()) {
+    if (point.status !== "UNKNOWN" && !isConfirmed(point, listedMs)) storePoint({ ...point, status: "UNKNOWN" });
+  }
 }
 
 async function readChanged() {
