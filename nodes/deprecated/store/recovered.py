@@ -93,7 +93,7 @@ def add_released_fields(ports: Any) -> None:
         [
             *(Parameter(name, kind) for name in ("self", "epoch", "ver", "points", "keys")),
             *(Parameter(name, kind, default=None) for name in _FIELDS),
-            *(Parameter(name, Parameter.KEYWORD_ONLY, default=None) for name in ("catalog", "loaded")),
+            *(Parameter(name, Parameter.KEYWORD_ONLY, default=None) for name in ("catalog", "loaded", "start_time")),
         ]
     )
 
