@@ -135,9 +135,13 @@ class _Turns(Collector):
     def collect(self) -> Iterable[Metric]:
         queue = self._fair_queue
         for name, text, amounts in (
-            ("recarga_turns_delayed", "Expensive requests and messages that waited for their turn", queue.delayed),
-            ("recarga_turn_wait_seconds", "Time that expensive work waited for its turn", queue.waited_s),
-            ("recarga_turns_refused", "Expensive requests refused because too many were waiting", queue.refused),
+            (
+                "recarga_turns_delayed_total",
+                "Expensive requests and messages that waited for their turn",
+                queue.delayed,
+            ),
+            ("recarga_turn_wait_seconds_total", "Time that expensive work waited for its turn", queue.waited_s),
+            ("recarga_turns_refused_total", "Expensive requests refused because too many were waiting", queue.refused),
         ):
             family = CounterMetricFamily(name, text, labels=["caller"])
             for caller_class in CallerClass:

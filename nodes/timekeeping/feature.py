@@ -35,7 +35,7 @@ class TimekeepingFeature(Feature):
         """The timer of the next mark. None: the node isn't serving."""
         self._points_ahead = self._find_points_ahead()
         """The points whose time is in the future. Such a point refuses every booking before that time."""
-        core.dispatcher.guard(_NEW_BOOKINGS, self.check_request)
+        core.dispatcher.guard(_NEW_BOOKINGS, self.refuse_unknown_time)
         core.condition_sources.append(self._conditions)
         self._clock.on_believed.add(self._on_believed)
 
@@ -56,7 +56,7 @@ class TimekeepingFeature(Feature):
             self._timer.cancel()
             self._timer = None
 
-    def check_request(self, _request: Request, _forwarded_by: str | None) -> None:
+    def refuse_unknown_time(self, _request: Request, _forwarded_by: str | None) -> None:
         """Raise ``ClockInDoubt`` if the node has started at a doubted time, and so can't tell when a window is."""
         if not self._clock.is_count_exact and self._clock.is_in_doubt():
             raise ClockInDoubt(f"{self._doubt_text()}. An operator must {ADVICE}", retry_after_s=60)

@@ -147,7 +147,7 @@ _FINAL_CRASHES_SHARE = 0.15
 _FINAL_CRASHES_S = 60.0
 _LOST_BROKER_SHARE = 0.2
 _LOST_BROKER_S = (300.0, 900.0)
-_LEAP_SHARE = 0.3
+_LEAP_SHARE = 0.25
 _LEAP_DAYS = (2, 7, 30, 365, 3_650)
 _LEAP_FROM_S = 300.0
 """Earliest leap. A new database has no trusted time with which a node could compare its clock."""

@@ -226,7 +226,7 @@ def forged_version_stays(
 
 @planted_bug("nodes.store.database:Database._raise_epoch", "P7", budget_seeds=20, scenario=("crash",))
 def epoch_not_raised(
-    original: Callable[..., tuple[int, int]], database: Database, connection: Connection, now_ms: int
+    original: Callable[..., tuple[int, int]], database: Database, connection: Connection
 ) -> tuple[int, int]:
     """A restart does not begin a new epoch, so versions from before and after the restart cannot be told apart.
 
@@ -236,7 +236,7 @@ def epoch_not_raised(
 
     from nodes.store.models import NodeRow
 
-    epoch, ver = original(database, connection, now_ms)
+    epoch, ver = original(database, connection)
     epoch = max(1, epoch - 1)
     connection.execute(update(NodeRow).values(epoch=epoch))
     return epoch, ver

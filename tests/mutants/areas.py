@@ -23,6 +23,8 @@ PROTECTED = {
         "nodes/ocpi/sessions.py",
         "nodes/partners",
         "nodes/series",
+        "nodes/timekeeping",
+        "nodes/util/trusted_clock.py",
     ],
     "the fuse": [
         "nodes/sites/client_link.py",
@@ -88,7 +90,7 @@ PROTECTED = {
 }
 """The source that the command takes without a path, by what it protects."""
 
-_ACCESS_TESTS = ["nodes/auth", "nodes/drivers", "nodes/attacks"]
+_ACCESS_TESTS = ["nodes/auth", "nodes/drivers", "nodes/attacks", "nodes/timekeeping"]
 _BILLING_TESTS = [
     "nodes/billing",
     "nodes/domain/billing",
@@ -119,6 +121,7 @@ FURTHER_TESTS = {
     "nodes/series": ["nodes/sites/test_prices.py", "sim/fleet/test_site_series.py"],
     "nodes/store/postgres/election.py": _LEASE_TESTS,
     "nodes/trips/replies.py": ["nodes/partners"],
+    "nodes/util/trusted_clock.py": ["nodes/timekeeping"],
     "sim/audit/balance.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
     "sim/fleet/battery_reserve.py": ["sim/measure/test_balance.py", "sim/measure/test_site_battery.py"],
 }

@@ -47,7 +47,7 @@ async def test_gauges_show_the_present_state(client: Client) -> None:
     assert told["recarga_answers_in_memory"] == 1
     assert told["recarga_epoch"] == 1
     assert told["recarga_requests_in_flight"] == told["recarga_journal_pending_records"] == 0
-    assert told["recarga_journal_records_total"] == 5  # two points, a change, a reservation and its kept answer
+    assert told["recarga_journal_records_total"] == 6  # the time, two points, a change, a reservation, its answer
     assert 1 <= told["recarga_journal_commits_total"] <= 5
     assert told["recarga_broker_connected"] == 0
 

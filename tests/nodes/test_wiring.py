@@ -22,7 +22,7 @@ from tests.nodes.manual_clock import ManualClock
 from tests.nodes.running import running_node
 
 GUEST = "Guests.check"
-CLOCK = "TimekeepingFeature.check_request"
+CLOCK = "TimekeepingFeature.refuse_unknown_time"
 BLOCK = "Blocks.check_request"
 FOR_BLOCKED_DRIVERS = {
     "Reserve",

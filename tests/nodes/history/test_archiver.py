@@ -102,11 +102,13 @@ def test_a_clock_years_ahead_archives_nothing_and_its_events_block_nothing(tmp_p
     async def story(place: VirtualSite) -> None:
         await asyncio.sleep(1)
         place.clock.jump(_YEARS_MS)
+        await place.node.timekeeping.confirm()
         await _age(place)
         await place.restart()
         await asyncio.sleep(1)
         assert (await _alerts(place), files_in(archive)) == (["clock_jumped"], [])
         place.clock.jump(-_YEARS_MS)
+        await place.node.timekeeping.confirm()
         await _age(place, SECOND)  # a point's own time never goes back
         assert await _alerts(place) == []
         assert place.node.history.archiver.state.removed_ver == 8
@@ -118,6 +120,7 @@ def test_a_clock_that_stays_ahead_is_believed(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         await asyncio.sleep(1)
         place.clock.jump(10 * DAY_MS)
+        await place.node.timekeeping.confirm()
         await _age(place)
         await asyncio.sleep(2_500)
         assert (await _alerts(place), place.node.history.archiver.state.removed_ver) == ([], 6)

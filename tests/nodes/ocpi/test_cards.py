@@ -158,6 +158,7 @@ async def test_tokens_end_with_their_registration_and_unused_passes_are_deleted(
     await quay.connect(quay.north)
     assert not await is_accepted(box)
     quay.clock.jump(91 * 86_400_000)
+    await quay.node.timekeeping.confirm()
     await quay.node.ocpi.tokens.sweep()
 
     def rows(connection):
