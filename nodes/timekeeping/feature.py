@@ -20,6 +20,7 @@ if TYPE_CHECKING:
 
     from nodes.api.request_handler import RequestHandler
 
+_MAILBOX_POLL_S = 0.01
 _NEW_BOOKINGS = (Reserve, ReserveNow, ReserveAny, ReserveWeekly, MoveReservation, PlugIn, PrepareStop, PlanTrip)
 
 
@@ -67,8 +68,7 @@ class TimekeepingFeature(Feature):
             self._clock.believe("an operator has confirmed it")
         self._rewind_points()
         while any(len(self._node_actor.actors[point.id].mailbox) for point in self._points_ahead):
-            await self._node_actor.flushed()
-            await asyncio.sleep(0)
+            await self._clock.sleep_s(_MAILBOX_POLL_S)
         await self._node_actor.flushed()
         return [point.id for point in self._still_ahead()]
 

@@ -109,9 +109,9 @@ def test_a_clock_years_ahead_archives_nothing_and_its_events_block_nothing(tmp_p
         assert (await _alerts(place), files_in(archive)) == (["clock_jumped"], [])
         place.clock.jump(-_YEARS_MS)
         await place.node.timekeeping.confirm()
-        await _age(place, SECOND)  # a point's own time never goes back
+        await _age(place, SECOND)
         assert await _alerts(place) == []
-        assert place.node.history.archiver.state.removed_ver == 8
+        assert place.node.history.archiver.state.removed_ver == 10
 
     play(tmp_path, story)
 

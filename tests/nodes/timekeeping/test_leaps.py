@@ -131,6 +131,7 @@ def test_a_clock_that_is_set_after_the_start_ends_the_doubt(tmp_path):
         await booked(place)
         await restart_with_leap(place, -20_000 * DAY_MS)
         place.clock.jump(20_000 * DAY_MS + 5 * HOUR_MS)
+        place.node.timekeeping.refuse_unknown_time(None, None)
         assert place.node.clock.now_ms() == place.clock.now_ms()
         assert await clock_alerts(place) == []
 
@@ -140,13 +141,16 @@ def test_a_clock_that_is_set_after_the_start_ends_the_doubt(tmp_path):
 @pytest.mark.parametrize(
     ("has_booking", "off_days", "is_doubted"), [(True, 0.9, False), (False, 27, False), (False, 29, True)]
 )
-def test_how_long_a_node_may_be_off_depends_on_its_bookings(tmp_path, has_booking, off_days, is_doubted):
+def test_how_long_a_node_may_be_off_depends_on_its_bookings(tmp_path, caplog, has_booking, off_days, is_doubted):
     async def story(place):
         if has_booking:
             await booked(place, 20 * DAY_MS)
         await asyncio.sleep(3 * 86_400)  # a node that is only idle isn't off
         await restart_with_leap(place, off_days * DAY_MS)
         assert place.node.clock.is_in_doubt() == is_doubted
+        await asyncio.sleep(10)
+        assert place.node.clock.is_in_doubt() == is_doubted
+        assert caplog.text.count("but the node has counted") == is_doubted
 
     play(tmp_path, story)
 
@@ -201,5 +205,31 @@ def test_a_confirmation_brings_points_back_from_the_future_unless_they_are_charg
         await place.restart()
         assert await clock_alerts(place) == []
         assert (await place.point(SECOND))["updated_ms"] <= place.clock.now_ms()
+
+    play(tmp_path, story)
+
+
+def test_a_confirmation_is_answered_only_when_it_is_on_disk(tmp_path):
+    async def story(place):
+        place.clock.jump(30 * DAY_MS)
+        place.node.clock.believe("the test says so")
+        with place.stalled_disk():
+            await asyncio.sleep(0)
+            confirming = asyncio.ensure_future(place.node.timekeeping.confirm())
+            await asyncio.sleep(1)
+            assert not confirming.done()
+        await confirming
+
+    play(tmp_path, story)
+
+
+def test_a_laboratorys_clock_may_leap(tmp_path):
+    async def story(place):
+        await booked(place)
+        place.clock.runs_in_process_time = False
+        await restart_with_leap(place, 30 * DAY_MS)
+        place.clock.jump(30 * DAY_MS)
+        assert place.node.clock.now_ms() == place.clock.now_ms()
+        assert not place.node.clock.is_in_doubt()
 
     play(tmp_path, story)

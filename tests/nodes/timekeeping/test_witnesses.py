@@ -73,6 +73,14 @@ async def test_an_operator_whose_own_clock_differs_confirms_nothing(tmp_path, ma
         assert "correct that clock first" in refused.body["detail"]
 
 
+@pytest.mark.parametrize("has_own_time", [True, False])
+async def test_an_operator_confirms_with_or_without_an_own_time(tmp_path, machines, has_own_time):
+    await use_long_ago(tmp_path, machines)
+    async with running_node(tmp_path) as client:
+        confirmed = await client.post("/v1/clock/confirm", {"now_ms": MachineTime().now_ms()} if has_own_time else {})
+        assert (confirmed.status, confirmed.body["points_ahead"], client.node.clock.is_in_doubt()) == (200, [], False)
+
+
 @pytest.mark.slow
 async def test_a_peer_with_the_same_time_ends_the_doubt(tmp_path, machines):
     machines["server1"].ahead_ms = -40 * DAY_MS

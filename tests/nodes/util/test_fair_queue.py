@@ -82,6 +82,17 @@ def test_a_greedy_caller_gets_an_idle_node_and_half_of_a_busy_one(has_cheap_work
     play(story)
 
 
+def test_the_pause_lasts_while_requests_keep_arriving():
+    async def story(bench):
+        lists = asyncio.gather(*bench.start(100, ANA, 25))
+        while not lists.done():
+            bench.queue.has_new_request = True
+            await asyncio.sleep(0.000_7)
+        assert bench.clock.held_s / bench.clock.monotonic_s() == pytest.approx(0.48, abs=0.01)
+
+    play(story)
+
+
 def test_work_that_waits_holds_up_only_its_own_caller_and_not_for_long():
     async def story(bench):
         stuck = bench.start(2, ANA, 5, 60)
