@@ -23,6 +23,7 @@ BENCHMARKS = {
     "history": "start, memory and latency with a year of 100 chargers, beside an empty node; with retention (5 min)",
     "charges": "lists and totals of 1.5 million charges by each filter, and reservations meanwhile (3 min)",
     "stalls": "how long each route and message holds the event loop, with its largest input, on a full node (4 min)",
+    "fairness": "p99 of reservations beside each of four greedy callers, in CPU time of the event loop (3 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
     "station_load": "memory and CPU time of 5,000 simulated stations in one process (1 min)",
@@ -133,6 +134,7 @@ def _parse(argv: Sequence[str] | None) -> argparse.Namespace:
         help="node: loop, for only the CPU time of the event loop; "
         "prediction: some of mailbox,row_lock,optimistic,many_points,trips,stations; "
         "release: some of start,start_with_broker,run,day; "
+        "fairness: some of none,stations,lists,company,quotes; "
         "takeover: some of 1000,20000; charges: some of sqlite,postgres; history: postgres instead of SQLite; "
         "growth: some of runs,site,trips,files,node,keys; profiles: some of none,1.6,2.0.1 (default: all)",
     )

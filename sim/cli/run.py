@@ -178,6 +178,13 @@ def run(
         ),
     ] = False,
     details: DetailsOption = False,
+    planted: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NAME",
+            help="Virtual runs: name of a known bug to plant in the nodes' code, to test that the scenario fails.",
+        ),
+    ] = None,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
 
@@ -196,6 +203,8 @@ def run(
         mode = _mode(mode, remote.targets)
         _check_central_system(remote)
         _check_options_of_mode(mode, broker, through_api=through_api)
+        if planted is not None:
+            _check_planted(planted, mode, control=control)
         spread = Spread.checked(workers, engine, is_live=mode in (Mode.LOCAL, Mode.REMOTE))
         changes = [*(change or ()), *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
@@ -223,6 +232,7 @@ def run(
         command = rerun_command(
             scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
         )
+        command += "" if planted is None else f" --planted {planted}"
         alone = " ".join([command, *map(shlex.quote, spread.words())])
         command = f"{alone} --control" if control else alone
         if loaded.scenario.race is not None:
@@ -240,7 +250,7 @@ def run(
         elif control:
             _play_with_control(loaded, scenario, changes, folder, alone, json=json)
         else:
-            _play(loaded, folder, command, mode, broker, spread, json=json)
+            _play(loaded, folder, command, mode, broker, spread, json=json, planted=planted)
         raise typer.Exit(int(report_on(folder, json=json, details=details)))
 
 
@@ -263,6 +273,17 @@ def _check_options_of_mode(mode: Mode, broker: BrokerKind, *, through_api: bool)
         raise BadOption("--through-api is for virtual runs; local runs always go through the API")
     if broker is not BrokerKind.EMBEDDED and mode is not Mode.LOCAL:
         raise BadOption("--broker is for local runs; virtual ones simulate it")
+
+
+def _check_planted(name: str, mode: Mode, *, control: bool) -> None:
+    from sim.planted_bugs import UnknownBug, find
+
+    if mode is not Mode.VIRTUAL or control:
+        raise BadOption("--planted is for virtual runs without --control")
+    try:
+        find(name)
+    except UnknownBug as error:
+        raise BadOption(f"--planted {name}: {error}") from error
 
 
 def _check_central_system(remote: RemoteOptions) -> None:
@@ -358,6 +379,7 @@ def _play(
     spread: Spread,
     *,
     json: bool,
+    planted: str | None,
 ) -> None:
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=mode is not Mode.LOCAL) as display:
         try:
@@ -377,7 +399,7 @@ def _play(
                 warn([*model_run.warnings, *warnings_without_nodes(loaded.scenario)], json=json)
                 model_run.play()
             else:
-                _play_virtual(loaded, folder, command, display, json=json)
+                _play_virtual(loaded, folder, command, display, json=json, planted=planted)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 
@@ -401,16 +423,26 @@ def _play_with_control(
 
 
 def _play_virtual(
-    loaded: "LoadedScenario", folder: "RunFolder", command: str, display: ProgressDisplay, *, json: bool
+    loaded: "LoadedScenario",
+    folder: "RunFolder",
+    command: str,
+    display: ProgressDisplay,
+    *,
+    json: bool,
+    planted: str | None = None,
 ) -> None:
     from sim.engine.errors import Deadlock, Livelock, RealIOError, UnhandledError
     from sim.runs.virtual_run import VirtualRun
 
+    if planted is not None:
+        from sim.planted_bugs import find, plant
+
+        plant(find(planted))
     try:
         virtual_run = VirtualRun(loaded, folder, command, display.show)
         warn(virtual_run.warnings, json=json)
         gc.freeze()  # modules: collections during the run skip them, which spares 0.1 s
-        virtual_run.play()
+        virtual_run.play(planted)
     except (UnhandledError, Deadlock, Livelock, RealIOError) as error:
         from sim.explore.one_seed import write_mistake
 

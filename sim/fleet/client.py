@@ -75,6 +75,7 @@ class SingleUseIdentities:
         "nuisance": -4_000_000,
         "operator": -5_000_000,
         "station": -6_000_000,
+        "greedy": -7_000_000,
     }
     """Process numbers count down from here, by class. Vehicles and read-only clients use higher numbers."""
 

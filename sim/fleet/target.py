@@ -34,6 +34,8 @@ class PointSearch:
     free_from_ms: int | None = None
     free_until_ms: int | None = None
     connector: Connector | None = None
+    caller: str = ""
+    """Name of a caller that sends several searches at once. A simulated node gives these searches one turn."""
 
 
 class Target(Protocol):

@@ -32,8 +32,8 @@ _AFTERMATH = range(-3_999_999, -3_000_000)
 
 This phase repeats vehicles' requests after the run, so no driver waits for the responses.
 """
-OBSERVERS = frozenset({"watcher", "reader", "aftermath"})
-"""Clients with which the simulator observes the nodes, for the audit.
+OBSERVERS = frozenset({"watcher", "reader", "aftermath", "greedy"})
+"""Clients with which the simulator observes the nodes, for the audit, and the greedy caller, which only disturbs them.
 
 These clients' requests are not part of the scenario's load.
 """

@@ -9,6 +9,7 @@ from sim.planted_bugs import (
     cells,
     cluster,
     durability,
+    fairness,
     history,
     moves,
     ocpi,
@@ -22,7 +23,7 @@ from sim.planted_bugs import (
     waiting,
     wallboxes,
 )
-from sim.planted_bugs.planting import Change, PlantedBug, PlantingError, UnknownBug, plant
+from sim.planted_bugs.planting import SLO, Change, PlantedBug, PlantingError, UnknownBug, plant
 
 CATALOGUE: tuple[PlantedBug, ...] = tuple(
     value
@@ -43,6 +44,7 @@ CATALOGUE: tuple[PlantedBug, ...] = tuple(
         partners,
         waiting,
         ocpi,
+        fairness,
     )
     for value in vars(module).values()
     if isinstance(value, PlantedBug)
@@ -58,4 +60,4 @@ def find(name: str) -> PlantedBug:
     raise UnknownBug(f"there is no planted bug {name!r}; there are {', '.join(bug.name for bug in CATALOGUE)}")
 
 
-__all__ = ["CATALOGUE", "Change", "PlantedBug", "PlantingError", "UnknownBug", "find", "plant"]
+__all__ = ["CATALOGUE", "SLO", "Change", "PlantedBug", "PlantingError", "UnknownBug", "find", "plant"]

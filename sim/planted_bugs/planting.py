@@ -25,6 +25,8 @@ from sim.history import Json
 
 BUDGET_SEEDS_MAX = 1000
 """Upper bound of every bug's budget."""
+SLO = "slo"
+"""Stands for the promise of a bug that only fails a limit of a scenario. ``recarga run`` checks limits; explorations don't."""
 
 Replacement = Callable[..., Any]
 """Called in place of a function: with the original function, then with the arguments of the call."""
@@ -55,7 +57,7 @@ class PlantedBug:
 
     name: str
     promise: str
-    """The promise that the bug breaks, ``P1`` to ``P16`` (docs/explanation/promises.md)."""
+    """The promise that the bug breaks, ``P1`` to ``P16`` (docs/explanation/promises.md), or ``SLO``."""
     budget_seeds: int
     """Number of seeds within which the exploration must find the bug."""
     description: str
@@ -143,7 +145,8 @@ def planted_bug(
 def plant(bug: PlantedBug) -> None:
     """Plant the bug in this process, permanently. Raises ``PlantingError``; then nothing is changed.
 
-    Only for processes started for this purpose: workers of an exploration, and nodes started by a test.
+    Only for processes started for this purpose: workers of an exploration, ``recarga run --planted``, and nodes
+    started by a test.
     """
     for change, target in [(change, find_target(change)) for change in bug.changes]:
         target.replace_by(change.replacement)

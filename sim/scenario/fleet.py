@@ -57,6 +57,14 @@ class Fleet(ScenarioModel):
     """
     crowd_size: CrowdSize = 8
     """Number of drivers in a crowd, who come in addition to ``vehicles``."""
+    greedy_bursts_per_hour: PerHour = 0
+    """How often one greedy caller sends a burst of lists to the first node, each for 1,000 points within 50 km.
+
+    The lists are left out of the report's requests and of the limits, so these describe the other callers. The time to
+    the next burst counts from the last response of the previous burst.
+    """
+    greedy_burst_size: Annotated[int, Field(ge=1, le=2_000)] = 100
+    """Number of lists that the greedy caller asks for at once."""
     popularity_zipf_s: Annotated[float, Field(ge=0, le=10)] = 1.0
     """Exponent of Zipf's law for the popularity of points.
 

@@ -23,6 +23,8 @@
     vehicles: 150
     ramp: [{at_s: 0, rate_per_s: 0}, {at_s: 3600, rate_per_s: 0.01}]
     look_radius_m: 1000
+    greedy_bursts_per_hour: 60
+    greedy_burst_size: 50
     only: [3, 17]
     classes:
       - battery: {capacity_wh: 60000, max_power_w: 100000, max_ac_power_w: 11000, soc_at_arrival: {uniform: [0.1, 0.5]}, taper_from: 0.9}

@@ -70,6 +70,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
     **_each("fleet", "ramp classes replay only", _ALL),
     **_each("fleet", "crowds_per_hour crowd_size", _WITH_NODES),
+    **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL | {"local"}),
     **_each("", "faults", _WITH_NODES - {"remote"}),
     **_each("", "random_faults", _VIRTUAL),
     **_each("", "race", frozenset()),  # ``sim.outside`` plays it, instead of any mode
@@ -135,6 +136,7 @@ def _ignored_at_central_system(scenario: Scenario) -> list[str]:
         "network.stations.reserve_share": stations.reserve_share and "reserve_share" in stations.model_fields_set,
         "network.stations.app_share": stations.app_share and "app_share" in stations.model_fields_set,
         "fleet.crowds_per_hour": scenario.crowds_per_hour,
+        "fleet.greedy_bursts_per_hour": scenario.fleet.greedy_bursts_per_hour,
     }
     return [key for key, is_given in given.items() if is_given]
 
@@ -175,6 +177,7 @@ def ignored_without_nodes(scenario: Scenario) -> list[str]:
         "faults": bool(scenario.faults),
         "random_faults": any(rate.per_hour for _, rate in scenario.random_faults.rates()),
         "fleet.crowds_per_hour": scenario.fleet.crowds_per_hour,
+        "fleet.greedy_bursts_per_hour": scenario.fleet.greedy_bursts_per_hour,
         "virtual": scenario.virtual != Virtual(),
         "client": scenario.client != Client(),
         "network.strategy": scenario.network.strategy != "mailbox",

@@ -38,6 +38,7 @@ def probable_mistakes(scenario: Scenario) -> Iterator[Finding]:
     yield from _schedulers(scenario)
     yield from _durations(scenario)
     yield from _crowds(scenario)
+    yield from _greedy_caller(scenario)
     yield from _places(scenario)
     yield from _beside_replay(scenario)
     yield from tariff_mistakes(scenario)
@@ -139,6 +140,12 @@ def _crowds(scenario: Scenario) -> Iterator[Finding]:
             yield ("fleet", key), f"has no effect, because virtual.{key} is the same setting; remove one of the two"
     if "crowd_size" in in_fleet and "crowds_per_hour" not in in_fleet | in_virtual:
         yield ("fleet", "crowd_size"), "no crowd comes; set fleet.crowds_per_hour"
+
+
+def _greedy_caller(scenario: Scenario) -> Iterator[Finding]:
+    given = scenario.fleet.model_fields_set
+    if "greedy_burst_size" in given and "greedy_bursts_per_hour" not in given:
+        yield ("fleet", "greedy_burst_size"), "no burst comes; set fleet.greedy_bursts_per_hour"
 
 
 def _places(scenario: Scenario) -> Iterator[Finding]:

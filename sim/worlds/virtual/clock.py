@@ -3,10 +3,12 @@
 from asyncio import TimerHandle, sleep
 from collections.abc import Callable
 from contextvars import copy_context
+from functools import partial
 from random import Random
 
 from nodes.ports import Timer
 from sim.engine.loop import VirtualLoop
+from sim.worlds.virtual.cpu import Cpu
 
 _JUMP_NOTICED_S = 60.0
 """Time within which a node notices a clock jump: the longest sleep of ``nodes.util.clocks``."""
@@ -93,6 +95,22 @@ class VirtualClock:
 
     def _seconds_until(self, when_ms: int) -> float:
         return max(0.0, (when_ms - self.now_ms()) / self._ms_per_s)
+
+
+class BusyLoopClock(VirtualClock):
+    """A clock for durations, whose timers fire only when the simulated event loop is free, as real timers do.
+
+    A node's fair queue needs such timers, because it measures with a timer how long a piece of work has held the loop.
+    """
+
+    def __init__(self, loop: VirtualLoop, rng: Random, cpu: Cpu) -> None:
+        super().__init__(loop, 0, rng)
+        self._cpu = cpu
+
+    def call_later_s(self, delay_s: float, callback: Callable[[], None]) -> Timer:
+        """Call back in the loop's first turn after ``delay_s`` seconds. A timer that is due can't be cancelled."""
+        call_in_process = partial(self._loop.call_soon, callback, context=copy_context())
+        return self._loop.call_later(delay_s, self._cpu.run, 0.0, call_in_process)
 
 
 class _CivilTimer:

@@ -350,7 +350,8 @@ class _Call:
         network = self._network
         caller = self._caller
         machine = self._host.machine
-        after_s = 0.0 if self._cpu is None else self._cpu.respond(answer.body)
+        served = self._action if answer.status < 400 else None
+        after_s = 0.0 if self._cpu is None else self._cpu.respond(answer.body, served)
         if network.is_undisturbed and caller != machine:
             number = number_of(" answer", self._number)
             network.carry_undisturbed(network.pair(machine, caller), number, self._complete, answer, after_s=after_s)

@@ -11,6 +11,9 @@ Node code runs at the beginning of its turn, in no time; responses and batches l
 to the latency of the network or the disk, so an idle node needs no further event.
 
 The reader thread runs one query at a time. The reader's time counts for the loop too, because of the interpreter lock.
+
+An expensive search waits in the node's fair queue. So its arrival costs only as much as a read, and the rest is charged
+with its response.
 """
 
 import asyncio
@@ -94,6 +97,8 @@ class Cpu:
         self.busy_s = 0.0
         self.writer_busy_s = 0.0
         self.ocpp_us = profile.loop_us.ocpp
+        self.is_expensive: Callable[[PointSearch], bool] = lambda _search: False
+        """Whether the running node lets a search wait for its caller's turn."""
         self._loop = loop
         self._environment = loop.environment
         self._node_id = node_id
@@ -115,10 +120,10 @@ class Cpu:
         ``action`` is the request's action or a search; None stands for any read.
         """
         if type(action) is PointSearch:
-            cost_us = self._costs.search + self._costs.search_point * self._points_near(action.radius_m)
+            cost_us = self._costs.read if self.is_expensive(action) else self._search_us(action.radius_m)
         elif type(action) is SearchHeld:
             near = action.search["filters"].get("near")
-            cost_us = self._costs.search + self._costs.search_point * self._points_near(near["radius_m"] if near else 0)
+            cost_us = self._search_us(near["radius_m"] if near else 0)
         else:
             if type(action) not in self._action_us:
                 self._action_us[type(action)] = getattr(self._costs, _kind_of(action))
@@ -127,9 +132,15 @@ class Cpu:
                 cost_us += self._costs.trip_stop * len(action.stops)
         self.run(cost_us, handle)
 
-    def respond(self, body: bytes) -> float:
-        """Charge the cost of encoding a response. Return the seconds until the response leaves."""
-        return self._charge(self._costs.response_kb * len(body) / _KB)
+    def respond(self, body: bytes, served: object = None) -> float:
+        """Charge the cost of encoding a response. Return the seconds until the response leaves.
+
+        ``served`` is the request's action or search, unless the node has refused the request.
+        """
+        cost_us = self._costs.response_kb * len(body) / _KB
+        if type(served) is PointSearch and self.is_expensive(served):
+            cost_us += max(0.0, self._search_us(served.radius_m) - self._costs.read)
+        return self._charge(cost_us)
 
     def forward(self) -> None:
         """Charge the cost of calling another node."""
@@ -192,6 +203,9 @@ class Cpu:
         """Drop all work: the process has ended."""
         self._waiting.clear()
         self._free_s = self._environment.now
+
+    def _search_us(self, radius_m: float) -> float:
+        return self._costs.search + self._costs.search_point * self._points_near(radius_m)
 
     def _charge(self, cost_us: float) -> float:
         """Lengthen the current turn by a cost. Return the seconds until the turn ends."""

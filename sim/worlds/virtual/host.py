@@ -18,6 +18,7 @@ from nodes.points.tariff_entries import CatalogEntries
 from nodes.ports import Buggify, Web, never
 from nodes.requests.request import Request
 from nodes.responses.answer import Answer
+from nodes.util.fair_queue import CHEAP_MS
 from sim.engine.loop import VirtualLoop
 from sim.engine.randomness import Randomness
 from sim.engine.simulated_process import SimulatedProcess
@@ -25,12 +26,12 @@ from sim.scenario.companies import Company
 from sim.scenario.virtual import Virtual
 from sim.worlds.virtual.archive import VirtualArchive
 from sim.worlds.virtual.broker import VirtualBroker, VirtualBus
-from sim.worlds.virtual.clock import VirtualClock
+from sim.worlds.virtual.clock import BusyLoopClock, VirtualClock
 from sim.worlds.virtual.connections import Connections
 from sim.worlds.virtual.disk import VirtualDisk
 from sim.worlds.virtual.lock import SupersededAdapter, VirtualLock
 from sim.worlds.virtual.network import Addresses, Network
-from sim.worlds.virtual.node_adapter import ApiAdapter, DirectAdapter, NodeAdapter
+from sim.worlds.virtual.node_adapter import ApiAdapter, DirectAdapter, NodeAdapter, estimate_ms
 from sim.worlds.virtual.peers import VirtualPeers
 from sim.worlds.virtual.proxy import Proxy
 from sim.worlds.virtual.store import VirtualStore
@@ -371,6 +372,9 @@ class Host:
         )
         self.node = node
         self._gauges = Gauges(node)
+        if (cpu := self.disk.cpu) is not None:
+            cpu.is_expensive = lambda search: estimate_ms(node, search) >= CHEAP_MS
+            node.fair_queue._clock = BusyLoopClock(shared.loop, rng, cpu)  # noqa: SLF001 - a node takes only one clock
         if config.archive is not None:
             node.history.archiver.folder = self._archive = self._new_archive(config.archive, node.actor.epoch, process)
         shared.on_boot(node)

@@ -2,18 +2,20 @@
 
 import re
 from collections.abc import Callable, MutableMapping
+from itertools import count
 from typing import TYPE_CHECKING, Any, Protocol
 from urllib.parse import unquote
 
 import orjson
 
+from nodes.api.costs import search_cost_ms
 from nodes.api.node_list import known_nodes
 from nodes.cluster.peers.http_encoding import TIMING_HEADER, HttpRequest, answer_from, http_request
 from nodes.domain.calendar import Window
 from nodes.domain.frozen import replaced
 from nodes.domain.refusals import UnknownPoint
 from nodes.domain.tariffs.pricing import write_tariff
-from nodes.errors import RecargaError
+from nodes.errors import RecargaError, TooManyRequests
 from nodes.node import Node
 from nodes.point_search.index import Filters, Near
 from nodes.requests.request import CallApi, ReadBookings, Request
@@ -21,6 +23,7 @@ from nodes.responses.answer import Answer
 from nodes.responses.problem_types import PROBLEM_TYPES
 from nodes.responses.problems import problem, refusal_answer
 from nodes.tariffs.queries import list_tariff_versions
+from nodes.util.fair_queue import CHEAP_MS, CallerClass, Flow
 from sim.fleet.target import ALL_NODES, PointSearch
 
 if TYPE_CHECKING:
@@ -49,13 +52,23 @@ class NodeAdapter(Protocol):
         """Return the node's membership list."""
 
 
+def estimate_ms(node: Node, search: PointSearch) -> float:
+    """Return the cost that a node's API estimates for a search."""
+    is_filtered = search.connector is not None or search.free_from_ms is not None
+    return search_cost_ms(node.point_index.size, search.limit, search.radius_m, is_filtered=is_filtered)
+
+
 class DirectAdapter:
-    """Calls the node's methods, with the arguments that the HTTP API would pass."""
+    """Calls the node's methods, with the arguments that the HTTP API would pass.
+
+    Expensive searches take turns, as in the API. A vehicle sends one search at a time, so each of its searches is a flow.
+    """
 
     def __init__(self, node: Node, on_request: Callable[[str], None]) -> None:
         """``on_request`` is called with the point's id before each request."""
         self._node = node
         self._on_request = on_request
+        self._searches = count()
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
         """Execute a request by calling the node directly, and turn a ``RecargaError`` into an answer.
@@ -63,6 +76,7 @@ class DirectAdapter:
         The answer to a forwarded point request carries the node's epoch.
         """
         self._on_request(request.point_id)
+        self._node.fair_queue.has_new_request = True
         timed = replaced(request, timeout_ms=timeout_ms)
         try:
             if request.point_id == ALL_NODES and isinstance(request.action, ReadBookings):
@@ -76,7 +90,19 @@ class DirectAdapter:
         return answer if forwarded_by is None else replaced(answer, epoch=self._node.actor.epoch)
 
     async def search_points(self, search: PointSearch) -> Answer:
-        """Turn a search into filters, and return the first page of the node's matching points."""
+        """Return the first page of the node's matching points. An expensive search first waits for its turn."""
+        fair_queue = self._node.fair_queue
+        fair_queue.has_new_request = True
+        if (cost_ms := estimate_ms(self._node, search)) < CHEAP_MS:
+            return await self._list_points(search)
+        flow = Flow(CallerClass.DRIVER, search.caller or str(next(self._searches)))
+        try:
+            async with fair_queue.turn(flow, cost_ms):
+                return await self._list_points(search)
+        except TooManyRequests as error:
+            return self._node.dispatcher.error_answer(error)
+
+    async def _list_points(self, search: PointSearch) -> Answer:
         free = None
         if search.free_from_ms is not None and search.free_until_ms is not None:
             free = Window(search.free_from_ms, search.free_until_ms)
@@ -116,6 +142,7 @@ class ApiAdapter:
 
         self._node = node
         self._app = create_app(node)
+        self._searches = count()
         self._on_request = on_request
 
     async def ask(self, request: Request, timeout_ms: int, forwarded_by: str | None) -> Answer:
@@ -124,10 +151,15 @@ class ApiAdapter:
         return await self._send(http_request(request, timeout_ms, forwarded_by))
 
     async def search_points(self, search: PointSearch) -> Answer:
-        """Search for points with ``GET /v1/points`` at the node's application."""
+        """Search for points with ``GET /v1/points`` at the node's application.
+
+        A node without keys tells callers apart by their connections, so each caller gets an address of its own.
+        """
         from sim.worlds.http_target import point_search_path  # imports aiohttp
 
-        return await self._send(HttpRequest("GET", point_search_path(search), {TIMING_HEADER: "?1"}, b""))
+        http = HttpRequest("GET", point_search_path(search), {TIMING_HEADER: "?1"}, b"")
+        client = (search.caller, 0) if search.caller else ("vehicle", next(self._searches))
+        return answer_from(*await call_application(self._app, http, client))
 
     async def read_view(self, point_id: str) -> Answer:
         """Read the node's local view of a point with ``GET /v1/points/{point_id}``, or answer 404 without a view.
@@ -146,8 +178,10 @@ class ApiAdapter:
         return answer_from(*await call_application(self._app, http))
 
 
-async def call_application(app: "ASGIApp", http: HttpRequest) -> tuple[int, "Headers", bytes]:
-    """Call an application (ASGI 3.0, HTTP protocol 2.3)."""
+async def call_application(
+    app: "ASGIApp", http: HttpRequest, client: tuple[str, int] = ("vehicle", 0)
+) -> tuple[int, "Headers", bytes]:
+    """Call an application (ASGI 3.0, HTTP protocol 2.3). ``client`` is the caller's host and port."""
     from starlette.datastructures import Headers
 
     incoming: list[AsgiDict] = [{"type": "http.request", "body": http.body, "more_body": False}]
@@ -159,7 +193,7 @@ async def call_application(app: "ASGIApp", http: HttpRequest) -> tuple[int, "Hea
     async def send(message: AsgiDict) -> None:
         sent.append(message)
 
-    await app(_scope(http), receive, send)
+    await app(_scope(http, client), receive, send)
     start = next(message for message in sent if message["type"] == "http.response.start")
     body = b"".join(message.get("body", b"") for message in sent if message["type"] == "http.response.body")
     return start["status"], Headers(raw=list(start["headers"])), body
@@ -169,7 +203,7 @@ def _nothing_known(point_id: str) -> Answer:
     return refusal_answer(UnknownPoint(point_id), None)
 
 
-def _scope(http: HttpRequest) -> AsgiDict:
+def _scope(http: HttpRequest, client: tuple[str, int]) -> AsgiDict:
     path, _, query = http.path.partition("?")
     headers = [(name.lower().encode(), value.encode()) for name, value in http.headers.items()]
     return {
@@ -183,6 +217,6 @@ def _scope(http: HttpRequest) -> AsgiDict:
         "query_string": query.encode(),
         "root_path": "",
         "headers": [(b"host", b"node"), (b"content-length", b"%d" % len(http.body)), *headers],
-        "client": ("vehicle", 0),
+        "client": client,
         "server": ("node", 80),
     }

@@ -8,7 +8,7 @@ import pytest
 from nodes.config import Limits
 from nodes.documents import check
 from sim.errors import LaboratoryError
-from sim.planted_bugs import CATALOGUE, PlantedBug, UnknownBug, find
+from sim.planted_bugs import CATALOGUE, SLO, PlantedBug, UnknownBug, find
 from sim.planted_bugs.planting import BUDGET_SEEDS_MAX, find_target
 from sim.scenario.faults import Fault
 from sim.scenario.schema import Scenario
@@ -28,7 +28,7 @@ def test_what_a_bug_replaces_exists_and_takes_the_same_arguments(bug: PlantedBug
 @BUGS
 def test_a_bug_says_what_it_breaks_and_how_that_is_reported(bug: PlantedBug) -> None:
     """Needed when a bug isn't found."""
-    assert bug.promise in {f"P{number}" for number in range(1, 17)}
+    assert bug.promise in {f"P{number}" for number in range(1, 17)} | {SLO}
     assert 1 <= bug.budget_seeds <= BUDGET_SEEDS_MAX
     assert "Reported as " in bug.description
     assert all(change.address.startswith("nodes.") for change in bug.changes)
@@ -41,7 +41,7 @@ def test_names_are_unique() -> None:
 
 def test_every_promise_has_a_bug() -> None:
     """Without one, nothing shows that the promise is checked at all."""
-    assert {bug.promise for bug in CATALOGUE} == {f"P{number}" for number in range(1, 17)}
+    assert {bug.promise for bug in CATALOGUE} == {f"P{number}" for number in range(1, 17)} | {SLO}
 
 
 def test_a_bug_is_found_by_its_name() -> None:
