@@ -117,13 +117,12 @@ async def _measure(server: Server, keys: Path, load: _Load) -> Row:
         caller = _Caller(session, keys)
         tasks = [asyncio.create_task(connection) for connection in load(caller)]
         try:
-            while tasks and caller.responses.total() < len(tasks) // 4 and not any(task.done() for task in tasks):
+            while caller.responses.total() < len(tasks) // 4:  # until the load is steady
+                _check(tasks)
                 await asyncio.sleep(0.1)
             # In a thread, so that the greedy caller's traffic doesn't delay the readings of the CPU time.
             waits_ms = sorted(await asyncio.to_thread(_reserve, server, keys))
-            for task in tasks:
-                if task.done():
-                    raise ServerError("a connection of the greedy caller has failed") from task.exception()
+            _check(tasks)
         finally:
             for task in tasks:
                 task.cancel()
@@ -134,6 +133,13 @@ async def _measure(server: Server, keys: Path, load: _Load) -> Row:
         "longest ms": round(waits_ms[-1], 1),
         "its responses": ", ".join(f"{status}: {number}" for status, number in caller.responses.items()),
     }
+
+
+def _check(connections: list[asyncio.Task[None]]) -> None:
+    """Raise ``ServerError`` if one of the greedy caller's connections has ended."""
+    for connection in connections:
+        if connection.done():
+            raise ServerError("a connection of the greedy caller has failed") from connection.exception()
 
 
 def _reserve(server: Server, keys: Path) -> list[float]:

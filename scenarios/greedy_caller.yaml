@@ -2,6 +2,7 @@
 # One caller asks for as much work as the rate limit allows (docs/explanation/fairness.md).
 #   recarga run greedy_caller                                    passes
 #   recarga run greedy_caller --planted fairness-switched-off    fails
+# The scenario runs in virtual time only. In real time, the large responses would hold up the load generator itself.
 name: greedy_caller
 description: >-
   Can one caller hold up the others? A greedy caller lists 1,000 points 100 times at once, several times, while ordinary

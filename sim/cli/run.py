@@ -203,8 +203,7 @@ def run(
         mode = _mode(mode, remote.targets)
         _check_central_system(remote)
         _check_options_of_mode(mode, broker, through_api=through_api)
-        if planted is not None:
-            _check_planted(planted, mode, control=control)
+        _check_planted(planted, mode, control=control)
         spread = Spread.checked(workers, engine, is_live=mode in (Mode.LOCAL, Mode.REMOTE))
         changes = [*(change or ()), *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
@@ -230,9 +229,15 @@ def run(
         if mode is not Mode.REMOTE and remote != RemoteOptions():
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
         command = rerun_command(
-            scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
+            scenario,
+            change or (),
+            seed,
+            mode=mode,
+            through_api=through_api,
+            broker=broker,
+            remote=remote,
+            planted=planted,
         )
-        command += "" if planted is None else f" --planted {planted}"
         alone = " ".join([command, *map(shlex.quote, spread.words())])
         command = f"{alone} --control" if control else alone
         if loaded.scenario.race is not None:
@@ -275,7 +280,9 @@ def _check_options_of_mode(mode: Mode, broker: BrokerKind, *, through_api: bool)
         raise BadOption("--broker is for local runs; virtual ones simulate it")
 
 
-def _check_planted(name: str, mode: Mode, *, control: bool) -> None:
+def _check_planted(name: str | None, mode: Mode, *, control: bool) -> None:
+    if name is None:
+        return
     from sim.planted_bugs import UnknownBug, find
 
     if mode is not Mode.VIRTUAL or control:
@@ -482,6 +489,7 @@ def rerun_command(
     through_api: bool = False,
     broker: BrokerKind = BrokerKind.EMBEDDED,
     remote: RemoteOptions | None = None,
+    planted: str | None = None,
 ) -> str:
     """Return the command that repeats the run. ``--out`` is left out, because a folder with a run is rejected."""
     words = ["recarga", "run", str(scenario)]
@@ -497,4 +505,6 @@ def rerun_command(
         words.append("--through-api")
     if broker is not BrokerKind.EMBEDDED:
         words += ["--broker", broker.value]
+    if planted is not None:
+        words += ["--planted", planted]
     return shlex.join(words)

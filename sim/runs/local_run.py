@@ -20,7 +20,6 @@ from sim.fleet.city import CityPoint
 from sim.fleet.client import FleetClient, Identity
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
-from sim.fleet.greedy_caller import GreedyCaller
 from sim.fleet.pooled_client import PooledClient
 from sim.power_log import PowerLog
 from sim.runs.event_loop import uninterrupted
@@ -275,7 +274,6 @@ class LocalRun:
         limits.start()
         crowds = Crowds.of_scenario(client)
         environment.process(crowds.run())
-        environment.process(GreedyCaller.of_scenario(client).run())
         last_crowd = environment.timeout(time_spec.duration_s if self._scenario.crowds_per_hour else 0)
         yield (fleet & last_crowd) | end
         if (left_s := self._scenario.stations_until_s - environment.now) > 0:

@@ -70,7 +70,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
     **_each("fleet", "ramp classes replay only", _ALL),
     **_each("fleet", "crowds_per_hour crowd_size", _WITH_NODES),
-    **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL | {"local"}),
+    **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL),
     **_each("", "faults", _WITH_NODES - {"remote"}),
     **_each("", "random_faults", _VIRTUAL),
     **_each("", "race", frozenset()),  # ``sim.outside`` plays it, instead of any mode
@@ -237,6 +237,7 @@ def check_local(loaded: LoadedScenario) -> None:
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)
     problems += _ocpp_problems(loaded)
+    problems += _greedy_problems(loaded)
     if problems:
         raise DocumentError(problems)
 
@@ -282,8 +283,19 @@ def check_remote(loaded: LoadedScenario) -> None:
     problems += _stations_problems(loaded)
     problems += _outage_problems(loaded)
     problems += _ocpp_problems(loaded)
+    problems += _greedy_problems(loaded)
     if problems:
         raise DocumentError(problems)
+
+
+def _greedy_problems(loaded: LoadedScenario) -> list[Problem]:
+    """Return a problem if the scenario has a greedy caller, which only virtual runs support."""
+    if not loaded.scenario.fleet.greedy_bursts_per_hour:
+        return []
+    message = (
+        "works in virtual runs only: in real time, the greedy caller would hold up the load generator's own drivers"
+    )
+    return [loaded.problem(("fleet", "greedy_bursts_per_hour"), message, on_key=True)]
 
 
 def _ocpp_problems(loaded: LoadedScenario) -> list[Problem]:

@@ -147,7 +147,7 @@ def test_planted_all_is_a_table_for_programs(tiny: Path, monkeypatch: pytest.Mon
     assert easy["broke"][0] == "P9 cost"
     assert (hard["name"], hard["found"], hard["seeds"], hard["error"]) == ("failed-batch-acknowledged", False, 2, None)
     assert said.code == 99
-    monkeypatch.setattr("sim.cli.explore_call.CATALOGUE", bugs[:1])
+    monkeypatch.setattr("sim.cli.explore_call.CATALOGUE", (bugs[0], find("fairness-switched-off")))  # left out
     said = recarga("explore", tiny, "--planted", "all")
     assert said.code == 0
     assert said.out.endswith("1 of 1 planted bugs found\n")

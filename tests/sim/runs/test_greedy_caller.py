@@ -39,13 +39,14 @@ def test_the_drivers_limits_hold_while_the_greedy_caller_is_served(tmp_path, opt
     responses = greedy_responses(tmp_path)
     assert responses.keys() == {200}
     assert responses[200] >= 100
+    assert [limit["verdict"] for limit in report["slo"]] == ["PASS", "PASS"]
 
 
 @pytest.mark.slow
 def test_a_limit_fails_when_fairness_is_switched_off(tmp_path):
     code, report = run(tmp_path, *BUG)
     assert (code, report["verdict"]) == (99, "FAIL")
-    assert "The limit p99(read.latency_ms) < 100 does not hold" in json.dumps(report)
+    assert [limit["limit"] for limit in report["slo"] if limit["verdict"] == "FAIL"] == ["p99(read.latency_ms) < 100"]
     assert report["run"]["planted"] == "fairness-switched-off"
     assert report["run"]["command"].endswith(" ".join(BUG))
 
@@ -65,9 +66,10 @@ def test_refusals_of_the_greedy_caller_are_no_violation(tmp_path):
         (("run", "greedy_caller", *BUG, "--mode", "local"), "--planted is for virtual runs"),
         (("run", "greedy_caller", *BUG, "--control"), "--planted is for virtual runs without --control"),
         (("explore", "greedy_caller", *BUG), "use recarga run --planted"),
+        (("run", "greedy_caller", "--mode", "local"), "greedy_bursts_per_hour: works in virtual runs only"),
     ],
 )
-def test_a_bug_is_refused_where_it_would_not_show(words, message):
+def test_a_run_that_would_show_nothing_is_refused(words, message):
     result = CliRunner().invoke(app, list(words))
     assert result.exit_code == 2
     assert message in " ".join(result.output.split())
