@@ -1,5 +1,6 @@
 # yaml-language-server: $schema=scenario.schema.json
-# One caller asks for as much work as the rate limit allows (docs/explanation/fairness.md).
+# One greedy caller beside ordinary drivers.
+# The greedy caller stays within the rate limit, and takes as much of the core as it gets (docs/explanation/fairness.md).
 #   recarga run greedy_caller                                    passes
 #   recarga run greedy_caller --planted fairness-switched-off    fails
 # The scenario runs in virtual time only. In real time, the large responses would hold up the load generator itself.
