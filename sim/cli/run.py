@@ -178,6 +178,13 @@ def run(
         ),
     ] = False,
     details: DetailsOption = False,
+    planted: Annotated[
+        str | None,
+        typer.Option(
+            metavar="NAME",
+            help="Virtual runs: name of a known bug to plant in the nodes' code, to test that the scenario fails.",
+        ),
+    ] = None,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
 
@@ -196,6 +203,7 @@ def run(
         mode = _mode(mode, remote.targets)
         _check_central_system(remote)
         _check_options_of_mode(mode, broker, through_api=through_api)
+        _check_planted(planted, mode, control=control)
         spread = Spread.checked(workers, engine, is_live=mode in (Mode.LOCAL, Mode.REMOTE))
         changes = [*(change or ()), *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
@@ -221,7 +229,14 @@ def run(
         if mode is not Mode.REMOTE and remote != RemoteOptions():
             warn(["--token-file, --auth-keys and --cluster have no effect without --target"], json=json)
         command = rerun_command(
-            scenario, change or (), seed, mode=mode, through_api=through_api, broker=broker, remote=remote
+            scenario,
+            change or (),
+            seed,
+            mode=mode,
+            through_api=through_api,
+            broker=broker,
+            remote=remote,
+            planted=planted,
         )
         alone = " ".join([command, *map(shlex.quote, spread.words())])
         command = f"{alone} --control" if control else alone
@@ -240,7 +255,7 @@ def run(
         elif control:
             _play_with_control(loaded, scenario, changes, folder, alone, json=json)
         else:
-            _play(loaded, folder, command, mode, broker, spread, json=json)
+            _play(loaded, folder, command, mode, broker, spread, json=json, planted=planted)
         raise typer.Exit(int(report_on(folder, json=json, details=details)))
 
 
@@ -263,6 +278,19 @@ def _check_options_of_mode(mode: Mode, broker: BrokerKind, *, through_api: bool)
         raise BadOption("--through-api is for virtual runs; local runs always go through the API")
     if broker is not BrokerKind.EMBEDDED and mode is not Mode.LOCAL:
         raise BadOption("--broker is for local runs; virtual ones simulate it")
+
+
+def _check_planted(name: str | None, mode: Mode, *, control: bool) -> None:
+    if name is None:
+        return
+    from sim.planted_bugs import UnknownBug, find
+
+    if mode is not Mode.VIRTUAL or control:
+        raise BadOption("--planted is for virtual runs without --control")
+    try:
+        find(name)
+    except UnknownBug as error:
+        raise BadOption(f"--planted {name}: {error}") from error
 
 
 def _check_central_system(remote: RemoteOptions) -> None:
@@ -358,6 +386,7 @@ def _play(
     spread: Spread,
     *,
     json: bool,
+    planted: str | None,
 ) -> None:
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=mode is not Mode.LOCAL) as display:
         try:
@@ -377,7 +406,7 @@ def _play(
                 warn([*model_run.warnings, *warnings_without_nodes(loaded.scenario)], json=json)
                 model_run.play()
             else:
-                _play_virtual(loaded, folder, command, display, json=json)
+                _play_virtual(loaded, folder, command, display, json=json, planted=planted)
         except KeyboardInterrupt:
             raise _interrupted(folder) from None
 
@@ -401,16 +430,26 @@ def _play_with_control(
 
 
 def _play_virtual(
-    loaded: "LoadedScenario", folder: "RunFolder", command: str, display: ProgressDisplay, *, json: bool
+    loaded: "LoadedScenario",
+    folder: "RunFolder",
+    command: str,
+    display: ProgressDisplay,
+    *,
+    json: bool,
+    planted: str | None = None,
 ) -> None:
     from sim.engine.errors import Deadlock, Livelock, RealIOError, UnhandledError
     from sim.runs.virtual_run import VirtualRun
 
+    if planted is not None:
+        from sim.planted_bugs import find, plant
+
+        plant(find(planted))
     try:
         virtual_run = VirtualRun(loaded, folder, command, display.show)
         warn(virtual_run.warnings, json=json)
         gc.freeze()  # modules: collections during the run skip them, which spares 0.1 s
-        virtual_run.play()
+        virtual_run.play(planted)
     except (UnhandledError, Deadlock, Livelock, RealIOError) as error:
         from sim.explore.one_seed import write_mistake
 
@@ -450,6 +489,7 @@ def rerun_command(
     through_api: bool = False,
     broker: BrokerKind = BrokerKind.EMBEDDED,
     remote: RemoteOptions | None = None,
+    planted: str | None = None,
 ) -> str:
     """Return the command that repeats the run. ``--out`` is left out, because a folder with a run is rejected."""
     words = ["recarga", "run", str(scenario)]
@@ -465,4 +505,6 @@ def rerun_command(
         words.append("--through-api")
     if broker is not BrokerKind.EMBEDDED:
         words += ["--broker", broker.value]
+    if planted is not None:
+        words += ["--planted", planted]
     return shlex.join(words)
