@@ -374,7 +374,7 @@ class Host:
         self._gauges = Gauges(node)
         if (cpu := self.disk.cpu) is not None:
             cpu.is_expensive = lambda search: estimate_ms(node, search) >= CHEAP_MS
-            node.fair_queue._clock = BusyLoopClock(shared.loop, rng, cpu)  # noqa: SLF001 - a node takes only one clock
+            node.fair_queue.clock = BusyLoopClock(shared.loop, rng, cpu)
         if config.archive is not None:
             node.history.archiver.folder = self._archive = self._new_archive(config.archive, node.actor.epoch, process)
         shared.on_boot(node)
