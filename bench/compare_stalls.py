@@ -9,6 +9,8 @@ import tempfile
 import time
 import uuid
 from collections.abc import Callable
+from functools import cache
+from operator import itemgetter
 from pathlib import Path
 from typing import Any
 
@@ -19,6 +21,9 @@ from bench.stalls.watched_node import shared_number
 from sim.worlds.process import free_port
 
 AIM_MS = 50
+OPERATOR_AIM_MS = 250
+_SENDERS = {"OCPP": "station", "gossip": "broker", "OCPI:": "company", "OpenAPI": "driver"}
+"""The senders of the inputs that are no operation of the API, by the first word of the label."""
 _SHOWN_MS = 15
 _SETTLE_S = 0.05
 """For the work that follows a response, such as gossip and a site's next plan."""
@@ -92,15 +97,40 @@ def stalls_ms(share: float = 1.0) -> dict[str, float]:
             return client.stalls_ms
 
 
+def sender_of(label: str) -> str:
+    """Return the least trusted sender who can send an input. A caller without a token counts as a driver."""
+    name = label.replace(",", " ").split()[0]
+    if name in _SENDERS:
+        return _SENDERS[name]
+    roles = _roles_by_operation()[name]
+    if not roles or "driver" in roles:
+        return "driver"
+    return "company" if "node" in roles else "operator"
+
+
+@cache
+def _roles_by_operation() -> dict[str, list[str]]:
+    paths = json.loads((Path(__file__).parents[1] / "docs/openapi.json").read_text())["paths"].values()
+    return {operation["operationId"]: operation["x-roles"] for path in paths for operation in path.values()}
+
+
+def judged(found_ms: dict[str, float]) -> Result:
+    """Return the stalls beside their senders' aims, the worst share of an aim first."""
+    senders = {label: sender_of(label) for label in found_ms}
+    aims_ms = {label: OPERATOR_AIM_MS if sender == "operator" else AIM_MS for label, sender in senders.items()}
+    shares = {label: ms / aims_ms[label] for label, ms in found_ms.items()}
+    rows = [
+        {"input": label, "sender": senders[label], "ms": round(found_ms[label]), "share of the aim": round(share, 2)}
+        for label, share in sorted(shares.items(), key=itemgetter(1), reverse=True)
+        if found_ms[label] >= _SHOWN_MS
+    ]
+    over = sum(share > 1 for share in shares.values())
+    aims = f"{OPERATOR_AIM_MS} ms for an operator, and {AIM_MS} ms for all other senders"
+    note = f"{over} of {len(shares)} inputs miss their aim: {aims}. Those under {_SHOWN_MS} ms aren't listed"
+    return Result("Longest stall of the event loop", rows, notes=[note])
+
+
 def run(options: Options) -> Result:
     """Measure every input on up to three nodes. The shortest stall counts, because other processes can only add to it."""
     rounds = [stalls_ms() for _ in range(min(3, options.rounds))]
-    found = sorted(((min(each[label] for each in rounds), label) for label in rounds[0]), reverse=True)
-    rows = [
-        {"input": label, "ms": round(ms), "share of the aim": round(ms / AIM_MS, 2)}
-        for ms, label in found
-        if ms >= _SHOWN_MS
-    ]
-    over = sum(ms > AIM_MS for ms, _ in found)
-    note = f"{over} of {len(found)} inputs hold the loop for over {AIM_MS} ms; those under {_SHOWN_MS} ms aren't listed"
-    return Result("Longest stall of the event loop", rows, notes=[note])
+    return judged({label: min(each[label] for each in rounds) for label in rounds[0]})

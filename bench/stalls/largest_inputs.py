@@ -437,6 +437,7 @@ def _node(client: Client) -> None:
     client.ask(
         "previewDriverImport", "POST", "/v1/driver-imports/preview", f"staff no,name,email,card\n{staff}".encode()
     )
+    client.ask("confirmClock", "POST", "/v1/clock/confirm", BODIES["confirmClock"])
     client.ask("testWebhooks", "POST", "/v1/webhooks/test")
     client.ask("ping", "POST", "/v1/ping", BODIES["ping"])
     client.ask("removeNode", "DELETE", "/v1/nodes/server9", status=404)

@@ -8,8 +8,10 @@ from __future__ import annotations
 
 import asyncio
 import mmap
+import os
 import sys
 import time
+from functools import cache
 from pathlib import Path
 
 from nodes.cli import app
@@ -25,11 +27,18 @@ def shared_number(path: Path) -> memoryview[float]:
         return memoryview(mmap.mmap(file.fileno(), 8)).cast("d")
 
 
-def _waited_for_core_s() -> float:
+@cache
+def _scheduler_statistics() -> int | None:
+    """Return a descriptor that stays open, because each further system call would wait for the interpreter's lock."""
     try:
-        return int(Path("/proc/thread-self/schedstat").read_text().split()[1]) / 1e9
+        return os.open("/proc/thread-self/schedstat", os.O_RDONLY)
     except OSError:  # not Linux
-        return 0.0
+        return None
+
+
+def _waited_for_core_s() -> float:
+    descriptor = _scheduler_statistics()
+    return 0.0 if descriptor is None else int(os.pread(descriptor, 100, 0).split()[1]) / 1e9
 
 
 async def _watch(longest_s: memoryview[float]) -> None:

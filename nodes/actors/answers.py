@@ -7,6 +7,7 @@ import orjson
 
 from nodes.domain.apply import Subject
 from nodes.domain.commands import (
+    BeginTransaction,
     Cancel,
     ChangePoint,
     ClearFault,
@@ -79,7 +80,8 @@ def success_answer(
     if isinstance(subject, Point) and (isinstance(command, ReportFault) or getattr(command, "maintenance", None)):
         affected = {"affected_reservations": affected_json(subject, _AFFECTED_MAX)}
         return Answer(200, json_bytes(point_json(subject, now_ms) | affected), witness)
-    body = encode(subject, now_ms, point)
+    shows_cost = not isinstance(command, BeginTransaction)  # nobody reads the cost of a start, which may be weeks ago
+    body = encode(subject, now_ms, point if shows_cost else None)
     if isinstance(subject, Point) and (warnings := _gaps_after(command, subject, now_ms)):
         body = json_bytes(point_json(subject, now_ms) | {"warnings": warnings})
     return Answer(201, body, witness, path_of(subject)) if created else Answer(200, body, witness)

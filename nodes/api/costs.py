@@ -4,6 +4,7 @@ The estimates are in milliseconds on a slow core, and have to be right only with
 clock, so a virtual run stays deterministic. ``python -m bench stalls`` shows the real costs.
 """
 
+from collections.abc import Iterable
 from contextlib import suppress
 from urllib.parse import parse_qsl
 
@@ -13,6 +14,8 @@ _ROW_MS = 0.025
 """Cost of one item of a list."""
 _SCANNED_POINT_MS = 0.002
 """Cost of testing a point against a search's filters."""
+_SORTED_POINT_MS = 0.000_25
+"""Cost of ordering a point by its distance."""
 _NETWORK_RADIUS_M = 20_000.0
 """Radius within which a search is assumed to meet all points."""
 _POINTS = "/v1/points"
@@ -20,7 +23,10 @@ _PLAIN_SEARCH = frozenset({"limit", "cursor", "near", "radius_m"})
 """Parameters of a search that the index answers without testing points."""
 _OF_ALL_POINTS = ("/", "/metrics", "/v1/point-summary")
 """Paths whose responses are made from all points."""
-_OF_MANY_ROWS = (".json", "/driver-data", "/pages", "/readings", "/signed-values", "/statements", "/bills", "/charges")
+_OF_MANY_ROWS = (
+    *(".json", "/driver-data", "/pages", "/readings", "/signed-values", "/statements", "/bills", "/charges"),
+    *("/totals", "/figures", "/cards", "/drivers", "/driver-notices", "/stations", "/tariffs", "/versions"),
+)
 """Endings of the paths whose responses may be large without the request saying so."""
 _MANY_ROWS = 200
 
@@ -42,9 +48,17 @@ def read_cost_ms(path: str, query: str, points: int, page_size: int) -> float:
 
 def search_cost_ms(points: int, limit: float, radius_m: float | None, *, is_filtered: bool) -> float:
     """Return the cost of a search for up to ``limit`` of ``points`` points, within a radius or everywhere."""
-    share = 1.0 if radius_m is None else min(1.0, radius_m / _NETWORK_RADIUS_M) ** 2
-    scanned = points * share if is_filtered else 0
+    scanned = _points_within(points, radius_m) if is_filtered else 0
     return min(limit, points) * _ROW_MS + scanned * _SCANNED_POINT_MS
+
+
+def trip_cost_ms(points: int, radii_m: Iterable[float]) -> float:
+    """Return the cost of finding the nearest of ``points`` points for each stop that names a circle of that radius."""
+    return sum(_points_within(points, radius_m) for radius_m in radii_m) * _SORTED_POINT_MS
+
+
+def _points_within(points: int, radius_m: float | None) -> float:
+    return points if radius_m is None else points * min(1.0, radius_m / _NETWORK_RADIUS_M) ** 2
 
 
 def _number(parameters: dict[str, str], name: str, default: float) -> float:

@@ -28,6 +28,10 @@ from nodes.sites.registry import SiteRegistry
 from nodes.stations.gateway import StationGateway
 from nodes.stations.signatures import ocpi_signed_data
 from nodes.store.queries import find_signed_values
+from nodes.util.long_work import in_thread
+
+_ELEMENTS_AT_ONCE = 100
+"""A tariff with more elements than this is described in a thread."""
 
 
 class Billing:
@@ -77,7 +81,7 @@ class Billing:
             return Answer(200, orjson.dumps(as_cdr.cdr(json, own, await self._signed_data(json, None))))
         bill = bill_from(json)
         tariff = own or simple_tariff(bill.price_per_kwh_minor, bill.currency)
-        json["tariff"] = {"line": summary_line(tariff), "summary": summary(tariff), "tariff": write_tariff(tariff)}
+        json["tariff"] = await in_thread(_described, tariff, is_long=len(tariff.elements) > _ELEMENTS_AT_ONCE)
         is_of_station = bill.session_id is not None and bill.place.station_id is not None
         json["signed_values"] = f"/v1/sessions/{bill.session_id}/signed-values" if is_of_station else None
         return Answer(200, orjson.dumps(json))
@@ -142,3 +146,7 @@ class Billing:
             raise NodeMissing(owner, answer)
         shown: Json = answer.json()
         return shown
+
+
+def _described(tariff: Tariff) -> Json:
+    return {"line": summary_line(tariff), "summary": summary(tariff), "tariff": write_tariff(tariff)}

@@ -6,11 +6,14 @@ from fastapi import APIRouter, Query, Response
 from fastapi import Request as HttpRequest
 from pydantic import Field
 
+from nodes.api.costs import search_cost_ms
+from nodes.api.middleware.fair_share import turn_for
 from nodes.api.operations import ANY_TOKEN, NODES, Operations
 from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.responses import AnswerModel, MissingAnswer, PointAnswer
 from nodes.cells.results import HELD_SEARCH, HeldSearch
 from nodes.cells.summary import PointGroup, Summaries
+from nodes.point_search.index import Filters
 from nodes.requests.request import SearchHeld
 
 
@@ -53,7 +56,12 @@ def cells_router(handler: RequestHandler, summaries: Summaries) -> APIRouter:
     )
     async def search_held(http: HttpRequest, body: HeldSearch) -> Response:
         """Searches only the points that this node owns or holds. Changes nothing, and asks no other node."""
-        return await handler.send(http, handler.node.id, SearchHeld(HELD_SEARCH.dump_python(body)))
+        near = body.filters.near
+        radius_m = None if near is None else near.radius_m
+        is_filtered = body.filters != Filters(near=near)
+        cost_ms = search_cost_ms(handler.node.point_index.size, body.limit, radius_m, is_filtered=is_filtered)
+        async with turn_for(http.scope, handler.node, cost_ms):
+            return await handler.send(http, handler.node.id, SearchHeld(HELD_SEARCH.dump_python(body)))
 
     @api.get(
         "/point-summary",

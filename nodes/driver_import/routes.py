@@ -1,6 +1,5 @@
 """``/v1/driver-imports``: the preview of importing a table of drivers."""
 
-import asyncio
 from collections.abc import Iterable, Sequence
 from dataclasses import asdict
 
@@ -22,6 +21,7 @@ from nodes.drivers.blocks import Blocks
 from nodes.drivers.invitations import Invitations
 from nodes.drivers.routes.accounts import all_drivers
 from nodes.responses.answer import Answer
+from nodes.util.long_work import in_thread, paced
 
 _FILE = {"schema": {"type": "string"}, "example": "name,email\nana,ana@example.com\n"}
 _FILE_BODY = {"requestBody": {"required": True, "content": {"text/csv": _FILE, "application/octet-stream": _FILE}}}
@@ -46,9 +46,9 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
             cursor = page["next_cursor"]
             if cursor is None:
                 break
-        for contact in contacts:
+        async for contact in paced(contacts):
             known.add_contact(contact.id, contact.email, contact.staff_number)
-        for card in blocks.cards():
+        async for card in paced(blocks.cards(), 5_000):
             known.card_holders[card.id_tag].add(card.driver_id)
         return known, missing_nodes
 
@@ -74,13 +74,14 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
             if is_workbook(content) and b"xl/workbook.xml" not in content:
                 return _preview(problems=[Problem("", 1, 1, WHOLE_DOCUMENT, "save the workbook as .xlsx or as CSV")])
             try:
-                table = await asyncio.to_thread(parse_drivers, content, "file")
+                table = await in_thread(parse_drivers, content, "file")
             except DocumentError as error:
                 return _preview(problems=error.problems)
             known, missing_nodes = await read_known(http)
             for node_id in sorted(missing_nodes):
                 table.note(f"{node_id} did not respond, so its drivers were not compared")
-            return _preview(plan_import(table, known), table.problems, table.notes)
+            drivers = await in_thread(plan_import, table, known)
+            return _preview(drivers, table.problems, table.notes)
 
         return await handler.answer_at(http, None, answer)
 

@@ -12,8 +12,9 @@ from typing import Any, NamedTuple, Protocol
 
 import orjson
 
-from nodes.ocpp.frames import ID_CHARS_MAX, head_of, read_frame
+from nodes.ocpp.frames import ID_CHARS_MAX, LARGE_BYTES, head_of, parse_interruptibly, read_frame
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version, check, error_code
+from nodes.util.long_work import in_thread
 
 CALL_TIMEOUT_S = 30.0
 """How long a node waits for the response to a call. Stations answer within seconds, even over a bad mobile network."""
@@ -163,13 +164,35 @@ class Connection:
 
     def receive(self, text: str | bytes) -> None:
         """Handle a message that has arrived."""
-        data = text.encode(errors="replace") if isinstance(text, str) else text
-        if self._tap is not None:
-            self._tap.on_frame(data, False)
+        data = self._note_arrival(text)
         try:
             frame = read_frame(data)
         except CallFailed as error:
-            return self._refuse_unreadable(data, error)
+            self._refuse_unreadable(data, error)
+        else:
+            self._handle(frame, data)
+
+    async def receive_any_size(self, text: str | bytes) -> None:
+        """Handle a message like ``receive``, but parse a large message in a thread. Await it before passing the next."""
+        if len(text) <= LARGE_BYTES:
+            self.receive(text)
+            return
+        data = self._note_arrival(text)
+        try:
+            frame = await in_thread(read_frame, data, parse_interruptibly)
+        except CallFailed as error:
+            self._refuse_unreadable(data, error)
+        else:
+            self._handle(frame, data)
+
+    def _note_arrival(self, text: str | bytes) -> bytes:
+        """Show a received message to the tap, and return the message's bytes."""
+        data = text.encode(errors="replace") if isinstance(text, str) else text
+        if self._tap is not None:
+            self._tap.on_frame(data, False)
+        return data
+
+    def _handle(self, frame: object, data: bytes) -> None:
         match frame:
             case [2, str(message_id), str(action), payload] if 0 < len(message_id) <= ID_CHARS_MAX:
                 self._take(_WaitingCall(message_id, action, payload, len(data)))
@@ -183,7 +206,6 @@ class Connection:
             case _:
                 expected = "expected [2, id, action, payload], [3, id, payload] or [4, id, code, description, details]"
                 self._refuse_unreadable(data, CallFailed(ErrorCode.FRAMEWORK_ERROR, expected), _id_of(frame))
-        return None
 
     async def wait_for_room(self) -> None:
         """Wait while the queue of the peer's calls is full.

@@ -1,6 +1,8 @@
 """Parses the JSON of an OCPP-J message at a bounded cost, and finds the id of a malformed message."""
 
+import json
 import re
+from collections.abc import Callable
 
 import orjson
 
@@ -8,6 +10,8 @@ from nodes.ocpp.schemas import CallFailed, ErrorCode
 
 ID_CHARS_MAX = 36
 """Maximum length of a message id."""
+LARGE_BYTES = 128 * 1024
+"""Size above which a node reads a message in a thread."""
 _CONTAINERS_MAX = 200_000
 """Maximum number of objects and arrays in a message.
 
@@ -23,7 +27,34 @@ OCPP's own messages have about 10 levels, and the libraries that check and write
 _HEAD = re.compile(rb'\W{0,20}?\[\s{0,20}([234])\s{0,20},\s{0,20}"([ !#-\[\]-~]{1,%d})"' % ID_CHARS_MAX)
 
 
-def read_frame(data: bytes) -> object:
+def is_large(payload: object) -> bool:
+    """Whether a payload is too large to be read on the event loop."""
+    try:
+        return len(orjson.dumps(payload)) > LARGE_BYTES
+    except orjson.JSONEncodeError:  # a repaired payload may have an integer of any size
+        return True
+
+
+def parse_interruptibly(data: bytes) -> object:
+    """Parse JSON as ``orjson.loads`` does, but let other threads run meanwhile. Raises ``ValueError``.
+
+    orjson keeps the interpreter's lock to the end. Python's parser can give the lock up whenever it calls a hook.
+    """
+
+    def number(text: str) -> object:
+        return orjson.loads(text)
+
+    try:
+        value = json.loads(
+            data.decode(), object_hook=lambda found: found, parse_int=number, parse_float=number, parse_constant=number
+        )
+        orjson.dumps(value)  # refuses half a surrogate pair, which Python's parser accepts
+    except (RecursionError, orjson.JSONEncodeError) as error:
+        raise ValueError(str(error)) from None
+    return value
+
+
+def read_frame(data: bytes, parse: Callable[[bytes], object] = orjson.loads) -> object:
     """Return the JSON value of a message. Raises ``CallFailed``."""
     containers = data.count(b"{") + data.count(b"[")  # also those in texts, which is harmless for a bound
     if containers > _CONTAINERS_MAX:
@@ -31,8 +62,8 @@ def read_frame(data: bytes) -> object:
     if len(data) > _COMMAS_MAX and data.count(b",") > _COMMAS_MAX:
         raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"more than {_COMMAS_MAX:,} values")
     try:
-        frame = orjson.loads(data.rstrip(b"\0"))  # firmware in C may send the end of its string, too
-    except orjson.JSONDecodeError as error:
+        frame = parse(data.rstrip(b"\0"))  # firmware in C may send the end of its string, too
+    except ValueError as error:
         raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"malformed JSON: {error}") from None
     if containers > _DEPTH_MAX and _is_too_deep(frame):
         raise CallFailed(ErrorCode.FRAMEWORK_ERROR, f"nested more than {_DEPTH_MAX} levels deep")

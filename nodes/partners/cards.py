@@ -1,7 +1,7 @@
 """Cards at a partner's stations: ``GuestCards`` asks the partners, and ``HomeCards`` answers them."""
 
 import asyncio
-from collections import defaultdict
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
@@ -40,6 +40,7 @@ _CHECKS_OF_CARD = RateLimit(per_s=1 / 300, burst=100)
 The limit bounds how many charges a partner can invent for a card that the partner has seen.
 """
 _CARDS_COUNTED_MAX = 100_000
+_INDEXED_AT_ONCE = 1_000
 _UNKNOWN = CardVouched(status=CardStatus.INVALID)
 
 
@@ -185,20 +186,27 @@ class HomeCards:
 
         Built at an owner's first search.
         """
+        self._unindexed: dict[str | None, deque[str]] = {}
+        """The card ids that an owner's index still lacks."""
 
     def on_changed(self, former: Card | None, card: Card | None) -> None:
         """Index a new or changed card. If a card is deleted, invalid or reassigned, end its former driver's checks."""
         if card is not None:
-            for owner, buckets in self._buckets.items():
-                id_tags = buckets[bucket_of(card.id_tag, owner)]
-                if card.id_tag not in id_tags:
-                    id_tags.append(card.id_tag)
+            for owner in self._buckets:
+                self._index(card.id_tag, owner)
         is_valid = card is not None and card.at(self._clock.now_ms()).status is CardStatus.ACCEPTED
         if former is None:
             return
         has_same_driver = card is not None and card.driver_id == former.driver_id
         if not (is_valid and has_same_driver):
             self._authorizations.end_checks_of_driver(former.driver_id)
+
+    async def prepare(self, partner: str, question: FindCard) -> None:
+        """Build the index for a partner's search in steps, so that ``find`` needn't build the index at once."""
+        self._agreements.check_sends(partner)
+        owner = partner if question.is_keyed else None
+        while self._index_more(owner):  # noqa: ASYNC110 - it works in steps, and is no polling
+            await asyncio.sleep(0)
 
     def find(self, partner: str, question: FindCard) -> CardsFound:
         """Answer a partner's search."""
@@ -226,11 +234,24 @@ class HomeCards:
         return CardVouched(status=status, contract_id=contract.id)
 
     def _buckets_for(self, owner: str | None) -> dict[int, list[str]]:
-        if owner not in self._buckets:
-            buckets = self._buckets[owner] = defaultdict(list)
-            for id_tag in self._cards:
-                buckets[bucket_of(id_tag, owner)].append(id_tag)
+        while self._index_more(owner):
+            pass
         return self._buckets[owner]
+
+    def _index_more(self, owner: str | None) -> bool:
+        """Add some cards to an owner's index. Returns whether the index still lacks any card."""
+        if owner not in self._buckets:
+            self._buckets[owner] = defaultdict(list)
+            self._unindexed[owner] = deque(self._cards)
+        unindexed = self._unindexed[owner]
+        for _ in range(min(_INDEXED_AT_ONCE, len(unindexed))):
+            self._index(unindexed.popleft(), owner)
+        return bool(unindexed)
+
+    def _index(self, id_tag: str, owner: str | None) -> None:
+        id_tags = self._buckets[owner][bucket_of(id_tag, owner)]
+        if id_tag not in id_tags:
+            id_tags.append(id_tag)
 
     def _admit(self, partner: str) -> None:
         self._agreements.check_sends(partner)

@@ -99,7 +99,9 @@ class Partners:
                     case Totals.__name__:
                         reply = await self.comparisons.answer(sender, Totals.model_validate(asked.message))
                     case FindCard.__name__:
-                        reply = self.home_cards.find(sender, FindCard.model_validate(asked.message))
+                        question = FindCard.model_validate(asked.message)
+                        await self.home_cards.prepare(sender, question)
+                        reply = self.home_cards.find(sender, question)
                     case VouchCard.__name__:
                         reply = await self.home_cards.vouch(sender, VouchCard.model_validate(asked.message))
                     case _:

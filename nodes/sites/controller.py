@@ -28,9 +28,12 @@ from nodes.sites.situation import Visit
 from nodes.sites.slot import Share, Slot, Stations
 from nodes.sites.station_link import RETRY_MS, StationLink
 from nodes.store.journal import Journal
+from nodes.util.long_work import let_others_run
 
 _VOLTAGE_MARGIN = 1.1
 _PAST_S = 8 * 86_400
+_POINTS_AT_ONCE = 1_000
+"""A site with more points than this pauses between the steps of a pass."""
 
 _log = logging.getLogger(__name__)
 
@@ -141,7 +144,11 @@ class SiteController:
             self.wake()
 
     async def _run(self) -> None:
+        """Decide, and then send. Counting and sending are one step, so that no grant rests on an outdated count."""
         try:
+            may_pause = len(self.slots) > _POINTS_AT_ONCE
+            if may_pause:
+                await let_others_run()
             while True:
                 now_ms = self.clock.now_ms()
                 for link in self.links.values():
@@ -150,6 +157,9 @@ class SiteController:
                     break
                 self.must_decide = False
                 await self._decide(now_ms)
+                if may_pause:
+                    may_pause = False  # only once, or a stream of events would keep the site from sending
+                    await let_others_run()
             counts = {name: self._in_use(slot) for name, slot in self.slots.items()}
             for slot in self.slots.values():
                 self.links[slot.id].send(counts, now_ms)

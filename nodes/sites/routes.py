@@ -34,6 +34,7 @@ from nodes.sites.schemas import (
     SitePowerAnswer,
 )
 from nodes.sites.service import PowerControl
+from nodes.util.long_work import in_thread
 
 _GRID_LIMITS_MAX = 200
 """Maximum number of a site's grid limits that aren't over: two days in quarters of an hour."""
@@ -52,6 +53,8 @@ _SitePath = Annotated[
     ),
 ]
 _LimitPath = Annotated[str, Path(pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$", examples=["evening-peak"])]
+_BYTES_AT_ONCE = 10_000
+"""A longer definition of a site is checked in a thread."""
 
 
 def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerControl) -> APIRouter:
@@ -98,7 +101,8 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         The points must exist, belong to the site's node, and be in no other site. Each entry of `errors` names a member
         that is wrong.
         """
-        site = site_from(body, _whole_id(node, site_id))
+        is_long = len(await http.body()) > _BYTES_AT_ONCE
+        site = await in_thread(site_from, body, _whole_id(node, site_id), is_long=is_long)
         if isinstance(site, list):
             raise invalid_body(site)
         body = {name: value for name, value in body.items() if name not in IGNORED}  # unchecked, so not forwarded

@@ -18,6 +18,7 @@ from nodes.domain.stations.history import EventKind
 from nodes.domain.stations.station import CardStatus, Registration, Station
 from nodes.errors import StoreError, StoreUnreadable
 from nodes.ocpp.connection import Connection, Link, TryLater
+from nodes.ocpp.frames import is_large
 from nodes.ocpp.messages import (
     Authorize,
     Boot,
@@ -48,14 +49,13 @@ from nodes.stations.registry import StationRegistry
 from nodes.stations.transactions import Transactions
 from nodes.stations.warnings import MAKE_LENIENT, OpenAlert, StationWarnings
 from nodes.util.backoff import backoff
+from nodes.util.long_work import in_thread
 
 HEARTBEAT_S = 300
 PENDING_S = 10
 """Boot retry interval of an unaccepted station, and so the longest delay until the station learns of being accepted."""
 _WITH_ENERGY = ("MeterValues", "StartTransaction", "StopTransaction", "TransactionEvent")
 _LOST = "a message was unreadable, and any energy that it reports is lost. See the station's history"
-_VALUES_AT_ONCE = 1_000
-"""A message with more meter values than this is parsed in a thread."""
 _SET_UP_WAIT_S = 5
 """Longest time that ``Authorize`` waits for the sampling setup. Stations wait 20 s or more for the response."""
 _JITTER_MS = 3_000
@@ -359,7 +359,7 @@ class StationActor:
         if self.is_deleted:
             raise TryLater(f"{self.id} was deleted")
         self.heard_ms = self._clock.now_ms()
-        readable = repair(dialect.version, action, payload)
+        readable = await in_thread(repair, dialect.version, action, payload, is_long=is_large(payload))
         if readable is not None and (readable.is_harmless or self.record.lenient):
             self._warn_of_harmless(action, error)
             return await self._answer_in_turn(dialect, action, readable.payload)
@@ -395,10 +395,7 @@ class StationActor:
 
     async def _answer(self, dialect: Dialect, action: str, payload: Json) -> Json:
         now_ms = self.heard_ms = self._clock.now_ms()
-        if len(payload.get("meterValue") or payload.get("transactionData") or ()) > _VALUES_AT_ONCE:
-            message = await asyncio.to_thread(dialect.read, action, payload, now_ms)
-        else:
-            message = dialect.read(action, payload, now_ms)
+        message = await in_thread(dialect.read, action, payload, now_ms, is_long=is_large(payload))
         if self.states.silent_ms is not None and dialect is self.dialect:
             await self.states.on_first_message(is_boot=isinstance(message, Boot))
         if isinstance(message, Boot):

@@ -216,7 +216,7 @@ class StationEndpoint:
             return
         flow = Flow(CallerClass.STATION, actor.id) if actor.is_trusted else ANONYMOUS
         async with self._fair_queue.turn(flow, cost_ms, may_refuse=False):
-            connection.receive(data)
+            await connection.receive_any_size(data)
 
 
 class _WebSocketLink:

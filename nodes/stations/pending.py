@@ -1,6 +1,7 @@
 """Joins the reports of a transaction that has no session yet. They may be repeated, and come in any order."""
 
 from dataclasses import replace
+from itertools import groupby
 
 from nodes.domain.stations.station import PendingTransaction
 from nodes.ocpp.messages import CardUse, Phase, TransactionReport
@@ -18,7 +19,7 @@ _SIGNED_MAX = 3
 def joined(before: PendingTransaction | None, transaction_id: str, report: TransactionReport) -> PendingTransaction:
     """Merge a further report into a pending transaction, and return the result."""
     if before is None and report.phase is Phase.UPDATED and report.id_tag is None and not report.signed:
-        readings = tuple(sorted(set(report.readings)))  # the usual sample, without the copies below
+        readings = _in_order(report.readings)  # the usual sample, without the copies below
         return PendingTransaction(
             id=transaction_id, began_ms=report.at_ms, connector=report.connector, readings=readings
         )
@@ -37,9 +38,14 @@ def joined(before: PendingTransaction | None, transaction_id: str, report: Trans
         known,
         began_ms=min(known.began_ms, report.at_ms),
         connector=report.connector if known.connector is None else known.connector,
-        readings=tuple(sorted({*known.readings, *report.readings})),
+        readings=_in_order(known.readings + report.readings),
         next_seq_no=(report.seq_no or 0) % 2**32 + 1 if is_next else known.next_seq_no,
     )
+
+
+def _in_order(readings: tuple[tuple[int, int], ...]) -> tuple[tuple[int, int], ...]:
+    """Sort readings, and drop repeated readings. A set would shuffle readings that are nearly sorted already."""
+    return tuple(reading for reading, _ in groupby(sorted(readings)))
 
 
 def authorizes(report: TransactionReport) -> bool:

@@ -195,7 +195,9 @@ class StationRegistry:
         """Forget a person's cards, and that the person held them. The erasure itself changes the stored rows."""
         self.erased_cards.update(map(card_digest, person.cards))
         for id_tag in sorted(person.cards):
-            self.cards.pop(id_tag, None)
+            erased = self.cards.pop(id_tag, None)
+            if erased is not None and self._by_driver.get(erased.driver_id) == id_tag:
+                del self._by_driver[erased.driver_id]
             self._deletions.pop(id_tag, None)
             self.on_card(Card(id_tag=id_tag, driver_id="", created_ms=0, is_deleted=True), True)
         for id_tag, deletions in self._deletions.items():
@@ -205,7 +207,6 @@ class StationRegistry:
                 )
                 for deletion in deletions
             )
-        self._by_driver = {name: id_tag for name, id_tag in self._by_driver.items() if id_tag in self.cards}
         for card in self.cards.values():
             if card.deletions or person.parent(card.parent) != card.parent:
                 deletions = self._deletions.get(card.id_tag, ())

@@ -6,6 +6,7 @@ the station is answered.
 """
 
 from dataclasses import replace
+from functools import partial
 from itertools import pairwise
 
 from nodes.actors.node_actor import NodeActor
@@ -35,6 +36,7 @@ from nodes.stations.registry import StationRegistry
 from nodes.stations.unassigned import Unassigned
 from nodes.stations.warnings import StationWarnings
 from nodes.tariffs.catalog import offer_at
+from nodes.util.long_work import in_thread
 
 _REFUSED_MS = 7 * 86_400_000
 """Time after which a transaction that was refused at its start is closed, if it took no energy.
@@ -46,6 +48,8 @@ _PRICED_MAX = 1_500
 
 This is more than a day of readings at one per minute. All readings are stored.
 """
+_READINGS_AT_ONCE = 5_000
+"""A report with more readings than this is prepared for the store in a thread."""
 _RISE_WH = 400
 """A larger rise between two readings may be a jump of the register. Fifty such rises together are still plausible."""
 _NO_CARD = "NoAuthorization"
@@ -138,7 +142,7 @@ class Transactions:
         if session is None:
             return await self._record_new(match, known, is_pending=before is not None)
         was_closed = not session.is_open
-        segment = self._keep_readings(session, known, report)  # first, so that they share the commit of the event
+        segment = await self._keep_readings(session, known, report)  # first, to share the commit of the event
         if point is None or transaction_of(point, self._id, name) is not session:  # it is closed: this is a repetition
             card = self._check(report, None)
         elif may_begin:
@@ -178,19 +182,22 @@ class Transactions:
                 return TransactionAnswer(name, card)
             session = transaction_of(point, self._id, name)
             if session is not None:
-                await self._node_actor.journal.flushed(self._keep_readings(session, known, report, is_new=True))
+                segment = await self._keep_readings(session, known, report, is_new=True)
+                await self._node_actor.journal.flushed(segment)
         if is_pending:
             await self._set_pending(name, None)
         return TransactionAnswer(name, card, None if session is None else (session.cost_minor, session.currency))
 
-    def _keep_readings(
+    async def _keep_readings(
         self, session: Session, known: PendingTransaction, report: TransactionReport, *, is_new: bool = False
     ) -> int:
         """Add a report's readings and signed values to the journal, together with any pending values.
 
         Returns the journal's segment.
         """
-        readings = readings_for(session, report, known.readings, is_new=is_new)
+        is_long = len(known.readings) + len(report.samples) > _READINGS_AT_ONCE
+        merge = partial(readings_for, is_new=is_new)
+        readings = await in_thread(merge, session, report, known.readings, is_long=is_long)
         self._power_of(session).add(readings)
         keep_s = self._node_actor.config.keep_history_s
         closed_ms = None if is_new or session.is_open else session.ended_ms
@@ -370,11 +377,12 @@ class Transactions:
 
     async def _report(self, point: Point, known: PendingTransaction, stop_wh: int | None) -> None:
         """Record a transaction's readings, and its end if the end is known."""
+        readings = await in_thread(_thinned, known.readings, is_long=len(known.readings) > _READINGS_AT_ONCE)
         session = transaction_of(point, self._id, known.id)
         if session is None or not (known.readings or known.ended_ms):
             return
         before = replace(session) if session.is_open and known.ended_ms is not None else None
-        command = ReportTransaction(self._id, known.id, _thinned(known.readings), known.ended_ms, known.reason, stop_wh)
+        command = ReportTransaction(self._id, known.id, readings, known.ended_ms, known.reason, stop_wh)
         await self._connectors.command(point.id, command)
         self.unassigned.forget_billed(session)
         if before is not None:

@@ -35,7 +35,7 @@ The station may be busy, or may reconnect every minute.
 """
 _POLLS_WARNED = 360
 """After this many polls, an hour, the operator is warned that ClearCache still waits for the station's reports."""
-_REVIEWED_AT_ONCE = 5_000
+_REVIEWED_AT_ONCE = 1_000
 """Number of cards reviewed in a step, which takes about 10 ms."""
 _ENTRIES_MAX = 20
 """Maximum number of entries per ``SendLocalList``. A station with a lower limit gets the entries separately."""

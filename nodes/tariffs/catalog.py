@@ -72,8 +72,9 @@ class TariffCatalog:
 
     def name_company(self, name: str | None) -> None:
         """Set or remove the company's name. The points have the new name once ``settled`` returns."""
+        is_renamed = name != self._company.name
         self._save_company(replace(self._company, name=name))
-        for point in self._node_actor.points():
+        for point in self._node_actor.points() if is_renamed else ():
             self._node_actor.actors[point.id].reprice()
 
     def describe_company(self, **details: str | None) -> None:

@@ -5,8 +5,10 @@ from typing import Annotated
 from fastapi import APIRouter, Depends, Response
 from fastapi import Request as HttpRequest
 
+from nodes.api.costs import trip_cost_ms
 from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query_docs, success
 from nodes.api.middleware.caller import check_node, driver_of, driver_who
+from nodes.api.middleware.fair_share import turn_for
 from nodes.api.operations import DRIVERS, NODES, Operations
 from nodes.api.parameters import ReservationPath, TripPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
@@ -66,7 +68,9 @@ def trips_router(handler: RequestHandler) -> APIRouter:
         if coordinator is None:
             detail = "name a point in one of the stops, or a node as coordinator"
             return respond(problem(COORDINATOR_MISSING, detail))
-        return await handler.send(http, coordinator, plan, needs_key=True)
+        radii_m = (stop.near.radius_m for stop in plan.stops if stop.near is not None)
+        async with turn_for(http.scope, handler.node, trip_cost_ms(handler.node.point_index.size, radii_m)):
+            return await handler.send(http, coordinator, plan, needs_key=True)
 
     @api.get("", "listTrips", "List a driver's trips", DRIVERS, listed(TripPage), docs=query_docs())
     async def list_trips(

@@ -4,6 +4,7 @@
 """
 
 import asyncio
+import sys
 import time
 from collections.abc import AsyncIterator, Callable, Iterable
 from typing import TypeVar, TypeVarTuple
@@ -19,6 +20,38 @@ _REST = 3
 
 A calculation holds the interpreter's lock, and slows all requests.
 """
+_SWITCH_S = 0.000_5
+"""How long a calculating thread keeps the interpreter's lock while the loop asks for the lock.
+
+The loop has to ask after each system call, so Python's default of 5 ms adds up to 100 ms for one request.
+"""
+_USUAL_SWITCH_S = sys.getswitchinterval()
+_PAUSE_S = 0.002
+_calculating: set[object] = set()
+"""A marker for each call of ``in_thread`` that is under way."""
+
+
+async def in_thread(function: Callable[[*Ts], T], *arguments: *Ts, is_long: bool = True) -> T:
+    """Return a pure function's result: from a thread that gives way to the loop, or at once unless ``is_long``.
+
+    A thread can't give way within one call of a compiled library.
+    """
+    if not is_long:
+        return function(*arguments)
+    marker = object()
+    _calculating.add(marker)
+    sys.setswitchinterval(_SWITCH_S)
+    try:
+        return await asyncio.to_thread(function, *arguments)
+    finally:
+        _calculating.discard(marker)
+        if not _calculating:
+            sys.setswitchinterval(_USUAL_SWITCH_S)
+
+
+async def let_others_run() -> None:
+    """Pause between two long steps. A request takes several turns of the loop, and ``sleep(0)`` gives it only one."""
+    await asyncio.sleep(_PAUSE_S)
 
 
 async def paced(items: Iterable[T], at_once: int = 500) -> AsyncIterator[T]:
@@ -46,7 +79,7 @@ class Calculations:
             async with self._turn:
                 await asyncio.sleep(self._rested_s - time.monotonic())
                 began_s = time.monotonic()
-                result = await asyncio.to_thread(function, *arguments)
+                result = await in_thread(function, *arguments)
                 self._rested_s = began_s + (1 + _REST) * (time.monotonic() - began_s)
                 return result
         finally:

@@ -1,6 +1,7 @@
 """Middleware that lets expensive requests take turns, caller by caller (``nodes.util.fair_queue``)."""
 
 from collections.abc import Awaitable
+from contextlib import AbstractAsyncContextManager, nullcontext
 
 from starlette.types import ASGIApp, Receive, Scope, Send
 
@@ -12,6 +13,9 @@ from nodes.errors import TooManyRequests
 from nodes.requests.principal import Role
 from nodes.responses.problems import error_answer
 from nodes.util.fair_queue import ANONYMOUS, CHEAP_MS, CallerClass, Flow
+
+_HAS_TURN = "recarga.has_turn"
+"""Key in the scope of a request that already has its caller's turn."""
 
 
 class FairShare:
@@ -48,11 +52,19 @@ class FairShare:
         try:
             async with self._fair_queue.turn(self._flow or flow_of(scope, self._node), cost_ms):
                 has_begun = True
+                scope[_HAS_TURN] = True
                 await self._app(scope, receive, send)
         except TooManyRequests as error:
             if has_begun:
                 raise
             await respond(error_answer(error))(scope, receive, send)
+
+
+def turn_for(scope: Scope, node: Core, cost_ms: float) -> AbstractAsyncContextManager[None]:
+    """Return the caller's turn for work whose cost only the route knows. Cheap work, or work in a turn, doesn't wait."""
+    if cost_ms < CHEAP_MS or _HAS_TURN in scope:
+        return nullcontext()
+    return node.fair_queue.turn(flow_of(scope, node), cost_ms)
 
 
 def flow_of(scope: Scope, node: Core) -> Flow:

@@ -16,6 +16,7 @@ from nodes.core import Core
 from nodes.domain.calendar import Window
 from nodes.point_search.index import Filters
 from nodes.requests.principal import Role
+from nodes.util.long_work import in_thread
 
 _HOUR_MS = 3_600_000
 
@@ -34,13 +35,13 @@ def document_routes(app: FastAPI, node: Core) -> list[Route]:
         if audience is not None and audience not in AUDIENCES:
             raise HTTPException(404, "there is no such file")
         async with building:  # the first time takes half a second
-            document = await asyncio.to_thread(encoded, audience, node.clock.now_ms() // _HOUR_MS)
+            document = await in_thread(encoded, audience, node.clock.now_ms() // _HOUR_MS)
         identity = identity_of(request)
         if identity is not None and identity.principal.role is Role.DRIVER:
-            document = await asyncio.to_thread(with_driver, document, identity.principal.sub)
+            document = await in_thread(with_driver, document, identity.principal.sub)
         may_read_points = identity is None or identity.principal.role is not Role.GUEST
         points = _example_points(node) if may_read_points else []
-        document = await asyncio.to_thread(with_own_points, document, node.id, points)
+        document = await in_thread(with_own_points, document, node.id, points)
         return Response(document, media_type="application/json", headers={"Cache-Control": "private, no-cache"})
 
     return [Route(path, serve, include_in_schema=False) for path in ("/openapi.json", "/docs/{audience}.json")]

@@ -14,7 +14,9 @@ from websockets.frames import Frame, Opcode
 _READ_BYTES = 16_384
 """Bytes per read: one TLS record."""
 _READS_PER_TURN = 400
-"""Reads per turn of the event loop: about 100 messages, or 6 MB of a long message."""
+"""Reads per turn of the event loop: about 100 messages."""
+_BYTES_PER_TURN = 128 * 1024
+"""Bytes per turn of the event loop: 100 ordinary messages, or two of the largest."""
 _UNSENT_MAX = 20_000
 """Maximum number of unsent packets for a broker that doesn't read: as many as Mosquitto queues for a subscriber in
 the compose files.
@@ -39,6 +41,7 @@ class BoundedPaho(Client):
     heard_s = 0.0
     """When bytes last arrived, by ``time.monotonic``."""
     _reads_left = 0
+    _bytes_left = 0
 
     def loop_read(self, max_packets: int = 1) -> MQTTErrorCode:
         """Read many packets.
@@ -46,6 +49,7 @@ class BoundedPaho(Client):
         paho reads a single packet per turn, with which a busy node would fall behind the broker.
         """
         self._reads_left = _READS_PER_TURN
+        self._bytes_left = _BYTES_PER_TURN
         code = MQTTErrorCode.MQTT_ERR_SUCCESS
         while not code and self._may_read():
             code = super().loop_read(max_packets)
@@ -59,7 +63,8 @@ class BoundedPaho(Client):
         Data already decrypted by TLS must be read now, because the socket doesn't become readable for such data.
         """
         sock: Any = self._sock
-        return self._reads_left > 0 or (hasattr(sock, "pending") and sock.pending() > 0)
+        has_share_left = self._reads_left > 0 and self._bytes_left > 0
+        return has_share_left or (hasattr(sock, "pending") and sock.pending() > 0)
 
     def _sock_recv(self, bufsize: int) -> bytes:
         if not self._may_read():
@@ -71,6 +76,7 @@ class BoundedPaho(Client):
         except BlockingIOError:
             self._reads_left = 0
             raise
+        self._bytes_left -= len(data)
         self.heard_s = self._last_bytes_received = time.monotonic()  # paho's keep-alive counts only whole packets
         return data
 

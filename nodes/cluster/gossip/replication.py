@@ -149,9 +149,13 @@ class ReplicationEndpoint:
             self._publisher.repeat_digest()
 
     async def _hash_first(self) -> None:
-        """Hash all points in steps, once. Afterwards only changed points are hashed."""
+        """Hash all points in steps, once. Afterwards only changed points are hashed, also in steps."""
         async for point in paced(() if self._hash else self._node_actor.points()):
             self._hash.set(point.id, (point.epoch, point.seq))
+        async for point_id in paced(self._changed):
+            self._changed.pop(point_id, None)
+            if (changed := self._node_actor.point(point_id)) is not None:
+                self._hash.set(point_id, (changed.epoch, changed.seq))
 
     def _position(self, held: PointsHash | None = None) -> Json:
         """Return this node's position: epoch, connection to the broker, journal, and the hash of all points or ``held``."""

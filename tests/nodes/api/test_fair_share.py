@@ -5,7 +5,8 @@ from types import SimpleNamespace
 
 import pytest
 
-from nodes.api.costs import read_cost_ms
+from nodes.api import costs
+from nodes.api.costs import read_cost_ms, trip_cost_ms
 from nodes.api.middleware.caller import SCOPE_KEY, CallerIdentity
 from nodes.api.middleware.fair_share import flow_of
 from nodes.cluster.rivals import Rivals
@@ -31,6 +32,8 @@ THEIRS = frozenset({"b1", "b2"})
         ("/v1/points?limit=nan", 1_000, False),
         ("/v1/points?limit=1&q=nowhere", 20_000, False),
         ("/v1/snapshot?limit=1000", 0, False),
+        ("/v1/cards?limit=1", 0, False),
+        ("/v1/driver-notices?for=server2", 0, False),
         ("/openapi.json", 0, False),
         ("/", 20_000, False),
     ],
@@ -73,3 +76,18 @@ async def test_a_greedy_driver_waits_and_is_then_refused_while_others_are_served
         metrics = net.nodes["server1"].metrics.text().decode()
         assert 'recarga_turns_refused_total{caller="driver"} 1.0' in metrics
         assert 'recarga_turns_delayed_total{caller="operator"} 0.0' in metrics
+
+
+def test_a_trip_is_expensive_only_if_many_points_are_near_its_stops():
+    assert trip_cost_ms(10_000, []) == 0
+    assert trip_cost_ms(10_000, [2_000] * 20) < CHEAP_MS < trip_cost_ms(10_000, [20_000])
+
+
+async def test_a_search_of_another_node_waits_for_the_turn_only_if_it_is_expensive(tmp_path, monkeypatch):
+    monkeypatch.setattr(fair_queue, "WAITING_MAX", 0)  # so whatever asks for a turn is refused
+    async with companies(tmp_path, ["server1"]) as net:
+        peer = net.caller(net.token(Role.NODE, "server2"))
+        search = {"filters": {}, "after": "", "limit": 1_000}
+        assert (await peer.send("POST", "/v1/held-points", search)).status == 200
+        monkeypatch.setattr(costs, "_ROW_MS", CHEAP_MS)
+        assert (await peer.send("POST", "/v1/held-points", search)).status == 429

@@ -7,6 +7,7 @@ import orjson
 import pytest
 
 from nodes.ocpp.connection import Connection, Disconnected, NotSent, TryLater
+from nodes.ocpp.frames import LARGE_BYTES
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
 
 HEARTBEAT = '[2,"1","Heartbeat",{}]'
@@ -224,3 +225,39 @@ async def test_the_time_of_a_call_begins_when_it_is_sent_and_its_wait_is_bounded
     with pytest.raises(NotSent):
         await calls[4]
     assert len(wire.sent) == 4
+
+
+@pytest.mark.parametrize(
+    "value",
+    [
+        *(b'"text"', b'"\\ud83d\\ude00"', b"1.5", b"-0", b"123456789012345678901234567890", b'{"a":1,"a":2}'),
+        *(b'"\\ud800"', b'"\xff"', b'"\n"', b"NaN", b"-Infinity", b"1e999", b"[1,]"),
+        *(b"[" * 100 + b"]" * 100, b"[" * 5_000 + b"]" * 5_000),
+    ],
+    ids=lambda value: repr(value[:20]) + str(len(value)),
+)
+async def test_a_large_message_is_read_like_a_small_message(value: bytes) -> None:
+    async def outcome(padding: int) -> tuple[list[Any], list[Any]]:
+        payloads = []
+
+        async def answer(_action: str, payload: Any, _error: CallFailed) -> dict[str, Any]:
+            payloads.append(payload)
+            return NOW
+
+        wire = Wire()
+        connection = Connection(Version.V1_6, wire, heartbeat, lambda: "n", answer)
+        await connection.receive_any_size(b'[2,"7","Heartbeat",{"a":%b}%b]' % (value, b" " * padding))
+        await turns()
+        return payloads, wire.sent[0][:3]
+
+    assert await outcome(LARGE_BYTES) == await outcome(0)
+
+
+async def test_other_work_goes_on_while_a_large_message_is_parsed() -> None:
+    connection, wire = connected()
+    receiving = asyncio.ensure_future(connection.receive_any_size(HEARTBEAT + " " * LARGE_BYTES))
+    await asyncio.sleep(0)
+    assert not receiving.done()
+    await receiving
+    await turns()
+    assert wire.sent == [[3, "1", NOW]]

@@ -44,6 +44,16 @@ async def billed(net, count):
     await until(lambda: net.nodes[B].billing.issuer.issued.total() == count)
 
 
+async def test_the_first_search_finds_a_card_of_the_indexs_last_step(three, monkeypatch):
+    monkeypatch.setattr(cards, "_INDEXED_AT_ONCE", 1)
+    for other in ("01", "02", "03"):
+        await ok(operator(three, A).send("PUT", f"/v1/cards/{other}", {"driver_id": "bia"}))
+    await register(three)
+    await agree(three, A, B)
+    async with station(three) as at:
+        assert (await at.show(CARD))["status"] == "Accepted"
+
+
 async def test_a_card_charges_at_a_partner_until_its_home_blocks_it(three, monkeypatch):
     told = []
     ask = HttpPeers.ask

@@ -45,6 +45,19 @@ def test_cars_share_the_limit_and_one_is_lowered_before_the_other_starts(tmp_pat
     play(tmp_path, story)
 
 
+def test_a_site_that_pauses_between_its_steps_keeps_its_limit(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr("nodes.sites.controller._POINTS_AT_ONCE", 0)
+
+    async def story(garage: Garage) -> None:
+        first, _ = await two_cars(garage, Version.V1_6)
+        assert (garage.drawn_w(), garage.peak_w) == ([6_900, 6_900], LIMIT_W)
+        first.station.unplug(1)
+        await garage.wait(300)
+        assert garage.drawn_w() == [0, MAX_W]
+
+    play(tmp_path, story)
+
+
 def test_a_restart_before_a_station_is_trusted_does_not_clear_its_default(tmp_path: Path) -> None:
     """The station would give its full power until the next default arrives."""
 

@@ -1,10 +1,11 @@
 import asyncio
+import sys
 import threading
 
 import pytest
 
 from nodes.errors import NodeBusy
-from nodes.util.long_work import Calculations, paced
+from nodes.util.long_work import Calculations, in_thread, paced
 
 
 async def test_a_scan_lets_other_tasks_run_and_ignores_their_changes():
@@ -32,3 +33,17 @@ async def test_calculations_run_beside_the_loop_and_too_many_are_refused():
     may_end.set()
     assert await asyncio.gather(*waiting) == [True] * 8
     assert await calculations.run(int, "7") == 7
+
+
+async def test_only_long_work_leaves_the_loop_and_its_thread_gives_way_sooner():
+    def observe():
+        return threading.current_thread(), sys.getswitchinterval()
+
+    usual = observe()
+    assert await in_thread(observe, is_long=False) == usual
+    thread, interval_s = await in_thread(observe)
+    assert thread is not usual[0]
+    assert interval_s < usual[1]
+    with pytest.raises(ZeroDivisionError):
+        await in_thread(divmod, 1, 0)
+    assert observe() == usual

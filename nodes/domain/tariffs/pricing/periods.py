@@ -3,7 +3,7 @@
 from bisect import bisect_left, bisect_right
 from collections.abc import Iterable, Iterator, Sequence
 from fractions import Fraction
-from itertools import accumulate, pairwise
+from itertools import accumulate, groupby, pairwise
 from math import ceil
 from typing import Literal, NamedTuple, TypeAlias
 
@@ -132,14 +132,15 @@ def _session_periods(tariff: Tariff, usage: Usage, zone: str | None) -> Iterator
     times_s = _time_cuts(tariff, start_s, end_s, zone).union(at_s for at_s, _ in (*states, *currents))
     if tariff.needs_power:
         times_s.update(at_ms // 1000 for at_ms in meter.times_ms)
-    cuts = {(at_s, meter.energy_wh(at_s)) for at_s in times_s if start_s < at_s < end_s}
-    for bound_wh in _whole_bounds(restrictions.energy_wh for _, restrictions in tariff.elements):
-        if bound_wh <= meter.total_wh:
-            cuts.add((meter.second_of(bound_wh), bound_wh))
+    # The cuts stay nearly in order, because sorting shuffled pairs would keep the interpreter's lock for long.
+    cuts = [(at_s, meter.energy_wh(at_s)) for at_s in sorted(times_s) if start_s < at_s < end_s]
+    bounds_wh = _whole_bounds(restrictions.energy_wh for _, restrictions in tariff.elements)
+    cuts += ((meter.second_of(bound_wh), bound_wh) for bound_wh in bounds_wh if bound_wh <= meter.total_wh)
     first = (start_s, 0)
     last = (end_s, meter.total_wh)
+    between = [cut for cut, _ in groupby(sorted(cuts)) if cut not in (first, last)]
 
-    for (at_s, from_wh), (next_s, until_wh) in pairwise([first, *sorted(cuts - {first, last}), last]):
+    for (at_s, from_wh), (next_s, until_wh) in pairwise([first, *between, last]):
         state = states[bisect_right(states, at_s, key=lambda state: state[0]) - 1][1]
         period = Period(at_s, next_s - at_s, state, until_wh - from_wh)
         if tariff.needs_power:
