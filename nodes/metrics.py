@@ -22,6 +22,7 @@ from nodes.domain.point import PointStatus
 from nodes.point_search.index import PointIndex
 from nodes.util.fair_queue import CallerClass, FairQueue
 from nodes.util.hooks import Hook
+from nodes.util.long_work import let_others_run
 from nodes.util.process import cpu_times
 from nodes.util.trusted_clock import TrustedClock
 
@@ -68,14 +69,21 @@ class NodeMetrics:
         The argument is the reason, from a fixed set of names.
         """
         self._registry = CollectorRegistry()
-        self._registry.register(_State(node))
+        self._state = CollectorRegistry()
+        self._state.register(_State(node))
         self._registry.register(self._answers)
         self._registry.register(self._refusals)
         self._registry.register(_Turns(node.fair_queue))
 
     def text(self) -> bytes:
         """Return all metrics in Prometheus' text format."""
-        return generate_latest(self._registry)
+        return generate_latest(self._state) + generate_latest(self._registry)
+
+    async def text_in_steps(self) -> bytes:
+        """Return ``text``, with a pause after the part that counts all points."""
+        state = generate_latest(self._state)
+        await let_others_run()
+        return state + generate_latest(self._registry)
 
 
 class _Answers(Collector):

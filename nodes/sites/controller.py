@@ -162,8 +162,10 @@ class SiteController:
                     await let_others_run()
             counts = {name: self._in_use(slot) for name, slot in self.slots.items()}
             for slot in self.slots.values():
+                allotment = slot.allotment
                 self.links[slot.id].send(counts, now_ms)
-                counts[slot.id] = self._in_use(slot)
+                if slot.session is not None or slot.allotment is not allotment:
+                    counts[slot.id] = self._in_use(slot)
                 self._report(slot)
                 if (change := supply_change(slot, now_ms)) is not None:
                     self.spawn(partial(self._tell_supply, slot, change), slot)

@@ -53,8 +53,8 @@ _SitePath = Annotated[
     ),
 ]
 _LimitPath = Annotated[str, Path(pattern=r"^[A-Za-z0-9][A-Za-z0-9_.-]{0,63}$", examples=["evening-peak"])]
-_BYTES_AT_ONCE = 10_000
-"""A longer definition of a site is checked in a thread."""
+_POINTS_AT_ONCE = 500
+"""The definition of a site with more points than this is checked in a thread."""
 
 
 def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerControl) -> APIRouter:
@@ -101,7 +101,8 @@ def sites_router(handler: RequestHandler, sites: SiteRegistry, power: PowerContr
         The points must exist, belong to the site's node, and be in no other site. Each entry of `errors` names a member
         that is wrong.
         """
-        is_long = len(await http.body()) > _BYTES_AT_ONCE
+        points = body.get("points")
+        is_long = isinstance(points, list) and len(points) > _POINTS_AT_ONCE
         site = await in_thread(site_from, body, _whole_id(node, site_id), is_long=is_long)
         if isinstance(site, list):
             raise invalid_body(site)

@@ -72,3 +72,11 @@ async def test_requests_do_not_add_labels_without_limit(client: Client) -> None:
         await client.get(f"/nowhere/{number}")
         await client.reserve(point_id=f"server1.q{number}", driver_id=f"d{number}")
     assert len(await metrics(client)) - before < 40
+
+
+async def test_a_large_node_writes_the_same_metrics_in_steps(client: Client, monkeypatch: pytest.MonkeyPatch) -> None:
+    await client.create()
+    await metrics(client)  # so that the scrape itself is counted
+    at_once = await metrics(client)
+    monkeypatch.setattr("nodes.api.routes.health._POINTS_AT_ONCE", 0)
+    assert (await metrics(client)).keys() == at_once.keys()

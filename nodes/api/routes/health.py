@@ -12,6 +12,8 @@ from nodes.api.request_handler import RequestHandler
 from nodes.api.schemas.responses import HealthAnswer
 from nodes.requests.principal import Role
 
+_POINTS_AT_ONCE = 1_000
+"""A node with more points than this writes its metrics in steps."""
 _METRICS_TYPE = "text/plain; version=0.0.4; charset=utf-8"
 
 
@@ -72,6 +74,8 @@ def health_router(handler: RequestHandler) -> APIRouter:
         """All metrics of the node in Prometheus' text format."""
         check_token_for(http, node.id)
         handler.check_is_this_node(asked)
-        return Response(node.metrics.text(), media_type=_METRICS_TYPE)
+        is_large = len(node.actor.actors) > _POINTS_AT_ONCE
+        text = await node.metrics.text_in_steps() if is_large else node.metrics.text()
+        return Response(text, media_type=_METRICS_TYPE)
 
     return api.router
