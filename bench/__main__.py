@@ -22,7 +22,7 @@ BENCHMARKS = {
     "size": "memory and start time of a node with up to 10,000 points and 200,000 reservations (1 min)",
     "history": "start, memory and latency with a year of 100 chargers, beside an empty node; with retention (5 min)",
     "charges": "lists and totals of 1.5 million charges by each filter, and reservations meanwhile (3 min)",
-    "stalls": "how long each route and message holds the event loop, with its largest input, on a full node (4 min)",
+    "stalls": "how long each route and message holds the event loop, with its largest input, on a full node (8 min)",
     "fairness": "p99 of reservations beside each of four greedy callers, in CPU time of the event loop (3 min)",
     "stations": "OCPP messages a second, compared with a server that only answers; 1,000 stations (2 min)",
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",

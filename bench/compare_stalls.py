@@ -42,7 +42,7 @@ class _Client:
         self._longest_s = longest_s
 
     def send(self, method: str, path: str, body: Any = None, status: int | None = None) -> Any:
-        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=300)
+        connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=1_800)
         try:
             headers = {
                 "Content-Type": "application/json",
