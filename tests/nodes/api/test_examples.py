@@ -21,7 +21,7 @@ listReservations listSessions planTrip getTrip getDecision listTrips cancelTrip 
 listNodes ping removeNode getAttested searchHeldPoints getJournal getSnapshot
 putStation listAllStationEvents listStationEvents listStationMessages getStationUptime getConfiguration changeConfiguration
 getStation listStations commandStation assignUnassigned dismissUnassigned putCard listCards deleteCard deleteStation
-listAlerts dismissAlert testWebhooks putCompany getCompany
+listAlerts dismissAlert confirmClock testWebhooks putCompany getCompany
 putSite getSite getSitePower getSiteCheck checkSite listSites pushSiteMeter putGridLimit deleteGridLimit
 reserveWeekly listWaiting getEntry leaveLine listSiteReservations deleteSite
 previewTariff putTariff getTariff listTariffs listVersions getQuote deleteTariff

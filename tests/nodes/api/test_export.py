@@ -48,6 +48,7 @@ async def test_all_tables_are_exported_with_their_rows(tmp_path: Path, database:
         by_table.setdefault(each["table"], []).append(each["row"])
     assert {name: len(found) for name, found in by_table.items()} == {
         "charging_point": 1,
+        "clock_mark": 1,
         "idempotency_key": 1,
         "journal": 2,
         "node": 1,
