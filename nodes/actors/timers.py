@@ -48,6 +48,13 @@ class PointTimers:
             heapq.heapify(self._heap)
         self._arm()
 
+    def rearm(self) -> None:
+        """Set the clock's timer anew, because the node's time has moved at once."""
+        if self._timer is not None:
+            self._timer.cancel()
+            self._timer = None
+            self._arm()
+
     def stop(self) -> None:
         """Cancel all timers, and ignore later calls of ``set``."""
         self._stopped = True

@@ -87,6 +87,7 @@ class TimekeepingFeature(Feature):
         if self._timer is not None:
             self._mark()
             self._rewind_points()
+            self._node_actor.timers.rearm()
 
     def _rewind_points(self) -> None:
         self._points_ahead = self._find_points_ahead()

@@ -28,7 +28,8 @@ def clock_router(handler: RequestHandler, confirm: Callable[[], Awaitable[list[s
         async def answer() -> Answer:
             if body.now_ms is not None and not node.clock.agrees_with(body.now_ms):
                 shown = utc_text(node.clock.machine.now_ms())
-                message = f"the clock of {node.id} shows {shown}; correct that clock first"
+                yours = utc_text(body.now_ms)
+                message = f"the clock of {node.id} shows {shown}, but yours shows {yours}; correct the wrong one first"
                 raise invalid("body", "now_ms", message, body.now_ms)
             points_ahead = await confirm()
             return ok({"node": node.id, "now_ms": node.clock.now_ms(), "points_ahead": points_ahead})

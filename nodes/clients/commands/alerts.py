@@ -69,7 +69,10 @@ async def _test(context: CommandContext) -> None:
 
 
 async def _confirm_clock(context: CommandContext) -> None:
-    """Tell the nodes that their clocks are right. A node whose clock differs from this machine's refuses."""
+    """Tell the nodes that their clocks are right. Reservations that are over by then end for good, without a fee.
+
+    A node whose clock differs from this machine's refuses.
+    """
     from nodes.clients.alert_api import confirm_clocks
     from nodes.clients.times import now_ms
 

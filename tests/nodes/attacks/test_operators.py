@@ -115,6 +115,7 @@ REQUESTS: dict[str, tuple[str, str, Any]] = {
     "previewTariff": ("POST", "/v1/tariffs/preview", {}),
     "putTariff": ("PUT", "/v1/tariffs/server2.a", {}),
     "deleteTariff": ("DELETE", "/v1/tariffs/server2.a", None),
+    "confirmClock": ("POST", "/v1/clock/confirm?node=server2", {}),
     "getCompany": ("GET", "/v1/company?node=server2", None),
     "putCompany": ("PUT", "/v1/company?node=server2", {"name": "Other"}),
     "listPartners": ("GET", "/v1/partners?node=server2", None),

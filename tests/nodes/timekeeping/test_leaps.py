@@ -161,7 +161,7 @@ def test_a_confirmation_after_a_long_time_off_ends_old_bookings_without_fees(tmp
         await restart_with_leap(place, 7 * DAY_MS)
         await (await place.box()).shows("Available")
         assert await place.node.timekeeping.confirm() == []
-        await asyncio.sleep(61)
+        await asyncio.sleep(1)
         assert (await status_of(place, reservation_id), await bills(place)) == ("CANCELED", [])
         await place.restart()
         assert await clock_alerts(place) == []

@@ -70,7 +70,7 @@ async def test_an_operator_whose_own_clock_differs_confirms_nothing(tmp_path, ma
         machines["server1"].ahead_ms = 30 * DAY_MS
         refused = await client.post("/v1/clock/confirm", {"now_ms": MachineTime().now_ms()})
         assert (refused.status, client.node.clock.is_in_doubt()) == (422, True)
-        assert "correct that clock first" in refused.body["detail"]
+        assert "correct the wrong one first" in refused.body["detail"]
 
 
 @pytest.mark.parametrize("has_own_time", [True, False])
