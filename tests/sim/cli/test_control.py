@@ -155,9 +155,9 @@ def test_a_second_core_plays_the_same_control_run(request):
 def test_a_killed_worker_is_reported_and_the_main_run_is_kept(workers, monkeypatch):
     play = VirtualRun.play
 
-    def kill_worker_and_play(self):
+    def kill_worker_and_play(self, planted):
         workers[0].process.kill()
-        return play(self)
+        return play(self, planted)
 
     monkeypatch.setattr(VirtualRun, "play", kill_worker_and_play)
     Path("race.yaml").write_text(CALM)
@@ -167,7 +167,7 @@ def test_a_killed_worker_is_reported_and_the_main_run_is_kept(workers, monkeypat
 
 
 def test_an_interrupted_run_ends_the_worker_and_removes_its_files(workers, monkeypatch, tmp_path):
-    def interrupt(_self):
+    def interrupt(_self, _planted):
         raise KeyboardInterrupt
 
     monkeypatch.setattr(VirtualRun, "play", interrupt)
