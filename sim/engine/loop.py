@@ -436,10 +436,13 @@ class VirtualLoop(RealIOGuard):
         process = handle._context.get(CURRENT_PROCESS)  # type: ignore[attr-defined]
         if process is None:
             return True
-        if process.is_paused and not process.is_dead:
+        if process.is_dead:
+            _silence_futures(handle)
+            return False
+        if process.is_paused:
             process.deferred.append(handle)
             return False
-        return not process.is_dead
+        return True
 
     def _raise_deadlock(self) -> NoReturn:
         waiting = describe_waiting_tasks(self)
@@ -456,3 +459,10 @@ class VirtualLoop(RealIOGuard):
 
     def _unhandled_error(self, message: str, error: BaseException | None) -> UnhandledError:
         return UnhandledError.of(f"at {self.time():.3f} s: {message}", error)
+
+
+def _silence_futures(handle: Any) -> None:
+    """Keep the futures of a callback that never runs from reporting that nobody has retrieved their exceptions."""
+    for argument in handle._args:
+        if isinstance(argument, asyncio.Future):
+            argument._log_traceback = False

@@ -336,6 +336,22 @@ def test_exceptions_of_a_killed_process_are_ignored() -> None:
     loop_with().run_until_complete(main())
 
 
+def test_an_exception_that_a_killed_process_was_about_to_receive_is_ignored() -> None:
+    async def main() -> None:
+        loop = asyncio.get_running_loop()
+        process = SimulatedProcess("node")
+        future = loop.create_future()
+        process.run(future.add_done_callback, lambda done: done.exception())
+        future.set_exception(ZeroDivisionError("just before the kill"))
+        loop.kill(process)
+        del future
+        await asyncio.sleep(1)
+        gc.collect()
+        await asyncio.sleep(1)
+
+    loop_with().run_until_complete(main())
+
+
 def test_a_task_starts_at_once_only_where_that_makes_no_difference() -> None:
     """Not within a callback, not in a paused process, and not in random order."""
 
