@@ -3,6 +3,7 @@
 import asyncio
 import os
 import signal
+import socket
 import subprocess
 import sys
 import time
@@ -108,6 +109,16 @@ class Process:
             with suppress(subprocess.TimeoutExpired):
                 self._shell.wait(_END_S)
             self.kill()
+            self._wait_until_port_is_closed()
+
+    def _wait_until_port_is_closed(self) -> None:
+        """Wait some seconds at most for the server itself, which may end later than its shell on a busy machine."""
+        http = Http(self._session, self.url, _END_S)
+        until_s = time.monotonic() + _END_S
+        with suppress(OSError):
+            while time.monotonic() < until_s:
+                socket.create_connection((http.host, http.port or 0), _END_S).close()
+                time.sleep(_POLL_S)
 
     def _signal(self, number: int) -> None:
         assert self._shell is not None
