@@ -231,7 +231,7 @@ class Recovered:
     loaded: dict[Loader, Any]
     """The result of each loader."""
     start_time: StartTime | None = None
-    """What the store knows about the present time; None if the store has no trusted time."""
+    """The stored time with which the node compares its machine's clock; None if the store has no trusted time."""
 
 
 class Store(Protocol):

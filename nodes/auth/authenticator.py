@@ -80,7 +80,7 @@ class Authenticator:
         if looking is not None:
             looking()
         if self._clock.is_in_doubt():
-            now_ms = _time_of_benefit(token, now_ms, self._clock.machine.now_ms())
+            now_ms = _verification_time_ms(token, now_ms, self._clock.machine.now_ms())
         check_grants = partial(check_token, self._keys, self.cluster)
         found = verify(token, key, self.cluster, self._node_id, now_ms, self._keys.revoked, check_grants)
         if len(self._remembered) >= self._remembered_max:
@@ -179,7 +179,7 @@ class Authenticator:
         return keys
 
 
-def _time_of_benefit(token: str, counted_ms: int, machine_ms: int) -> int:
+def _verification_time_ms(token: str, counted_ms: int, machine_ms: int) -> int:
     """Return the time at which to verify a token while the machine's clock is in doubt.
 
     Either time may be the right one, and the operator needs a token to settle the doubt. So a token counts unless it

@@ -1,4 +1,4 @@
-"""Rules for a clock that may be wrong: when a starting node doubts its machine's time, and which points are in the future."""
+"""Rules for a clock that may be wrong: when a node doubts its machine's time, and which no-shows are excused."""
 
 from dataclasses import dataclass
 
@@ -25,7 +25,7 @@ class ClockMark:
 
 @dataclass(frozen=True, slots=True)
 class StartTime:
-    """What a node's database says about the time at which the node starts."""
+    """The stored time with which a starting node compares its machine's clock, and the largest gap that it believes."""
 
     last_ms: int
     """The last time at which the node is known to have run."""
@@ -39,9 +39,8 @@ class StartTime:
         A starting node can't tell a wrong clock from a long time off. So the node believes a longer gap if no booking
         is in force, because a wrong time then ends nothing.
         """
-        is_event_later = (
-            mark_ms < last_event_ms <= mark_ms + MARK_INTERVAL_MS
-        )  # a later one is of a point in the future
+        # An event after the next mark was due belongs to a point whose time is in the future.
+        is_event_later = mark_ms < last_event_ms <= mark_ms + MARK_INTERVAL_MS
         gap_max_ms = _GAP_WITH_BOOKINGS_MAX_MS if has_bookings else _GAP_WITHOUT_BOOKINGS_MAX_MS
         return cls(last_event_ms if is_event_later else mark_ms, gap_max_ms)
 

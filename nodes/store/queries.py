@@ -188,7 +188,7 @@ def settings_at(connection: Connection, point_id: str, at_ms: int) -> PointSpec 
 
 
 def find_start_time(connection: Connection, last_ver: int) -> StartTime | None:
-    """Return what the database knows about the present time; None if no trusted time is stored."""
+    """Return the stored time with which a starting node compares its clock; None if no trusted time is stored."""
     mark_ms = connection.scalar(select(ClockMarkRow.at_ms))
     if mark_ms is None:
         return None

@@ -17,7 +17,7 @@ ADVICE = (
     "correct the machine's clock, or, if the clock is right, run 'recarga alerts confirm-clock' or start the node with "
     "--trust-clock"
 )
-"""What an operator can do about a time in doubt."""
+"""The advice to an operator whose node doubts its clock, for alerts, errors and the log."""
 _COMPARE_MS = 1_000
 """Interval at which the machine's time is compared with process time. Any larger step is compared at once."""
 _STEP_MIN_MS = 300_000

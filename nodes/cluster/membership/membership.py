@@ -119,7 +119,17 @@ class Membership:
         tells_time = status is not None and status.doubts_clock and not doubts_clock
         time_ms = self._clock.now_ms() if tells_time else None
         return PingPayload(
-            claim, points, ver, points_hash, digest, met, news, None, vouched, sample_hash, doubts_clock, time_ms
+            claim,
+            points,
+            ver,
+            points_hash,
+            digest,
+            met,
+            news,
+            vouched=vouched,
+            sample_hash=sample_hash,
+            doubts_clock=doubts_clock,
+            time_ms=time_ms,
         )
 
     def read(self, payload: PingPayload, answered_at: str | None) -> None:
