@@ -4,14 +4,15 @@ from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
 
+from nodes.auth.doubted_time import DoubtedTime, TokenUse
 from nodes.auth.grants import Authority, Secret, check_token, new_grant, new_seal, read_chain, sign_grant
 from nodes.auth.key_file import KeySource
 from nodes.auth.keys import Key, KeySet
 from nodes.auth.tokens import LIFETIME_S_MAX, Grant, key_of, sign, unverified_claims, verify
-from nodes.errors import ConfigError, DriverBlocked, Forbidden, Unauthenticated
+from nodes.errors import ClockInDoubt, DriverBlocked, Forbidden, Unauthenticated
 from nodes.ports import Clock
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.util.trusted_clock import TrustedClock
+from nodes.util.trusted_clock import ADVICE, TrustedClock
 
 OWN_TOKEN_S = 600
 """Lifetime of a node's own token, and so the longest time that a node with a revoked key is still trusted."""
@@ -52,42 +53,57 @@ class Authenticator:
         return token in self._remembered
 
     def counts(self, token: str) -> bool:
-        """Whether a token is valid now."""
+        """Whether a token is valid for reading now."""
         try:
-            self.principal(token)
+            self.principal(token, use=TokenUse.READING)
         except (Unauthenticated, DriverBlocked):
             return False
         return True
 
-    def principal(self, token: str, looking: Callable[[], None] | None = None) -> Principal:
-        """Return the principal of a token. Raises ``Unauthenticated`` or ``DriverBlocked``.
+    def principal(
+        self, token: str, looking: Callable[[], None] | None = None, use: TokenUse = TokenUse.CHANGING
+    ) -> Principal:
+        """Return the principal of a token. Raises ``Unauthenticated``, ``DriverBlocked`` or ``ClockInDoubt``.
 
         ``looking`` is called if the token isn't cached, because verifying a signature takes a tenth of a millisecond.
-        The callback can prevent the verification by raising an exception.
+        The callback can prevent the verification by raising an exception. ``use`` matters while the clock is in doubt.
         """
-        keys = self.keys()
+        self.keys()  # a change of keys empties the cache
         now_ms = self._clock.now_ms()
-        known = self._remembered.get(token)
-        if known is not None:
-            assert known.expires_ms is not None
-            if now_ms < known.expires_ms:
-                self.check_principal(known)
-                return known
-            del self._remembered[token]
-        key = key_of(token, keys) or key_of(token, self._reload())
+        if self._clock.doubted_since_ms is not None:
+            found = self._principal_in_doubt(token, looking, use)
+        elif (known := self._remembered.get(token)) is not None and now_ms < (known.expires_ms or 0):
+            found = known
+        else:
+            self._remembered.pop(token, None)
+            found = self._verified(token, looking, now_ms)
+            self._remember(token, found)
+        self.check_principal(found)
+        return found
+
+    def _principal_in_doubt(self, token: str, looking: Callable[[], None] | None, use: TokenUse) -> Principal:
+        """Verify a token without the cache, because the result depends on the use and ends with the doubt."""
+        clock = self._clock
+        time = DoubtedTime(clock.now_ms(), clock.machine.now_ms(), clock.is_count_exact)
+        found = self._verified(token, looking, time.verification_time_ms(token, use))
+        if time.postpones(found, use):
+            message = f"the token has expired by the clock of {self._node_id}, which is in doubt"
+            raise ClockInDoubt(f"{message}. An operator must {ADVICE}", retry_after_s=60)
+        return found
+
+    def _verified(self, token: str, looking: Callable[[], None] | None, at_ms: int) -> Principal:
+        key = key_of(token, self._keys) or key_of(token, self._reload())
         if key is None:
             raise Unauthenticated("the token's key is unknown")
         if looking is not None:
             looking()
-        if self._clock.is_in_doubt():
-            now_ms = _verification_time_ms(token, now_ms, self._clock.machine.now_ms())
         check_grants = partial(check_token, self._keys, self.cluster)
-        found = verify(token, key, self.cluster, self._node_id, now_ms, self._keys.revoked, check_grants)
+        return verify(token, key, self.cluster, self._node_id, at_ms, self._keys.revoked, check_grants)
+
+    def _remember(self, token: str, principal: Principal) -> None:
         if len(self._remembered) >= self._remembered_max:
             del self._remembered[next(iter(self._remembered))]
-        self._remembered[token] = found
-        self.check_principal(found)
-        return found
+        self._remembered[token] = principal
 
     def authority(self, operator: Caller) -> Authority:
         """Return the authority that signs an operator's invitations and blocks, or a device's sign-out.
@@ -177,22 +193,3 @@ class Authenticator:
             self._keys = keys
             self._remembered.clear()
         return keys
-
-
-def _verification_time_ms(token: str, counted_ms: int, machine_ms: int) -> int:
-    """Return the time at which to verify a token while the machine's clock is in doubt.
-
-    Either time may be the right one, and the operator needs a token to settle the doubt. So a token counts unless it
-    has expired by the node's own count, and is invalid by the machine's clock too.
-    """
-    try:
-        claims = unverified_claims(token)
-    except ConfigError:
-        return counted_ms  # the verification names the flaw
-    issued_s = claims.get("iat")
-    expires_s = claims.get("exp")
-    if not isinstance(issued_s, int) or not isinstance(expires_s, int):
-        return counted_ms
-    if issued_s * 1000 <= machine_ms < expires_s * 1000:
-        return machine_ms
-    return max(counted_ms, issued_s * 1000)

@@ -44,6 +44,7 @@ PROTECTED = {
         "nodes/api/middleware/caller.py",
         "nodes/api/middleware/csrf.py",
         "nodes/auth/authenticator.py",
+        "nodes/auth/doubted_time.py",
         "nodes/auth/grants.py",
         "nodes/auth/key_file.py",
         "nodes/auth/keys.py",

@@ -11,6 +11,7 @@ from nodes.api.middleware.caller import CLIENT_HEADER, SCOPE_KEY, CallerIdentity
 from nodes.api.operations import EVERYBODY, Operation
 from nodes.api.request_handler import respond
 from nodes.auth.authenticator import Authenticator
+from nodes.auth.doubted_time import TokenUse
 from nodes.auth.permissions import LegacyApi
 from nodes.auth.rate_limits import RateLimit, RateLimiter, address_name
 from nodes.cluster.peers.http_encoding import BEHALF_HEADER, FORWARDED_HEADER
@@ -27,6 +28,8 @@ _PAGES = dict.fromkeys(
 """Pages and static files, which contain no user data. The OpenAPI documents name points only to a caller with a token."""
 _UNCOUNTED = ("/healthz", "/readyz")
 """Monitoring routes, exempt from authentication and rate limits in order to work under overload."""
+_ENDING_DOUBT = ("/v1/clock/confirm", "/v1/ping")
+"""The routes by which operators and peers end a node's doubt about its clock."""
 
 
 class AuthMiddleware:
@@ -71,7 +74,7 @@ class AuthMiddleware:
         identity = self._identity(shown, scope)
         self._count(identity.principal, scope)
         if shown.claims_node:
-            identity = self._on_behalf(shown, identity)
+            identity = self._on_behalf(shown, identity, scope)
         if shown.by_cookie and scope["method"] not in _SAFE and not shown.by_web_client and identity.flaw is None:
             raise Forbidden(f"requests with a cookie need the header {CLIENT_HEADER}: web")
         return identity
@@ -94,14 +97,15 @@ class AuthMiddleware:
         Verification costs CPU time, so failed verifications count against a rate limit of the client's address. From an
         address over the limit, only cached tokens are accepted.
         """
+        use = _use_of_token(scope)
         if self._authenticator.remembers(token):
-            return self._authenticator.principal(token)
+            return self._authenticator.principal(token, use=use)
         failures = f"failed tokens of {_address(scope)}"
-        principal = self._authenticator.principal(token, lambda: self._rates.take(failures, self._guests))
+        principal = self._authenticator.principal(token, lambda: self._rates.take(failures, self._guests), use)
         self._rates.give_back(failures)
         return principal
 
-    def _on_behalf(self, shown: Credentials, identity: CallerIdentity) -> CallerIdentity:
+    def _on_behalf(self, shown: Credentials, identity: CallerIdentity, scope: Scope) -> CallerIdentity:
         """Return the identity for a request with node-only headers.
 
         The identity is the caller whose token the sending node forwards, or the driver under a contract of the sending
@@ -120,7 +124,7 @@ class AuthMiddleware:
             if shown.is_doubtful:
                 raise UntrustedNode(f"{BEHALF_HEADER}: {node.sub} can only vouch for one contract")
             return CallerIdentity(guest.principal, guest, sent_by=node.sub)
-        principal = self._authenticator.principal(shown.behalf)
+        principal = self._authenticator.principal(shown.behalf, use=_use_of_token(scope))
         if principal.role is Role.NODE or shown.is_doubtful:
             raise UntrustedNode(f"{BEHALF_HEADER}: expected one token, of a caller that is not a node")
         return CallerIdentity(principal, Caller(principal, shown.behalf), token=shown.behalf, sent_by=node.sub)
@@ -174,6 +178,12 @@ def _guarded(handle: _Handle, roles: frozenset[Role], node: Core) -> _Handle:
         await respond(error_answer(error))(scope, receive, send)
 
     return guarded
+
+
+def _use_of_token(scope: Scope) -> TokenUse:
+    if scope["path"] in _ENDING_DOUBT:
+        return TokenUse.ENDING_DOUBT
+    return TokenUse.READING if scope["method"] in _SAFE else TokenUse.CHANGING
 
 
 def _address(scope: Scope) -> str:

@@ -124,3 +124,39 @@ async def test_a_token_that_has_expired_by_both_times_stays_refused(tmp_path, ma
             machines["server1"].ahead_ms = ahead_ms
             assert (await net.caller(expired).get("/v1/points")).status == 401
             assert (await net.caller(net.token(Role.DRIVER, "ana")).get("/v1/points")).status == 200
+
+
+async def test_a_leap_back_gives_an_expired_token_nothing_but_the_confirmation(tmp_path, machines):
+    async with companies(tmp_path) as net:
+        expired = net.caller(operators_token(net, issued_days_ago=30))
+        machines["server1"].ahead_ms = -30 * DAY_MS
+        assert (await expired.get("/v1/points")).status == 401
+        assert (await expired.send("POST", "/v1/clock/confirm", {})).status == 200
+
+
+async def test_a_token_from_the_wrong_time_ends_with_the_doubt(tmp_path, machines):
+    async with companies(tmp_path) as net:
+        early = net.caller(operators_token(net, issued_days_ago=-30))
+        machines["server1"].ahead_ms = 30 * DAY_MS
+        assert (await early.get("/v1/points")).status == 200
+        machines["server1"].ahead_ms = 0
+        assert (await early.get("/v1/points")).status == 401
+
+
+async def test_a_token_that_may_have_expired_while_the_node_was_off_changes_nothing(tmp_path, machines):
+    machines["server1"].ahead_ms = -40 * DAY_MS
+    async with running_node(tmp_path):
+        pass
+    machines["server1"].ahead_ms = 0
+    async with companies(tmp_path, ["server1"]) as net:
+        doubtful = net.caller(operators_token(net, issued_days_ago=20))
+        assert (await doubtful.get("/v1/points")).status == 200
+        refused = await doubtful.send("POST", "/v1/webhooks/test", {})
+        assert (refused.status, refused.problem) == (503, "clock-in-doubt")
+        assert (await doubtful.send("POST", "/v1/clock/confirm", {})).status == 200
+        assert (await doubtful.get("/v1/points")).status == 401
+
+
+def operators_token(net, issued_days_ago):
+    issued_ms = MachineTime().now_ms() - issued_days_ago * DAY_MS
+    return sign(signing_key(net.keys, (Role.OPERATOR, "me")), Grant("recarga", Role.OPERATOR, "me"), issued_ms, 3_600)
