@@ -59,6 +59,16 @@ def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", "browser: may open pages in Chromium; set by tests/conftest.py")
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         signal.signal(signal.SIGINT, signal.default_int_handler)
+    # The quick tests write over a gigabyte of small databases, and remove each at once.
+    if config.getoption("markexpr") == QUICK and _has_memory_folder():
+        os.environ.setdefault("PYTEST_DEBUG_TEMPROOT", str(_MEMORY_FOLDER))
+
+
+def _has_memory_folder() -> bool:
+    """Whether this machine has a large file system in memory, from which the tests' scripts may also run."""
+    if not os.access(_MEMORY_FOLDER, os.W_OK) or os.statvfs(_MEMORY_FOLDER).f_flag & os.ST_NOEXEC:
+        return False
+    return shutil.disk_usage(_MEMORY_FOLDER).free > _MEMORY_FOLDER_BYTES_MIN
 
 
 @cache
@@ -206,7 +216,7 @@ def postgres_server() -> Iterator[Postgres]:
     with ExitStack() as stack:
         with pytest.MonkeyPatch.context() as patch:
             # Nodes refuse a server without fsync, and creating their tables waits for the disk a hundred times.
-            if os.access(_MEMORY_FOLDER, os.W_OK) and shutil.disk_usage(_MEMORY_FOLDER).free > _MEMORY_FOLDER_BYTES_MIN:
+            if _has_memory_folder():
                 patch.setattr(tempfile, "tempdir", str(_MEMORY_FOLDER))
             server = stack.enter_context(postgres(shared_buffers="32MB", max_wal_size="128MB"))
         if isinstance(server, Unavailable):

@@ -3,8 +3,7 @@
 import sqlite3
 from contextlib import closing
 from copy import deepcopy
-from dataclasses import replace
-from functools import cache, lru_cache
+from functools import cache
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -13,13 +12,13 @@ from sqlalchemy import Connection
 
 from nodes.ports import Recovered
 from nodes.store import database
-from nodes.store.empty import load_empty
 from nodes.store.sqlite.file import FLEETING, SqliteFile
 from nodes.store.sqlite.schema import schema_sql
 
 _IS_COPY = "is_copy"
 """Key in a connection's ``info``: whether the file was copied just before it was opened."""
-_load_empty_once = lru_cache(maxsize=8)(load_empty)
+_first_starts: dict[tuple, Recovered] = {}
+"""The state that a node reads from a new database, by the node's id and loaders."""
 
 
 @cache
@@ -33,7 +32,7 @@ def empty_database() -> bytes:
 
 
 def copy_new_databases(patch: pytest.MonkeyPatch) -> None:
-    """Let each new database without fsync begin as a copy of ``empty_database``, whose tables the loaders read only once.
+    """Let each new database without fsync begin as a copy of ``empty_database``, whose tables are read only once.
 
     Such databases belong to simulated nodes and to ``ThreadedStore``. Durable databases, and databases
     that are opened again, take the same path as in production.
@@ -60,7 +59,14 @@ def copy_new_databases(patch: pytest.MonkeyPatch) -> None:
     def recover_copy(opened: database.Database, connection: Connection, now_ms: int, loaders) -> Recovered:
         if not connection.info.get(_IS_COPY):
             return recover(opened, connection, now_ms, loaders)
-        return replace(recover(opened, connection, now_ms, ()), loaded=deepcopy(_load_empty_once(tuple(loaders))))
+        key = (opened._node_id, tuple(loaders))
+        if key not in _first_starts:
+            _first_starts[key] = recover(opened, connection, now_ms, loaders)
+        else:
+            with connection.begin():
+                opened._create(connection, now_ms)
+                connection.exec_driver_sql("UPDATE node SET epoch = 1")
+        return deepcopy(_first_starts[key])
 
     patch.setattr(database.Database, "_recover", recover_copy)
     patch.setattr(SqliteFile, "open", open_copy)

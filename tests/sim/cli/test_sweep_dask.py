@@ -11,9 +11,9 @@ from tests.sim.experiments.made import scenario_file
 from tests.support.dask_cluster import cluster
 
 pytest.importorskip("distributed", reason="distributed is not installed")
+pytestmark = pytest.mark.long
 
 
-@pytest.mark.long
 @pytest.mark.timeout(900)
 @pytest.mark.usefixtures("sweeps_in_process")
 def test_a_cluster_comes_to_the_same_sweep_as_this_machine(tmp_path: Path) -> None:
@@ -33,7 +33,6 @@ def test_a_cluster_comes_to_the_same_sweep_as_this_machine(tmp_path: Path) -> No
     assert (tmp_path / "far" / one["cells"][0]["runs"][0]["report"]).exists()
 
 
-@pytest.mark.long
 def test_a_cluster_that_is_not_there_is_said_so(tmp_path: Path) -> None:
     """In one line, after a few seconds."""
     said = recarga(
