@@ -158,7 +158,7 @@ docs: $(VENV)/.docs ## build the manual as a site with search, in build/site; a 
 explore: $(VENV)/.run ## run 2,000 new seeds with random faults (or SEED_COUNT=N, or SEEDS=A..B), on all cores
 	$(BIN)/recarga explore scenarios/exploration.yaml $(SEED_OPTION)
 
-nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make test-newest', 'make mutants', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies, waiting lists and OCPI, 50 real nodes (needs RabbitMQ), every planted bug, up to 200 seeds twice, long queueing tests
+nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make test-newest', 'make mutants', 'make explore', the same for trips, stations, power, tariffs, takeovers, companies, waiting lists and OCPI, ten containers, 50 real nodes (needs RabbitMQ), every planted bug, up to 200 seeds twice, long queueing tests
 	$(MAKE) test-nightly
 	$(MAKE) test-lowest LOWEST_PYTHON=$(LATER_PYTHON)
 	$(MAKE) test-newest NEWEST_PYTHON=$(LATER_PYTHON)
@@ -177,6 +177,7 @@ nightly: $(VENV)/.dev ## run 'make test-nightly', 'make test-lowest', 'make test
 	$(BIN)/recarga explore scenarios/ocpi_exploration.yaml $(SEED_OPTION) --set network.nodes=2 --set time.duration_s=3600
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
 	$(BIN)/recarga explore scenarios/tariff_exploration.yaml $(SEED_OPTION) --set virtual.retirements_per_hour=20
+	$(BIN)/recarga run scenarios/ten_containers.yaml --mode compose
 	$(BIN)/recarga run scenarios/fifty_nodes.yaml --mode local --broker rabbitmq
 	$(BIN)/recarga explore scenarios/exploration.yaml --planted all
 	$(BIN)/recarga explore scenarios/trips_exploration.yaml --planted all

@@ -16,6 +16,7 @@ network:
 fleet:
   vehicles: 400
   meter_every_s: 10
+  near_points: true # wherever the servers' points are
   look_radius_m: 20000
   classes:
     - name: commuter

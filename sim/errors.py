@@ -6,6 +6,7 @@
     ├── AuditError       a run's files cannot be read for the audit         sim.audit
     ├── ChildError       a process did not start, or ended unexpectedly     sim.worlds
     ├── CommandError     a command cannot continue                          sim.cli
+    ├── DockerError      Docker is missing, or its command has failed       sim.worlds
     ├── ExperimentError  a sweep or a comparison cannot continue            sim.experiments
     │   └── BadSweep
     ├── ExploreError     an exploration cannot continue                     sim.explore

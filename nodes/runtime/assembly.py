@@ -195,6 +195,8 @@ def _authenticator(settings: Settings, clock: Clock) -> Authenticator | None:
     source: KeySource
     config = settings.config
     signer = Role.NODE, config.node_id
+    if settings.civil_time is not None:
+        clock = LiveClock()  # a laboratory's time is another date, and too fast for the lifetime of a node's token
     if settings.auth_keys is not None:
         source = KeyFile(settings.auth_keys, clock, signer)
     elif settings.auth_keys_json is not None:

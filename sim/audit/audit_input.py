@@ -124,7 +124,7 @@ def read_audit_input(folder: Path, on_line: OnLine = lambda _: None) -> AuditInp
                 operation.key = None
     databases = {node_id: with_names(found, history, folder) for node_id, found in databases.items()}
     # In other runs clients have no tokens, and nodes know a key as it was sent.
-    if history.metadata.mode == "remote" or companies is not None:
+    if history.metadata.mode in ("remote", "compose") or companies is not None:
         sent = {operation.key for operation in history.operations if operation.key is not None}
         databases = {node_id: under_clients_keys(found, sent) for node_id, found in databases.items()}
     sites = read_sites(folder, history.metadata.civil_start_ms)

@@ -10,7 +10,7 @@ _RETRY_MIN_S = 1
 def check_bounds(audit_input: AuditInput, findings: Findings) -> None:
     """Check promise P10."""
     _check_gauges(audit_input, findings)
-    if audit_input.history.metadata.mode == "virtual":
+    if audit_input.history.metadata.has_retry_after:
         _check_retry_after(audit_input, findings)
     if not findings.checked:
         findings.notes.append("no node reported its gauges")
@@ -28,9 +28,9 @@ def _check_gauges(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _check_retry_after(audit_input: AuditInput, findings: Findings) -> None:
-    """Check that every 429 and 503 has a ``Retry-After``. Histories of local runs don't contain the header."""
+    """Check that every 429 and 503 of a node has a ``Retry-After``. A proxy's own responses have no problem type."""
     for operation in (*audit_input.history.operations, *audit_input.history.views):
-        if operation.status in _OVERLOADED:
+        if operation.status in _OVERLOADED and operation.error != "no-problem":
             findings.checked += 1
             told_s = operation.retry_after_s
             if not (isinstance(told_s, int | float) and told_s >= _RETRY_MIN_S):

@@ -20,7 +20,7 @@ from sim.audit.violation_story import version_text
 from sim.wording import count
 
 _MOMENT_MS = 5_000
-"""Allowed delay of gossip without faults, and difference between clocks."""
+"""Allowed delay of gossip without faults, and difference between clocks, in the history's time."""
 
 
 def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
@@ -35,7 +35,7 @@ def check_convergence(audit_input: AuditInput, findings: Findings) -> None:
     _check_order(audit_input, findings)
     check_view_ages(audit_input, _process_ends(audit_input), findings)
     last = [view for view in views if view.asked.get("last") is True]
-    if last and metadata.heal_ns is None:
+    if last and metadata.heal_ns is None and not metadata.is_calm:
         findings.notes.append("the history has no record 'heal', the end of all faults: final views were not compared")
     else:
         _check_last(audit_input, last, findings)
@@ -112,7 +112,7 @@ def _is_just_behind(audit_input: AuditInput, log: PointLog, view: Operation, epo
     if now_ms is None or view.witness is None or view.witness[0] != epoch:
         return False
     missing = [event for event in log.events if event.seq > view.witness[1]]
-    return bool(missing) and missing[0].at_ms > now_ms - _MOMENT_MS
+    return bool(missing) and missing[0].at_ms > now_ms - _MOMENT_MS * audit_input.history.metadata.scale
 
 
 def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
@@ -120,7 +120,8 @@ def _has_just_changed(audit_input: AuditInput, view: Operation) -> bool:
     now_ms = _owners_time_ms(audit_input, view.point or "", view.time_ns)
     prefix = f"{owner_of(view)}."
     events = (event for log in audit_input.logs.values() if log.point_id.startswith(prefix) for event in log.events)
-    return now_ms is not None and any(abs(event.at_ms - now_ms) < _MOMENT_MS for event in events)
+    moment_ms = _MOMENT_MS * audit_input.history.metadata.scale
+    return now_ms is not None and any(abs(event.at_ms - now_ms) < moment_ms for event in events)
 
 
 def _check_order(audit_input: AuditInput, findings: Findings) -> None:
@@ -140,12 +141,16 @@ def _check_order(audit_input: AuditInput, findings: Findings) -> None:
 
 
 def _process_ends(audit_input: AuditInput) -> dict[str, list[int]]:
-    """Return the lines at which each node's processes end, as shown by a fault or by a process's final gauges."""
+    """Return the lines at which each node's processes end, by faults, observed restarts and final gauges."""
     metadata = audit_input.history.metadata
     ending = ("crash", "move", "takeover")
     crashes = [(fault.node, fault.line) for fault in metadata.faults if fault.kind in ending and fault.node]
+    # An observed restart may have happened at any line of its period.
+    restarts = [
+        (restart.node, line) for restart in metadata.restarts for line in range(restart.after_line, restart.before_line)
+    ]
     ends: dict[str, list[int]] = defaultdict(list)
-    for node, line in sorted([*crashes, *((gauge.node, gauge.line) for gauge in metadata.gauges)]):
+    for node, line in sorted([*crashes, *restarts, *((gauge.node, gauge.line) for gauge in metadata.gauges)]):
         ends[node].append(line)
     return ends
 

@@ -22,6 +22,14 @@ class Fault(NamedTuple):
     """Whether the fault is a partition that leaves all links intact except some to or from the broker."""
 
 
+class Restart(NamedTuple):
+    """A node's restart that the run has observed, but not caused. It lies between two lines of the history."""
+
+    node: str
+    after_line: int
+    before_line: int
+
+
 class Members(NamedTuple):
     """One node's membership list at the time of a query."""
 
@@ -59,7 +67,7 @@ class RunMetadata:
     """Settings, faults and final measurements of a run, collected from the history."""
 
     mode: str | None = None
-    """``local``, ``remote``, ``virtual`` or ``model``; None: unknown."""
+    """``local``, ``compose``, ``remote``, ``virtual`` or ``model``; None: unknown."""
     civil_start_ms: int | None = None
     scale: float = 1.0
     """Seconds of civil time per second of the history."""
@@ -85,6 +93,11 @@ class RunMetadata:
     lost_workers: list[int] = field(default_factory=list)
     superseded_acts: list[tuple[int, str, str]] = field(default_factory=list)
     """Actions of processes after a standby had taken over the lock: time, node and description."""
+    restarts: list[Restart] = field(default_factory=list)
+    has_retry_after: bool = False
+    """Whether the history has the ``Retry-After`` of responses. Real runs of version 0.6.0 and older don't."""
+    is_calm: bool = False
+    """Whether a real run has given the views time to converge after the last fault."""
 
     def civil_ms(self, time_ns: int) -> int | None:
         """Return the scenario's time at a time of the history, if known."""
@@ -114,6 +127,10 @@ class RunMetadata:
         elif f == "heal":
             self.heal_ns = line["time_ns"]
             self.heal_line = line["index"]
+        elif f == "calm":
+            self.is_calm = True
+        elif f == "restart":
+            self.restarts.append(_restart(path, line))
         elif f == "gauges":
             self.gauges += _gauges(path, line)
         elif f == "agreement":
@@ -154,6 +171,7 @@ class RunMetadata:
         if not _is_number(scale) or scale <= 0:
             raise _error(path, line, f"scale {scale!r} is not a positive number")
         self.mode = mode
+        self.has_retry_after = mode == "virtual" or value.get("has_retry_after") is True
         self.civil_start_ms = civil_start_ms
         self.scale = scale
 
@@ -172,6 +190,15 @@ def mode_of(path: Path) -> str | None:
     except HistoryError:
         return None
     return _value(first).get("mode")
+
+
+def _restart(path: Path, line: Json) -> Restart:
+    node = _text(path, line, "node")
+    after_line = _value(line).get("after_line")
+    before_line = _value(line).get("before_line")
+    if node is None or type(after_line) is not int or type(before_line) is not int:
+        raise _error(path, line, "restart: expected a node, after_line and before_line")
+    return Restart(node, after_line, before_line)
 
 
 def _gauges(path: Path, line: Json) -> list[Gauge]:

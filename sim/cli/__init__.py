@@ -28,6 +28,10 @@ _COMMANDS = {
         "sim.cli.up:up",
         "Start a broker and nodes on this machine, print their addresses, and keep them running until Ctrl-C.",
     ),
+    "compose": (
+        "sim.cli.compose:compose",
+        "Write a scenario's nodes, points and broker as a Docker Compose project, to keep and to edit.",
+    ),
     "sweep": (
         "sim.cli.sweep:sweep",
         "Run a scenario with all combinations of settings and several seeds; report confidence intervals.",

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, Annotated, Literal
 
 import typer
 
-from sim.cli.run import CLUSTER, Mode, RemoteOptions, _mode
+from sim.cli.run_options import CLUSTER, Mode, RemoteOptions, chosen_mode
 from sim.cli.terminal import BadOption, CommandError, ExitCode, JsonOption, foreseen, stopping_in_order, warn
 from sim.cli.workers import EngineOption, Spread, WorkersOption
 from sim.processes.dask import LOCAL
@@ -93,7 +93,7 @@ def capacity(
 
     with foreseen(json=json):
         remote = RemoteOptions(tuple(target or ()), token_file, auth_keys, cluster)
-        where = _mode(Mode(mode), remote.targets)
+        where = chosen_mode(Mode(mode), remote)
         if remote.is_central_system:
             raise BadOption("--target: capacity needs nodes, at http://…; to load a central system, use recarga run")
         spread = Spread.checked(workers, engine, is_live=where is not Mode.VIRTUAL)

@@ -17,6 +17,7 @@ from sim.outside.seed import is_seed_server
 from sim.runs.run_folder import RunFolder
 from sim.scenario.schema import Scenario
 from sim.wording import count
+from sim.worlds.containers.running_project import RunningProject
 
 _TARGETS_MAX = 8
 """Maximum number of targets, limited because the trial tries every pair."""
@@ -36,7 +37,7 @@ def check_race_options(scenario: Scenario, targets: Sequence[str], words: Sequen
     if not 0 < len(urls) <= _TARGETS_MAX or not all(map(is_http_url, as_http)):
         expected = f"expected 1 to {_TARGETS_MAX} options such as --target http://127.0.0.1:8000"
         raise BadOption(f"{name} tests servers that already run: {expected}, or race.servers")
-    if others := [word for word in words[::2] if word != "--target"]:
+    if others := [word for word in words[::2] if word not in ("--target", "--compose")]:
         raise BadOption(f"{others[0]} is for Recarga's nodes; with {name}, an adapter can send a token")
 
 
@@ -53,11 +54,19 @@ def use_seed_race(command: str, targets: Sequence[str]) -> BadOption:
     )
 
 
-def race(scenario: Scenario, targets: Sequence[str], folder: RunFolder, command: str, *, json: bool) -> ExitCode:
+def race(
+    scenario: Scenario,
+    targets: Sequence[str],
+    folder: RunFolder,
+    command: str,
+    *,
+    json: bool,
+    project: RunningProject | None = None,
+) -> ExitCode:
     """Play the races, write and print the report, and return the exit code. Only a violation has the code 1."""
     try:
         with stopping_in_order():
-            report = asyncio.run(run_races(scenario, targets, command, folder.path))
+            report = asyncio.run(run_races(scenario, targets, command, folder.path, project))
         write_report(report, folder.path)
     except KeyboardInterrupt:
         warn(["interrupted; points named recarga-… and reservations may stay on the servers"], json=json)

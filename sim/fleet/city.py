@@ -14,7 +14,7 @@ from nodes.domain.ids import owner_of, point_id, slug_from
 from nodes.domain.point import Terms
 from sim.engine.randomness import Randomness
 from sim.fleet.companies import Companies
-from sim.fleet.generated_points import CitySite, Place, add_sites, place_of, scattered_kind, scattered_points
+from sim.fleet.generated_points import CitySite, Place, add_sites, place_in, place_of, scattered_kind, scattered_points
 from sim.fleet.popularity import PointGroup, choose
 from sim.fleet.power_sites import PowerSite
 from sim.fleet.prices import PointPrices
@@ -86,6 +86,8 @@ class City:
     """The companies of the run. None: all nodes serve all drivers."""
     site_ids: dict[str, str] = field(default_factory=dict)
     """Site id by point id, for the points that belong to a site at their node."""
+    near_points_m: float | None = None
+    """Distance from a random point within which drivers appear. None: drivers appear anywhere in ``area``."""
     by_id: dict[str, CityPoint] = field(init=False)
     by_owner: dict[str, list[str]] = field(init=False)
     """Ids of each node's points."""
@@ -128,6 +130,13 @@ class City:
     def choose(self, ids: Sequence[str], count: int, rng: Random) -> list[str]:
         """Draw up to ``count`` different points of ``ids``, weighted by popularity, the first choice first."""
         return choose(self.weights, ids, count, rng)
+
+    def drivers_place(self, rng: Random) -> Place:
+        """Return a random place at which a driver looks for a point."""
+        if self.near_points_m is None or not self.points:
+            return place_in(self.area, rng)
+        centre = rng.choice(self.points).place
+        return place_in(Area.model_construct(lat=centre.lat, lon=centre.lon, radius_m=self.near_points_m), rng)
 
     def group(
         self, *, owner: str | None = None, site: CitySite | None = None, connectors: frozenset[str] | None = None

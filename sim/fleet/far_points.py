@@ -22,10 +22,10 @@ def far_points_warnings(area: Area, look_radius_m: float, places: Sequence[Place
         return
     own = area_of(places)
     if own == area:
-        yield f"{far:,} of {len(places):,} points are farther apart than one network.area reaches, so few searches find any"
+        yield f"{far:,} of {len(places):,} points are farther apart than one network.area reaches, so few searches find any; set fleet.near_points: true"
         return
     yield (
-        f"{far:,} of {count(len(places), 'point')} {'is' if far == 1 else 'are'} out of reach of the drivers, who come to network.area; for the points' own "
+        f"{far:,} of {count(len(places), 'point')} {'is' if far == 1 else 'are'} out of reach of the drivers, who come to network.area; set fleet.near_points: true, or for the points' own "
         f"area, write area: {{lat: {own.lat}, lon: {own.lon}, radius_m: {own.radius_m:.0f}}}"
     )
 

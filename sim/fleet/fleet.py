@@ -65,6 +65,8 @@ class Fleet:
         zipf_s = scenario.fleet.popularity_zipf_s
         start = scenario.time.start
         self.city: City = build_city(network, zipf_s, self._randomness, stations, start)
+        if scenario.fleet.near_points:
+            self.city.near_points_m = scenario.fleet.look_radius_m / 2
         if replay is not None:
             check_replay(self._sessions, replay, scenario.time, self.city)
         add_tariffs(self.city, scenario, locate)
@@ -81,7 +83,7 @@ class Fleet:
         self.city.warnings += [*warnings, *warnings_of(scenario, self.city)]
         self.outages: list[Outage] = outages_of(scenario, self.city, self._randomness, self.end_s)
         """When chargers are out of service, in virtual runs and those without nodes."""
-        if replay is None and count:
+        if replay is None and count and not scenario.fleet.near_points:
             places = [point.place for point in self.city.points]
             self.city.warnings += far_points_warnings(network.area, scenario.fleet.look_radius_m, places)
         self.departed = 0

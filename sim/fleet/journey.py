@@ -15,7 +15,6 @@ from nodes.requests.request import CancelTrip, Nearby, PlanTrip, ReadTrip, Reque
 from nodes.util.backoff import backoff
 from sim.fleet.charging_stay import CLOSING, Stay
 from sim.fleet.driver import Driver
-from sim.fleet.generated_points import place_in
 from sim.fleet.request_outcome import RequestOutcome
 from sim.history import Json
 from sim.scenario.vehicle_class import VehicleClass
@@ -87,7 +86,7 @@ class Itinerary:
         fleet = self._driver.client.scenario.fleet
         # The nearest point could be that of a station with drivers of its own, where this vehicle can't plug in.
         if rng.random() < kind.trip_near_share and not city.station_points:
-            place = place_in(city.area, rng)
+            place = city.drivers_place(rng)
             return StopWish(start_ms, end_ms, (), Nearby(place.lat, place.lon, fleet.look_radius_m))
         wanted = rng.choice(_ALTERNATIVES) if rng.random() < kind.trip_any_of_share else 1
         node_id = rng.choice(self._other_nodes(self.stops[at - 1] if at else None))

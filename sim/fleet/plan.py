@@ -12,7 +12,7 @@ from nodes.domain.frozen import replaced, statically_frozen
 from nodes.domain.point import Connector
 from sim.engine.randomness import Randomness
 from sim.fleet.city import City
-from sim.fleet.generated_points import CitySite, Place, place_in
+from sim.fleet.generated_points import CitySite, Place
 from sim.fleet.site_visitors import SiteVisitors
 from sim.scenario.distribution import TRIP_STOPS_MAX
 from sim.scenario.schema import Fleet, Time
@@ -178,7 +178,7 @@ def draw_visit(
         class_name=kind.name,
         arrival_s=arrival_s,
         home=rng.randrange(len(city.node_ids)) if site is None else city.node_ids.index(site.node_id),
-        place=place_in(city.area, rng) if site is None else site.place,
+        place=city.drivers_place(rng) if site is None else site.place,
         lead_s=max(0.0, kind.lead_s.draw(rng)),
         stay_s=stay_s,
         patience_s=max(0.0, kind.patience_s.draw(rng)),

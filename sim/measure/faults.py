@@ -12,6 +12,8 @@ from sim.measure.waiting import Waiting, waiting
 from sim.scenario.faults import STANDBY_KINDS
 from sim.wording import duration, numeral, percent
 
+OBSERVED = "restart"
+"""The kind of a fault that the run has observed, but not caused."""
 _NAMES = {
     "failover": "failover of the database",
     "broker_crash": "crash of the broker",
@@ -79,6 +81,7 @@ def _drift(parameters: Mapping[str, Any]) -> str:
 
 _AFTER = {"kill": "after a kill", "stop": "after a planned stop", "freeze": "after a freeze"}
 _DETAILS: dict[str, Callable[[Mapping[str, Any]], str]] = {
+    OBSERVED: lambda given: f"observed, not caused by the run: the node's epoch rose to {given['epoch']}",
     "takeover": lambda given: _AFTER[given["after"]],
     "partition": lambda given: " | ".join(", ".join(group) for group in given["groups"]),
     "one_way": lambda given: f"nothing from {', '.join(given['from'])} to {', '.join(given['to'])}",
@@ -164,6 +167,11 @@ class Fault:
     """Number of requests that were under way when the fault began, and got no decision."""
 
     @property
+    def is_observed(self) -> bool:
+        """Whether the run only saw the fault, between the last answer before it (``broken``) and the first after it."""
+        return self.kind == OBSERVED
+
+    @property
     def lasted_s(self) -> float | None:
         """Time from the beginning of the fault to recovery, or None if there was no recovery."""
         return None if self.mended is None else self.mended.at_s - self.broken.at_s
@@ -216,11 +224,18 @@ class Faults:
                 return
         raise ValueError(f"{named(kind, node)}: is {state}, but was not broken")
 
+    def add_observed(self, node: str, after: Moment, before: Moment, epoch: int) -> None:
+        """Add a restart that the run has observed between two moments."""
+        fault = {"kind": OBSERVED, "node": node, "for_s": None, "broken": after, "mending": None, "mended": before}
+        self._found.append(fault | {"parameters": {"epoch": epoch}})
+        self._found.sort(key=lambda found: found["broken"].at_s)
+
     def longest_recovery_s(self) -> float | None:
-        """Return the longest recovery time, or None if there was no fault or some fault had no recovery."""
-        if any(fault["mending"] is None or fault["mended"] is None for fault in self._found):
+        """Return the longest recovery time of the scenario's faults; None if there was none, or one had no recovery."""
+        planned = [fault for fault in self._found if fault["kind"] != OBSERVED]
+        if any(fault["mending"] is None or fault["mended"] is None for fault in planned):
             return None
-        return max((fault["mended"].at_s - fault["mending"].at_s for fault in self._found), default=None)
+        return max((fault["mended"].at_s - fault["mending"].at_s for fault in planned), default=None)
 
     def rows_meanwhile(self, operations: Operations) -> set[int]:
         """Return the requests that were under way during any fault."""

@@ -9,7 +9,7 @@ from nodes.domain.ids import owner_of
 from sim.errors import MeasureError
 from sim.history import HistoryError, Json, read_history
 from sim.measure.columns import Operations, Outcome, Wishes, fates_of, outcome_of, refused_point, wishes_of
-from sim.measure.faults import Faults
+from sim.measure.faults import Faults, Moment
 from sim.measure.outages import OutageLog
 from sim.measure.race_count import Claims
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
@@ -178,6 +178,8 @@ class Recorder:
             self._take_request(line)
         elif line["f"] == "fate":
             recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"))
+        elif line["f"] == "restart":
+            self._take_restart(line["node"], line["value"])
         elif line["f"] == "copy":
             recording.repeats += 1
         elif line["f"] == "gauges":
@@ -190,6 +192,13 @@ class Recorder:
             recording.resources = [ProcessUse(name, **used) for name, used in line["value"].items()]
         elif line["f"] == "end":
             recording.end = facts_from(RunEnd, line["value"])
+
+    def _take_restart(self, node_id: str, restart: Json) -> None:
+        recording = self.recording
+        after, before = (
+            Moment(at_ns / 1e9, recording.civil_ms(at_ns)) for at_ns in (restart["after_ns"], restart["before_ns"])
+        )
+        recording.faults.add_observed(node_id, after, before, restart["epoch"])
 
     def _take_request(self, line: Json) -> None:
         operations = self.recording.operations

@@ -7,6 +7,7 @@ from itertools import cycle, islice
 
 from sim.errors import TargetError
 from sim.outside.checks import half_trips
+from sim.outside.containers import ContainerServer
 from sim.outside.processes import Process
 from sim.outside.races import Racer
 from sim.outside.record import Call, Kind, Point, Race, Reading, letter
@@ -24,7 +25,9 @@ trips and a reservation.
 _POLL_S = 0.5
 
 
-async def play_crash(victim: Process, racer: Racer, trips: TripRacer, bench: Bench, kills_left: int) -> Race | None:
+async def play_crash(
+    victim: Process | ContainerServer, racer: Racer, trips: TripRacer, bench: Bench, kills_left: int
+) -> Race | None:
     """Play one kill with a share of the free points. Return None if there are too few free points."""
     lists_tell = bench.servers.adapter.has_lists and not bench.servers.hides_full_points
     spare = [] if lists_tell else (await _free_points(victim.url, 1, bench))[:1]
@@ -95,7 +98,7 @@ async def _planned(victim: str, trips: TripRacer, bench: Bench, spare: list[Poin
     return calls
 
 
-async def _book_and_kill(race: Race, calls: list[Call], victim: Process, bench: Bench) -> None:
+async def _book_and_kill(race: Race, calls: list[Call], victim: Process | ContainerServer, bench: Bench) -> None:
     """Send the bookings, a crowd at a time, and kill the victim after a random number of grants, or else at the end."""
     waiting = iter(calls)
     grants = random.randint(1, max(1, len(calls) // 2))  # noqa: S311 - no secret

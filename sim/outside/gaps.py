@@ -54,7 +54,7 @@ def _of_unknown_outcomes(races: Sequence[Race]) -> Iterator[str]:
 
 def _of_crashes(bench: Bench, tested: Collection[Check]) -> Iterator[str]:
     if not bench.processes:
-        yield "No server was killed, although race.kills is set. Add race.servers, with the commands that start the servers."
+        yield "No server was killed, although race.kills is set. Add race.servers, with the commands that start the servers, or --compose FILE."
     elif Check.DURABLE not in tested:
         yield f"No booking was checked after a kill. {_for_points(bench)}To leave kills out, set race.kills to 0."
     elif Check.WHOLE_TRIPS in tested and Check.WHOLE_AFTER_CRASH not in tested:

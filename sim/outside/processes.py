@@ -98,7 +98,7 @@ class Process:
             if time.monotonic() > until_s:
                 raise TargetError(
                     f"race.servers: {self.url} still answers after its command was killed, so stop it yourself; "
-                    "the command must run the server itself, not in a container or in the background"
+                    "the command must run the server itself, not in the background; for a container, use --compose FILE"
                 )
             await asyncio.sleep(_POLL_S)
 
@@ -126,12 +126,17 @@ class Process:
             os.killpg(self._shell.pid, number)
 
     async def _answers(self) -> bool:
-        http = Http(self._session, self.url, _END_S)
-        if self.url.startswith(TCP):
-            return await _accepts_connections(http.host, http.port)
-        with suppress(NoDecision):
-            await http.request("OPTIONS", "/")
-        return http.exchanges[-1].status != 0
+        return await answers(self._session, self.url)
+
+
+async def answers(session: aiohttp.ClientSession, url: str) -> bool:
+    """Whether a server sends any HTTP response, or for ``tcp://`` accepts a connection."""
+    http = Http(session, url, _END_S)
+    if url.startswith(TCP):
+        return await _accepts_connections(http.host, http.port)
+    with suppress(NoDecision):
+        await http.request("OPTIONS", "/")
+    return http.exchanges[-1].status != 0
 
 
 async def _accepts_connections(host: str | None, port: int | None) -> bool:

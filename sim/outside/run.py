@@ -20,6 +20,7 @@ from sim.outside.servers import together
 from sim.outside.trial import Bench, tried_servers
 from sim.outside.trips import POINTS_PER_RACE, TripRacer
 from sim.scenario.schema import Scenario
+from sim.worlds.containers.running_project import RunningProject
 
 _RACES_UNTIL_S = 40.0
 """Latest start of a crowd, counted from the trial's start.
@@ -37,10 +38,12 @@ _SIDE_BY_SIDE = 8
 Step = Callable[[], Awaitable[Race | None]]
 
 
-async def run_races(scenario: Scenario, targets: Sequence[str], command: str, folder: Path) -> RaceReport:
+async def run_races(
+    scenario: Scenario, targets: Sequence[str], command: str, folder: Path, project: RunningProject | None = None
+) -> RaceReport:
     """Play a scenario with ``race``, and write the history. Raises ``TargetError`` for a wrong target or adapter."""
     assert scenario.race is not None
-    async with tried_servers(targets, scenario.race, folder) as bench:
+    async with tried_servers(targets, scenario.race, folder, project) as bench:
         servers = bench.servers
         run = _Run(bench, scenario.time.duration_s)
         try:
@@ -132,7 +135,7 @@ class _Run:
         if phase is Phase.CRASHES and not self._settings.kills:
             return "crashes: race.kills is 0"
         if phase is Phase.CRASHES and not self._bench.processes:
-            return "crashes: these need race.servers, with the commands that start the servers"
+            return "crashes: these need race.servers, with the commands that start the servers, or --compose FILE"
         return None
 
     async def _play(self, steps: Iterable[Step], within_s: float, at_once: int = 1) -> None:

@@ -13,6 +13,7 @@ from sim.errors import TargetError
 from sim.measure.columns import Outcome
 from sim.outside import mqtt
 from sim.outside.adapter import load_adapter
+from sim.outside.containers import ContainerServer, container_servers
 from sim.outside.http import NoDecision, open_session
 from sim.outside.processes import Process
 from sim.outside.record import Call, Point, Window, letter
@@ -20,6 +21,7 @@ from sim.outside.seed import ADVICE, Seed
 from sim.outside.servers import Servers, together
 from sim.outside.supply import PLACES_MAX, Supply
 from sim.scenario.race import RaceSettings
+from sim.worlds.containers.running_project import RunningProject
 
 _TRIAL_S = 30.0
 _SPARE_POINTS = 4
@@ -42,7 +44,8 @@ class Bench:
 
     servers: Servers
     supply: Supply
-    processes: list[Process]
+    processes: list[Process | ContainerServer]
+    """The servers that the run can kill."""
     lists: set[tuple[str, str]] = field(default_factory=set)
     reserves: set[tuple[str, str]] = field(default_factory=set)
     tried: dict[str, Point] = field(default_factory=dict)
@@ -91,8 +94,14 @@ class Bench:
 
 
 @asynccontextmanager
-async def tried_servers(targets: Iterable[str], settings: RaceSettings, folder: Path) -> AsyncIterator[Bench]:
-    """Start the scenario's servers, and play the trial. Raises ``TargetError`` for a wrong target or adapter."""
+async def tried_servers(
+    targets: Iterable[str], settings: RaceSettings, folder: Path, project: RunningProject | None = None
+) -> AsyncIterator[Bench]:
+    """Start the scenario's servers, and play the trial. Raises ``TargetError`` for a wrong target or adapter.
+
+    With a Compose ``project``, the run can kill the containers that publish the targets' ports.
+    """
+    targets = [url.rstrip("/") for url in targets]
     urls = list(dict.fromkeys(url.rstrip("/") for url in (*(server.url for server in settings.servers), *targets)))
     seed = Seed(urls)
     adapter = seed.adapter if settings.adapter is None else load_adapter(settings.adapter)
@@ -106,9 +115,12 @@ async def tried_servers(targets: Iterable[str], settings: RaceSettings, folder: 
         for process in processes:
             stack.callback(process.stop)
         await together(process.start() for process in processes)
+        containers = [] if project is None else container_servers(session, project, targets)
+        for container in containers:
+            stack.push_async_callback(container.leave_running)
         broker = None if settings.broker is None else await stack.enter_async_context(mqtt.connected(settings.broker))
         servers = Servers(session, broker, urls, adapter, settings)
-        bench = Bench(servers, Supply(servers), processes)
+        bench = Bench(servers, Supply(servers), [*processes, *containers])
         try:
             async with asyncio.timeout(_TRIAL_S):
                 await _Trial(bench, seed if settings.adapter is None else None).play()

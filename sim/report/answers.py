@@ -229,8 +229,8 @@ def server_figures(report: Report) -> list[Figure]:
         kind = request_name(report.main_booking) if report.main_booking in report.latency_ms else "all kinds"
         simulated = ", simulated" if report.run.is_virtual else ""
         found.append(Figure(f"{milliseconds(pair.from_intended.p99)} ms", name, f"{kind}{simulated}"))
-    if report.faults:
-        found.append(_recovery(report.faults))
+    if planned := [fault for fault in report.faults if not fault.is_observed]:
+        found.append(_recovery(planned))
     elif report.run.duration_s and not report.run.is_virtual:
         per_s = total.offered / report.run.duration_s
         found.append(Figure(numeral(per_s, 3), "requests per second", f"mean over {duration(report.run.duration_s)}"))

@@ -110,6 +110,8 @@ def longest_fault(report: Report) -> str:
     which = f"Longest of {len(report.faults):,} faults" if report.faults[1:] else "Fault"
     cut = f", {count(fault.interrupted, 'request')} cut off" if fault.interrupted else ""
     begun = f"{which}: {fault.words} at {report.run.clock(fault.broken.civil_ms)}{cut}"
+    if fault.is_observed:
+        return f"{begun}; the run observed it, but didn't cause it."
     if fault.mending is None or fault.recovery_s is None:
         return f"{begun}; no recovery."
     return f"{begun}; for {duration(fault.mending.at_s - fault.broken.at_s)}, then {duration(fault.recovery_s)} to recover."

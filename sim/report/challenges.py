@@ -13,7 +13,7 @@ from sim.report.verdict import NOT_TESTED, PROMISES, Challenge, Promise
 from sim.report.wording import listed
 from sim.scenario.modes import is_ignored
 
-_KILLS = ("crash", "takeover", "failover", "restore")
+_KILLS = ("crash", "takeover", "failover", "restore", "restart")
 """Kinds of fault that end a node's process."""
 _OVERLOAD_ERRORS = ("node-busy", "too-many-requests", "deadline-passed")
 

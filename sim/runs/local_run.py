@@ -1,32 +1,35 @@
-"""A run of a scenario in wall-clock time, with real processes on this machine or nodes that run elsewhere."""
+"""A run of a scenario in wall-clock time, on real processes, on containers, or on nodes that run elsewhere."""
 
 import asyncio
 import os
 import time
 from collections.abc import Collection, Generator, Sequence
-from contextlib import AsyncExitStack
+from contextlib import AsyncExitStack, ExitStack
+from functools import partial
 from random import SystemRandom
 from typing import Any, BinaryIO
 
 from simpy import Environment
 from simpy.events import Event
 
-from nodes.domain.ids import owner_of
-from nodes.requests.request import ReadPoint, Request
 from nodes.util.process import allow_open_files
 from sim.engine.pacing import Pacer
 from sim.engine.randomness import Randomness
 from sim.fleet.city import CityPoint
-from sim.fleet.client import FleetClient, Identity
+from sim.fleet.client import FleetClient
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
+from sim.fleet.operator import Watcher
 from sim.fleet.pooled_client import PooledClient
+from sim.history import Json
 from sim.power_log import PowerLog
 from sim.runs.event_loop import uninterrupted
+from sim.runs.final_reads import read_final_points, read_final_views
 from sim.runs.fleet_part import Assignment
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.recent_requests import RecentRequests
+from sim.runs.restart_watch import RestartWatch
 from sim.runs.run_folder import RunFolder, RunRecord
 from sim.runs.scheduler_problems import log_scheduler_problems
 from sim.runs.split_fleet import SplitFleet, WholeFleet
@@ -36,9 +39,9 @@ from sim.scenario.faults import Fault, OneWay, Partition
 from sim.scenario.load import LoadedScenario
 from sim.scenario.quantities import NOT_NODES, VEHICLES
 from sim.wording import numeral
+from sim.worlds.containers.own_world import ComposeWorld
 from sim.worlds.http_target import HttpTarget
 from sim.worlds.local import LocalWorld
-from sim.worlds.local_convergence import wait_for_convergence
 from sim.worlds.namespaces import Namespaces
 from sim.worlds.process import BrokerKind, resource_usage
 from sim.worlds.remote import RemoteWorld
@@ -49,25 +52,23 @@ _UNPLUG_S = 30.0
 _PROGRESS_S = 0.25
 _QUICK_START_NODES = 8
 """Maximum size of a network that starts within seconds, and so reports no progress while starting."""
-_CONCURRENT_READS = 50
 _OTHER_FILES = 256
 """Open files besides the vehicles' connections: history, logs, pipes of the processes."""
-_CONVERGENCE_S = 60.0
-"""Wall-clock seconds that views and trips have to converge after all faults have ended and all vehicles have left."""
 
 
 class LocalRun:
     """Plays a scenario and leaves its history and the nodes' databases in the run folder.
 
-    Starts the nodes on this machine, or uses the nodes of ``remote``, on which ``discover`` was called before.
+    Starts the nodes on this machine, as processes or ``on_containers``. Or uses the nodes of ``remote``, on which
+    ``discover`` was called before.
 
     Stages of ``play``:
 
     1. Start broker and nodes with their civil time stopped, and wait until all nodes know all points.
     2. Start the civil time and, at the same moment, the vehicles (``_run_vehicles``) and the faults (``_nemesis``).
     3. At the end of the scenario, or when a limit aborts the run, let the vehicles unplug (``closing``).
-    4. After faults, wait until views and trips have converged.
-    5. Read every point from its owner, for the audit; then stop the processes.
+    4. Wait until views and trips have converged.
+    5. Read the views, and every point from its owner, for the audit; then stop the processes.
     """
 
     def __init__(
@@ -82,6 +83,8 @@ class LocalRun:
         point_ids: Collection[str] = (),
         workers: Sequence[Worker] | None = None,
         guest_stations: GuestStations | None = None,
+        *,
+        on_containers: bool = False,
     ) -> None:
         """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names.
 
@@ -97,8 +100,8 @@ class LocalRun:
         self._fleet = Fleet(loaded.scenario, loaded.problem)
         self._vehicles = SplitFleet(self._fleet, loaded, workers) if workers else WholeFleet(self._fleet)
         self._recent = RecentRequests()
-        self._namespaces = _namespaces(loaded)
-        self._credentials = None if remote is None else remote.credentials
+        self._restart_watch = RestartWatch()
+        self._namespaces = None if on_containers or remote is not None else _namespaces(loaded)
         self._run_id = f"{SystemRandom().getrandbits(32):08x}" if guest_stations is None else guest_stations.run_id
         self._stations = None if guest_stations is None else guest_stations.stations
         if guest_stations is not None:
@@ -106,6 +109,8 @@ class LocalRun:
         self.driver_suffix = "" if remote is None else f"-{self._run_id}"
         """Suffix of the ids of this run's drivers, which tells the run's data on remote nodes from everybody else's."""
         self._mode_members: dict[str, Any] = {"mode": "local", "broker": broker.value}
+        self._world: LocalWorld | ComposeWorld | RemoteWorld
+        network = loaded.scenario.network
         if remote is not None:
             self._mode_members = {
                 "mode": "remote",
@@ -113,14 +118,19 @@ class LocalRun:
                 "unused_points": sorted(set(point_ids).difference(point.id for point in self._points())),
                 "ignored": list(ignored),
             }
-        self._world = remote or (StandbyWorld if loaded.scenario.has_standbys else LocalWorld)(
-            self._fleet.city,
-            folder.nodes,
-            broker=broker,
-            namespaces=self._namespaces,
-            strategy=loaded.scenario.network.strategy,
-            keep_history_s=loaded.scenario.network.keep_history_s,
-        )
+            self._world = remote
+        elif on_containers:
+            self._mode_members = {"mode": "compose", "broker": BrokerKind.MOSQUITTO.value}
+            self._world = ComposeWorld(self._fleet.city, network, folder.path, self._show_phase)
+        else:
+            self._world = (StandbyWorld if loaded.scenario.has_standbys else LocalWorld)(
+                self._fleet.city,
+                folder.nodes,
+                broker=broker,
+                namespaces=self._namespaces,
+                strategy=network.strategy,
+                keep_history_s=network.keep_history_s,
+            )
 
     @property
     def warnings(self) -> list[str]:
@@ -160,34 +170,41 @@ class LocalRun:
 
     async def _play(self) -> None:
         self._folder.write_scenario(self._loaded.resolved)
-        vehicles = self._fleet.size
-        self._on_progress(Progress("starting the network", vehicles=vehicles))
+        self._show_phase("starting the network")
         start_ms = int(self._scenario.time.start.timestamp() * 1000)
-        if isinstance(self._world, LocalWorld) and len(self._fleet.city.node_ids) > _QUICK_START_NODES:
-            await self._world.start(civil_ms=start_ms, on_started=self._show_started)
+        world = self._world
+        if isinstance(world, LocalWorld) and len(self._fleet.city.node_ids) > _QUICK_START_NODES:
+            await world.start(civil_ms=start_ms, on_started=self._show_started)
         else:
-            await self._world.start(civil_ms=start_ms)
+            await world.start(civil_ms=start_ms)
         # A connection that can't be opened would look like a node that is down.
-        allow_open_files(len(self._world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
-        target = HttpTarget(self._world.urls, self._scenario.client.connections_max, self._credentials)
-        try:
-            await self._world.wait_until_ready()
-            if self._stations is None and self._fleet.city.stations:
-                self._stations = await own_stations(self._scenario, self._fleet.city, self._world.urls)
-            await self._vehicles.prepare(
-                Assignment(self._scenario, self._fleet, self.urls, self._credentials, self._run_id, self.driver_suffix)
-            )
-            with self._folder.history.open("wb") as file, PowerLog.open(self._folder.power) as power_log:
+        allow_open_files(len(world.urls) * self._scenario.client.connections_max + _OTHER_FILES)
+        target = HttpTarget(world.urls, self._scenario.client.connections_max, world.credentials)
+        with ExitStack() as files:
+            try:
+                await world.wait_until_ready()
+                if self._stations is None and self._fleet.city.stations:
+                    operator = world.credentials.operator
+                    self._stations = await own_stations(self._scenario, self._fleet.city, world.urls, operator)
+                await self._vehicles.prepare(
+                    Assignment(
+                        self._scenario, self._fleet, self.urls, world.credentials, self._run_id, self.driver_suffix
+                    )
+                )
+                file = files.enter_context(self._folder.history.open("wb"))
+                power_log = files.enter_context(PowerLog.open(self._folder.power))
                 await self._run_vehicles(target, file, power_log, start_ms)
-                log_scheduler_problems(self._folder.nodes, self._fleet.city, power_log)
-        finally:
-            await target.close()
-            self._on_progress(Progress("stopping the network", departed=self._fleet.departed, vehicles=vehicles))
-            await uninterrupted(self._world.stop())  # remote nodes' exports say what to give back
+            finally:
+                await target.close()
+                self._show_phase("stopping the network")
+                await uninterrupted(world.stop())  # remote nodes' exports say what to give back
+            log_scheduler_problems(self._folder.nodes, self._fleet.city, power_log)  # containers' logs exist only now
+
+    def _show_phase(self, phase: str) -> None:
+        self._on_progress(Progress(phase, departed=self._fleet.departed, vehicles=self._fleet.size))
 
     def _show_started(self, started: int) -> None:
-        phase = f"starting the network: {started} of {len(self._fleet.city.node_ids)} nodes are up"
-        self._on_progress(Progress(phase, vehicles=self._fleet.size))
+        self._show_phase(f"starting the network: {started} of {len(self._fleet.city.node_ids)} nodes are up")
 
     async def _run_vehicles(self, target: HttpTarget, file: BinaryIO, power_log: PowerLog, start_ms: int) -> None:
         """Play the scenario on nodes that are ready, and write the history."""
@@ -207,7 +224,7 @@ class LocalRun:
             environment=environment,
             bridge=pacer,
             target=target,
-            history=self._vehicles.history(file, self._recent.observer(limits.on_record)),
+            history=self._vehicles.history(file, self._recent.observer(partial(self._observe, limits))),
             randomness=Randomness(scenario.seed),
             city=self._fleet.city,
             run_id=self._run_id,
@@ -218,7 +235,7 @@ class LocalRun:
             power_log=power_log,
         )
         record = RunRecord(self._loaded, self._fleet, client)
-        record.begin(command=self._command, scale=scale, **self._mode_members)
+        record.begin(command=self._command, scale=scale, has_retry_after=True, **self._mode_members)
         faults = [environment.process(self._nemesis(pacer, record, fault, limits)) for fault in scenario.faults]
         fleet = self._vehicles.start(client, start_ns)
         finished = environment.process(self._phases(fleet, client, faults, limits))
@@ -228,14 +245,14 @@ class LocalRun:
                 await self._watch_with_stations(pacer, record, finished, client)
             finally:
                 await uninterrupted(self._vehicles.stop())
-            if self._scenario.faults:
-                record.local_convergence(await wait_for_convergence(self._world.urls, _CONVERGENCE_S))
-            await self._final_reads(client)
+            await self._read_final_state(client, record)
         finally:
             pacer.close()  # also after an error: a fault that went on could restart a process that was stopped
             client.history.flush()
         generator = {"vehicles": resource_usage(os.getpid())} | self._vehicles.resource_usage()
-        record.resources(self._world.resource_usage() | generator)
+        world = self._world
+        network = await world.measure_usage() if isinstance(world, ComposeWorld) else world.resource_usage()
+        record.resources(network | generator)
         record.end(
             **({} if self._stations is None else with_lateness_of(self._stations, client)),
             aborted_by=limits.aborted_by,
@@ -244,6 +261,23 @@ class LocalRun:
             lost_workers=self._vehicles.lost_workers(),
         )
         client.history.flush()
+
+    def _observe(self, limits: LimitWatch, line: Json) -> None:
+        self._restart_watch.record(line)
+        if limits.on_record is not None:
+            limits.on_record(line)
+
+    async def _read_final_state(self, client: FleetClient, record: RunRecord) -> None:
+        """Read views and points for the audit, and record the restarts that all answers have shown."""
+        world = self._world
+        if self._scenario.faults or len(world.urls) > 1:
+            self._show_phase("waiting until the nodes' views agree")
+            are_own = not isinstance(world, RemoteWorld)
+            await read_final_views(client, record, world.urls, world.credentials.operator, are_own=are_own)
+        await read_final_points(client, self._points())
+        client.history.flush()
+        for node_id, restart in self._restart_watch.restarts:
+            record.restart(node_id, restart)
 
     async def _watch_with_stations(self, pacer: Pacer, record: RunRecord, finished: Event, client: FleetClient) -> None:
         async with AsyncExitStack() as stack:
@@ -260,8 +294,11 @@ class LocalRun:
         In a run with only stations, remote nodes needn't have points for vehicles.
         """
         city = self._fleet.city
-        has_only_stations = city.stations and not self._fleet.numbers and not self._scenario.crowds_per_hour
-        return [*(() if has_only_stations else city.points), *city.station_points]
+        return [*(() if self._has_only_stations else city.points), *city.station_points]
+
+    @property
+    def _has_only_stations(self) -> bool:
+        return bool(self._fleet.city.stations) and not self._fleet.numbers and not self._scenario.crowds_per_hour
 
     def _phases(
         self, fleet: Event, client: FleetClient, faults: Sequence[Event], limits: LimitWatch
@@ -274,6 +311,9 @@ class LocalRun:
         limits.start()
         crowds = Crowds.of_scenario(client)
         environment.process(crowds.run())
+        if client.city.points and not self._has_only_stations:
+            rng = Randomness(self._scenario.seed).stream("views")
+            environment.process(Watcher(client).watch_views(rng, self._scenario.virtual.view_reads_per_hour))
         last_crowd = environment.timeout(time_spec.duration_s if self._scenario.crowds_per_hour else 0)
         yield (fleet & last_crowd) | end
         if (left_s := self._scenario.stations_until_s - environment.now) > 0:
@@ -324,18 +364,6 @@ class LocalRun:
             for task in (running, failing):
                 task.cancel()
             await asyncio.gather(running, failing, return_exceptions=True)
-
-    async def _final_reads(self, client: FleetClient) -> None:
-        """Read every point from its owner. The audit compares the answers with the history."""
-        points = self._points()
-        for start in range(0, len(points), _CONCURRENT_READS):
-            reads = []
-            for number, point in enumerate(points[start : start + _CONCURRENT_READS], start):
-                reader = Identity(-1, "reader", -1 - number)
-                owner = owner_of(point.id)
-                read = Request(point.id, ReadPoint())
-                reads.append(client.send(reader, "read", owner, read, {"what": "point"}, is_scheduled=False))
-            await asyncio.gather(*reads)
 
 
 def _namespaces(loaded: LoadedScenario) -> Namespaces | None:

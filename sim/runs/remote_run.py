@@ -14,6 +14,7 @@ from nodes.domain.ids import owner_of
 from nodes.points import read_points_file
 from nodes.requests.request import Request
 from sim.databases import open_read_only
+from sim.fleet.fleet import Fleet
 from sim.fleet.target import NoAnswerError, NotSentError
 from sim.runs.event_loop import uninterrupted
 from sim.runs.local_run import LocalRun
@@ -24,6 +25,8 @@ from sim.runs.workers import Worker, preparation_s
 from sim.scenario.load import load_scenario
 from sim.scenario.modes import check_nodes, check_rate, check_remote, ignored_keys, warnings_in_mode
 from sim.wording import listed
+from sim.worlds.containers.running_project import RunningProject
+from sim.worlds.containers.running_world import RunningProjectWorld
 from sim.worlds.credentials import Credentials
 from sim.worlds.http_target import HttpTarget
 from sim.worlds.remote import RemoteError, RemoteWorld
@@ -42,7 +45,8 @@ class RemoteRun:
 
     ``changes`` are overrides of the scenario, as for ``load_scenario``. ``warn`` is called with warnings.
     ``head_start_s`` replaces the default time for planning the fleet, which suffices for the largest fleet. For
-    ``workers``, see ``LocalRun``.
+    ``workers``, see ``LocalRun``. With a Compose ``project``, the run uses the project's nodes instead of ``targets``,
+    and plays the scenario's faults on the project's containers.
     """
 
     def __init__(
@@ -57,19 +61,25 @@ class RemoteRun:
         warn: Callable[[Iterable[str]], None] = lambda _: None,
         head_start_s: float | None = None,
         workers: Sequence[Worker] | None = None,
+        project: RunningProject | None = None,
     ) -> None:
         """Load the scenario. Raises ``DocumentError`` if the scenario cannot be played on remote nodes."""
         self._path = path
         self._changes = list(changes)
         self._loaded = load_scenario(path, self._changes)
-        check_remote(self._loaded)
+        check_remote(self._loaded, None if project is None else project.hosts())
         self._folder = folder
         self._command = command
         self._on_progress = on_progress
         self._warn = warn
         self._head_start_s = head_start_s or _HEAD_START_S
         self._workers = workers
-        self._world = RemoteWorld(targets, folder.nodes, credentials or Credentials())
+        credentials = credentials or Credentials()
+        self._world: RemoteWorld
+        if project is None:
+            self._world = RemoteWorld(targets, folder.nodes, credentials)
+        else:
+            self._world = RunningProjectWorld(project, folder.nodes, credentials)
 
     async def play(self) -> None:
         """Play the scenario. Raises ``RemoteError`` or ``DocumentError`` if the nodes do not match the scenario."""
@@ -120,6 +130,10 @@ class RemoteRun:
 
         Raises ``DocumentError`` if the scenario names points that do not exist.
         """
+        if isinstance(self._world, RunningProjectWorld):
+            city = await asyncio.to_thread(lambda: Fleet(self._loaded.scenario, self._loaded.problem).city)
+            if filled := await self._world.fill_empty_nodes(city):
+                self._warn([f"{listed(filled)} had no points, so the run has added the scenario's; they will stay"])
         files = await self._world.fetch_points()
         named = self._loaded.scenario.network.points_files
         for node_id, file in named.items():

@@ -13,6 +13,7 @@
 ``report.html``       the report as one HTML file
 ``tables/*.csv``      the report's tables in full
 ``nodes/<id>.db``     each node's database; beside it its points file and log
+``compose/``          the Compose project of a run on containers
 ``nodes/.run``        SHA-256 of ``scenario.yaml``: a run has made the folder
 ====================  =======================================================
 """
@@ -159,7 +160,7 @@ class RunFolder:
         """Whether the folder holds only the files of a run that ended before the first request, such as for lack of
         a broker.
         """
-        if {entry.name for entry in self.path.iterdir()} != {self.scenario.name, self.nodes.name}:
+        if {entry.name for entry in self.path.iterdir()} - {"compose"} != {self.scenario.name, self.nodes.name}:
             return False
         return self._mark.is_file() and self._mark.read_text(encoding="ascii") == self._scenario_hash()
 
@@ -252,6 +253,10 @@ class RunRecord:
         value = {"state": state, **plain_fault(fault)}
         civil_ms = self._client.start_ms + int(civil_s * 1000)
         self._write("nemesis", fault.kind, value=value, node=fault.on_node, civil_ms=civil_ms)
+
+    def restart(self, node_id: str, restart: dict[str, Any]) -> None:
+        """Record a node's restart that the run has observed, but not caused (``sim.runs.restart_watch``)."""
+        self._write("run", "restart", node=node_id, value=restart)
 
     def heal(self) -> None:
         """Record the end of the safety phase. From now on the nodes must make progress and their views must

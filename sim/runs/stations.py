@@ -21,9 +21,11 @@ from sim.worlds.stations import account_of
 _TICK_S = 0.02
 
 
-async def own_stations(scenario: Scenario, city: City, urls: Mapping[str, str]) -> LiveStations:
-    """Register and return the stations, at nodes that the run has started."""
-    registry = StationRegistry(urls, {})
+async def own_stations(
+    scenario: Scenario, city: City, urls: Mapping[str, str], headers: Mapping[str, str] | None = None
+) -> LiveStations:
+    """Register and return the stations, at nodes that the run has started. ``headers`` have an operator's token."""
+    registry = StationRegistry(urls, headers or {})
     accounts = [account_of(place, scenario.network.stations) for place in city.stations]
     await registry.register(accounts)
     return LiveStations(scenario, accounts, registry.endpoints, city.power_site_of)

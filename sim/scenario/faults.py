@@ -1,7 +1,8 @@
 """Faults that a scenario schedules: one model per kind.
 
 ``crash``, ``pause``, ``takeover``, ``failover``, ``broker_crash`` and ``broker_pause`` work in virtual and local runs;
-``partition`` and ``one_way`` too, if the machine has network namespaces; the others in virtual runs only. Hosts are node ids,
+``partition`` and ``one_way`` too, if the machine has network namespaces; the others in virtual runs only. Containers
+play ``crash``, ``pause``, ``broker_crash``, ``broker_pause`` and ``partition``. Hosts are node ids,
 ``broker``, and ``vehicles`` for all vehicles together.
 """
 
@@ -144,9 +145,10 @@ class Partition(BaseFault):
 
     def cuts(self, sender: str, receiver: str) -> bool:
         """Whether messages from ``sender`` to ``receiver`` are lost."""
-        return self._group(sender) != self._group(receiver)
+        return self.group_of(sender) != self.group_of(receiver)
 
-    def _group(self, host: str) -> int:
+    def group_of(self, host: str) -> int:
+        """Return the number of a host's group, from 0."""
         return next((number for number, group in enumerate(self.groups) if host in group), 0)
 
 
@@ -338,6 +340,8 @@ STANDBY_KINDS = ("takeover", "failover")
 """Kinds of fault that make every node run with a standby."""
 LOCAL_KINDS = ("crash", "pause", *STANDBY_KINDS, "broker_crash", "broker_pause", "partition", "one_way")
 """Faults that also work in local runs; the last two need network namespaces."""
+CONTAINER_KINDS = ("crash", "pause", "broker_crash", "broker_pause", "partition")
+"""Faults that also work on containers."""
 
 
 def plain_fault(fault: Fault) -> dict[str, Any]:

@@ -74,6 +74,8 @@ class Fleet(ScenarioModel):
     """Number of points that a driver considers in one search."""
     look_radius_m: Annotated[float, Field(gt=0, le=200_000)] = 2_500
     """Radius in which a driver searches for points."""
+    near_points: bool = False
+    """Whether drivers appear near a random point, instead of anywhere in ``network.area``. Use it for points in many cities."""
     meter_every_s: Annotated[float, Field(ge=1)] = 300
     """Interval between two meter readings of a session, in seconds of civil time."""
     classes: Annotated[list[VehicleClass], Field(min_length=1)] = [VehicleClass()]

@@ -12,6 +12,7 @@
     area: {lat: 38.7369, lon: -9.1427, radius_m: 3000}
     strategy: row_lock
     keep_history_s: 600
+    container_cpus: 0.5
     points_files: {north: north.yaml}
     stations:
       {delivery_s: 300, storms: [{at_s: 600, share: 0.5, restart: true}],
@@ -23,6 +24,7 @@
     vehicles: 150
     ramp: [{at_s: 0, rate_per_s: 0}, {at_s: 3600, rate_per_s: 0.01}]
     look_radius_m: 1000
+    near_points: true
     greedy_bursts_per_hour: 60
     greedy_burst_size: 50
     only: [3, 17]

@@ -1,24 +1,27 @@
-"""Checks that a scenario can run in local mode, or against the given nodes in remote mode, and which settings have no
+"""Checks that a scenario can run in local mode, on containers, or against the given nodes in remote mode, and which settings have no
 effect in a mode.
 """
 
 import re
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Collection, Iterable, Iterator, Sequence
 
 from pydantic import BaseModel
 
 from nodes.documents import DocumentError
 from nodes.documents.problems import Problem
-from sim.scenario.faults import LOCAL_KINDS
+from sim.scenario.faults import CONTAINER_KINDS, LOCAL_KINDS, BrokerFault
 from sim.scenario.limits import OF_STATIONS
 from sim.scenario.load import LoadedScenario
+from sim.scenario.quantities import BROKER
 from sim.scenario.schema import Client, Scenario
 from sim.scenario.tariffs import tariff_keys
 from sim.scenario.virtual import Virtual
 from sim.wording import listed, numeral
 
 _ONLY_VIRTUAL = "happens in virtual runs only"
-_NO_REMOTE_FAULTS = "a remote run injects no faults: it has no control over the nodes"
+_NO_REMOTE_FAULTS = (
+    "a remote run injects no faults: it has no control over the nodes, unless --compose names their project"
+)
 _NO_REMOTE_LIMITS = (
     "a remote run sets no limits on the nodes' points; remove this key, or play the scenario in another mode"
 )
@@ -26,10 +29,10 @@ _NO_REMOTE_TARIFFS = "a remote run leaves the nodes' tariffs as they are; remove
 _NO_REMOTE_CHARGERS = "a remote run creates no chargers; list the nodes' own under points, instead of chargers"
 
 
-_ALL = frozenset({"virtual", "model", "local", "remote"})
+_ALL = frozenset({"virtual", "model", "local", "compose", "remote"})
 _WITH_NODES = _ALL - {"model"}
 _OWN_POINTS = _ALL - {"remote"}
-_REAL = frozenset({"local", "remote"})
+_REAL = frozenset({"local", "compose", "remote"})
 _SIMULATED = _ALL - _REAL
 _VIRTUAL = frozenset({"virtual"})
 _POWER_KEYS = (
@@ -52,6 +55,7 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("", "tariffs", _OWN_POINTS),
     **_each("network.sites[]", "tariff", _OWN_POINTS),
     **_each("network", "strategy keep_history_s", _WITH_NODES - {"remote"}),
+    **_each("network", "container_cpus", frozenset({"compose"})),
     **_each("network", "stations", _WITH_NODES),
     **_each("network", "companies parties", _VIRTUAL),
     **_each("network.power", f"{_POWER_KEYS} per_node", _ALL),
@@ -68,20 +72,20 @@ _PLAYED_IN: dict[str, frozenset[str]] = {
     **_each("network.kinds[]", "ocpp", _VIRTUAL),
     **_each("network.sites[].chargers", "ocpp", _VIRTUAL),
     **_each("fleet", "vehicles rate_per_h arrivals popularity_zipf_s candidates look_radius_m meter_every_s", _ALL),
-    **_each("fleet", "ramp classes replay only", _ALL),
+    **_each("fleet", "ramp classes replay only near_points", _ALL),
     **_each("fleet", "crowds_per_hour crowd_size", _WITH_NODES),
     **_each("fleet", "greedy_bursts_per_hour greedy_burst_size", _VIRTUAL),
-    **_each("", "faults", _WITH_NODES - {"remote"}),
+    **_each("", "faults", _WITH_NODES),
     **_each("", "random_faults", _VIRTUAL),
     **_each("", "race", frozenset()),  # ``sim.outside`` plays it, instead of any mode
-    **_each("virtual", "crowds_per_hour crowd_size through_api", _WITH_NODES),
+    **_each("virtual", "crowds_per_hour crowd_size through_api view_reads_per_hour", _WITH_NODES),
     **_each("virtual", "latency_ms links fsync_ms read_ms boot_s clock_skew_ms shuffle buggify limits", _VIRTUAL),
     **_each("virtual", "crash_at_commit_share repeat_share operator_acts_per_hour nuisance_per_hour", _VIRTUAL),
     **_each(
         "virtual", "meter_values_per_hour grid_limits_per_hour billing_acts_per_hour retirements_per_hour", _VIRTUAL
     ),
     **_each("virtual", "relocations_per_hour archive_fault_share agreement_ends_per_hour", _VIRTUAL),
-    **_each("virtual", "view_reads_per_hour point_reads_per_hour settle_s cpu cores broker_us", _VIRTUAL),
+    **_each("virtual", "point_reads_per_hour settle_s cpu cores broker_us", _VIRTUAL),
     **_each("client", "timeout_ms retries_max follows_owner tab_share", _WITH_NODES),
     **_each("client", "connections_max", _REAL),
     **_each("generator", "late_ms_p99_max begun_share_max", _REAL),
@@ -98,9 +102,10 @@ _OF_CLOCKS = ("time.", "generator.")
 A mode that ignores these keys still answers the same question.
 """
 _WHY_IGNORED = {
-    "virtual": "in virtual time, which has no wall clock and no limit of connections",
+    "virtual": "in virtual time, which has no wall clock, no containers and no limit of connections",
     "model": "without nodes",
     "local": "in a local run, whose network, disks and clocks are real, and which plays only vehicles, crowds and stations",
+    "compose": "on containers, whose network, disks and clocks are real, and which get only vehicles, crowds and stations",
     "ocpp": "at another central system, where only stations are played, from now on, and all drivers use cards",
     "remote": "in a remote run, which begins now, takes nodes and points as they are, and plays only vehicles, crowds and stations",
 }
@@ -227,19 +232,59 @@ def check_local(loaded: LoadedScenario) -> None:
         if fault.kind not in LOCAL_KINDS:
             message = f"{fault.kind} {_ONLY_VIRTUAL}; local runs have {', '.join(LOCAL_KINDS)}"
             problems.append(loaded.problem(("faults", at, "kind"), message))
-    for kind, rate in loaded.scenario.random_faults.rates():
-        if rate.per_hour:
-            message = f"{kind} at random {_ONLY_VIRTUAL}; list the faults of a local run under 'faults'"
-            problems.append(loaded.problem(("random_faults", kind), message, on_key=True))
-    if loaded.scenario.network.strategy == "none":
-        problems.append(loaded.problem(("network", "strategy"), f"none {_ONLY_VIRTUAL}"))
+    problems += _random_fault_problems(loaded)
+    problems += _strategy_problems(loaded)
     problems += _standby_problems(loaded)
-    problems += _stations_problems(loaded)
-    problems += _outage_problems(loaded)
-    problems += _ocpp_problems(loaded)
-    problems += _greedy_problems(loaded)
+    problems += _real_time_problems(loaded)
     if problems:
         raise DocumentError(problems)
+
+
+def check_compose(loaded: LoadedScenario) -> None:
+    """Check that a scenario can run on containers of its own. Raises ``DocumentError`` with every problem."""
+    check_deployable(loaded)
+    problems = [*_container_fault_problems(loaded), *_random_fault_problems(loaded), *_real_time_problems(loaded)]
+    if problems:
+        raise DocumentError(problems)
+
+
+def check_deployable(loaded: LoadedScenario) -> None:
+    """Check that a scenario's network can be written as a Compose project. Raises ``DocumentError``."""
+    refuse_companies(loaded)
+    problems = _strategy_problems(loaded)
+    if "keeper" in loaded.scenario.network.node_ids:
+        problems.append(
+            loaded.problem(("network", "nodes"), "keeper is the service that has the keys; rename the node")
+        )
+    if problems:
+        raise DocumentError(problems)
+
+
+def _container_fault_problems(loaded: LoadedScenario) -> Iterator[Problem]:
+    """Yield a problem for each fault that Docker can't play, with the modes that can."""
+    for at, fault in enumerate(loaded.scenario.faults):
+        if fault.kind not in CONTAINER_KINDS:
+            modes = "--mode local or --mode virtual" if fault.kind in LOCAL_KINDS else "--mode virtual"
+            message = f"{fault.kind} needs {modes}; containers have {', '.join(CONTAINER_KINDS)}"
+            yield loaded.problem(("faults", at, "kind"), message)
+
+
+def _random_fault_problems(loaded: LoadedScenario) -> Iterator[Problem]:
+    for kind, rate in loaded.scenario.random_faults.rates():
+        if rate.per_hour:
+            message = f"{kind} at random {_ONLY_VIRTUAL}; list the faults of a real run under 'faults'"
+            yield loaded.problem(("random_faults", kind), message, on_key=True)
+
+
+def _strategy_problems(loaded: LoadedScenario) -> list[Problem]:
+    if loaded.scenario.network.strategy != "none":
+        return []
+    return [loaded.problem(("network", "strategy"), f"none {_ONLY_VIRTUAL}")]
+
+
+def _real_time_problems(loaded: LoadedScenario) -> list[Problem]:
+    """Return the problems that all modes with real nodes have."""
+    return [*_stations_problems(loaded), *_outage_problems(loaded), *_ocpp_problems(loaded), *_greedy_problems(loaded)]
 
 
 def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:
@@ -255,20 +300,17 @@ def _standby_problems(loaded: LoadedScenario) -> Iterator[Problem]:
         has_failed_over |= fault.kind == "failover"
 
 
-def check_remote(loaded: LoadedScenario) -> None:
-    """Check that a scenario can run on existing nodes. Raises ``DocumentError`` with every problem and its position."""
+def check_remote(loaded: LoadedScenario, containers: Collection[str] | None = None) -> None:
+    """Check that a scenario can run on existing nodes. Raises ``DocumentError`` with every problem and its position.
+
+    ``containers`` names the hosts whose containers the run may disturb. None: the run has no control over any.
+    """
     refuse_companies(loaded)
     refuse_asking(loaded)
     scenario = loaded.scenario
-    problems = [
-        loaded.problem(("faults", at, "kind"), f"{fault.kind}: {_NO_REMOTE_FAULTS}")
-        for at, fault in enumerate(scenario.faults)
-    ]
-    problems += [
-        loaded.problem(("random_faults", kind), _NO_REMOTE_FAULTS)
-        for kind, rate in scenario.random_faults.rates()
-        if rate.per_hour
-    ]
+    problems = list(
+        _remote_fault_problems(loaded) if containers is None else _project_fault_problems(loaded, containers)
+    )
     problems += [
         loaded.problem(("network", "sites", at), _NO_REMOTE_CHARGERS)
         for at, site in enumerate(scenario.network.sites)
@@ -280,12 +322,27 @@ def check_remote(loaded: LoadedScenario) -> None:
         if power.has_limit
     ]
     problems += [loaded.problem(path, _NO_REMOTE_TARIFFS, on_key=True) for path, _ in tariff_keys(scenario)]
-    problems += _stations_problems(loaded)
-    problems += _outage_problems(loaded)
-    problems += _ocpp_problems(loaded)
-    problems += _greedy_problems(loaded)
+    problems += _real_time_problems(loaded)
     if problems:
         raise DocumentError(problems)
+
+
+def _remote_fault_problems(loaded: LoadedScenario) -> Iterator[Problem]:
+    for at, fault in enumerate(loaded.scenario.faults):
+        yield loaded.problem(("faults", at, "kind"), f"{fault.kind}: {_NO_REMOTE_FAULTS}")
+    for kind, rate in loaded.scenario.random_faults.rates():
+        if rate.per_hour:
+            yield loaded.problem(("random_faults", kind), _NO_REMOTE_FAULTS)
+
+
+def _project_fault_problems(loaded: LoadedScenario, containers: Collection[str]) -> Iterator[Problem]:
+    """Yield the problems of faults on the containers of a running Compose project."""
+    yield from _container_fault_problems(loaded)
+    yield from _random_fault_problems(loaded)
+    for at, fault in enumerate(loaded.scenario.faults):
+        needs_broker = isinstance(fault, BrokerFault) or any(host == BROKER for _, host in fault.named_hosts())
+        if needs_broker and BROKER not in containers:
+            yield loaded.problem(("faults", at, "kind"), "needs a project whose nodes use one broker of that project")
 
 
 def _greedy_problems(loaded: LoadedScenario) -> list[Problem]:

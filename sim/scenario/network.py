@@ -113,6 +113,11 @@ class Network(ScenarioModel):
     """
     keep_history_s: Annotated[int, Field(ge=1, le=10**9)] | None = None
     """Age at which nodes move their history to an archive in the run's folder (docs/guides/archive_history.md). Default: never."""
+    container_cpus: Annotated[float, Field(ge=0.05, le=1_000)] | None = None
+    """Number of cores that each node's container and the broker's may use with ``--mode compose``, such as 0.5.
+
+    Default: no limit.
+    """
     points_files: dict[NodeId, str] = {}
     """Points files by node, instead of generated points. Paths are relative to the scenario file."""
     stations: Stations = Stations()

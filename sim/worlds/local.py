@@ -4,7 +4,7 @@ namespace.
 
 import asyncio
 import time
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from contextlib import suppress
 from pathlib import Path
 from typing import Any
@@ -18,6 +18,7 @@ from sim.fleet.city import City
 from sim.fleet.power_setup import own_schedulers
 from sim.processes.python import usable_cores
 from sim.scenario.faults import BrokerFault, Fault, OneWay, Partition
+from sim.worlds.credentials import Credentials
 from sim.worlds.namespaces import Namespaces
 from sim.worlds.process import (
     BrokerKind,
@@ -64,6 +65,8 @@ class LocalWorld:
         keep_history_s: int | None = None,
     ) -> None:
         self.urls: dict[str, str] = {}
+        self.credentials = Credentials()
+        """No tokens: the nodes have no keys."""
         self._city = city
         self._folder = folder
         self._civil_time = folder / "civil_time.json"
@@ -127,14 +130,7 @@ class LocalWorld:
         """
         if timeout_s is None:
             timeout_s = max(_MEETING_S, _MEETING_PER_NODE_S * len(self.urls))
-        total = len(self._city.points)
-        deadline_s = time.monotonic() + timeout_s
-        async with aiohttp.ClientSession() as session:
-            for node_id, url in self.urls.items():
-                while not await _has_its_share(session, url, len(self.urls), total):
-                    if time.monotonic() > deadline_s:
-                        raise ChildError(f"{node_id} did not learn of all {total} points within {timeout_s:.0f} s")
-                    await asyncio.sleep(0.05)
+        await wait_until_points_are_known(self.urls, len(self._city.points), timeout_s, {})
 
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Begin a fault, wait for ``hold``, and end the fault."""
@@ -268,9 +264,23 @@ class LocalWorld:
         return arguments
 
 
+async def wait_until_points_are_known(
+    urls: Mapping[str, str], total: int, timeout_s: float, headers: Mapping[str, str]
+) -> None:
+    """Wait until every node holds its share of a network's points. Raises ``ChildError`` after ``timeout_s``."""
+    deadline_s = time.monotonic() + timeout_s
+    async with aiohttp.ClientSession(headers=headers) as session:
+        for node_id, url in urls.items():
+            while not await _has_its_share(session, url, len(urls), total):
+                if time.monotonic() > deadline_s:
+                    raise ChildError(f"{node_id} did not learn of all {total} points within {timeout_s:.0f} s")
+                await asyncio.sleep(0.05)
+
+
 async def _has_its_share(session: aiohttp.ClientSession, url: str, nodes: int, points: int) -> bool:
     with suppress(aiohttp.ClientError, TimeoutError):
         async with session.get(f"{url}/v1/nodes") as response:
+            response.raise_for_status()
             items = (await response.json())["items"]
         has_all = sum(item["points_seen"] for item in items) >= points
         return has_all or (len(items) == nodes and all(item.get("loaded") for item in items))

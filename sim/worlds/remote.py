@@ -1,6 +1,6 @@
 """The world of a run against nodes deployed elsewhere.
 
-The nodes are not started, stopped or disturbed; at the end, the nodes' databases are exported.
+The nodes are not started, stopped or disturbed. At the end, the nodes' databases are exported.
 """
 
 import asyncio

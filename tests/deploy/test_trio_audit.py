@@ -12,8 +12,8 @@ from tests.deploy.remote_run import remote_run
 
 pytestmark = [pytest.mark.system, pytest.mark.long, pytest.mark.timeout(900)]
 
-PROMISES = ("P1", "P2", "P3", "P4", "P5", "P6", "P8", "P9")
-"""P7 and P10 to P16 have no data in remote runs (docs/guides/load_test_running_nodes.md)."""
+PROMISES = ("P1", "P2", "P3", "P4", "P5", "P6", "P7", "P8", "P9")
+"""P10 to P16 have no data in this run (docs/guides/load_test_running_nodes.md)."""
 VIOLATION = 99
 _IDLE_START_S = 20
 """How long the trio takes to become healthy on an idle machine."""
@@ -55,6 +55,7 @@ def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, slowness:
         assert promises[name]["checked"] > 20, name
     asked = [each["total"] for each in run.report()["operations"].values()]
     assert sum(each["unavailable"] + each["unknown"] for each in asked) > 0, "no request met a fault"
+    assert ("restart", "server2") in [(fault["kind"], fault["node"]) for fault in run.report()["faults"]]
 
 
 @pytest.mark.nightly

@@ -1,0 +1,194 @@
+"""Plays the scenario of ``recarga run`` in the chosen mode, with progress in the terminal, until the end or Ctrl-C."""
+
+import asyncio
+import gc
+import os
+from collections.abc import Sequence
+from contextlib import suppress
+from functools import partial
+from pathlib import Path
+from tempfile import TemporaryDirectory
+from typing import TYPE_CHECKING
+
+from sim.cli.progress import ProgressDisplay
+from sim.cli.run_options import Mode, RemoteOptions
+from sim.cli.terminal import CommandError, stopping_in_order, warn
+from sim.cli.workers import Spread
+from sim.errors import LaboratoryError
+from sim.runs.event_loop import run_loop
+from sim.worlds.process import BrokerKind
+
+if TYPE_CHECKING:
+    from sim.runs.run_folder import RunFolder
+    from sim.scenario.load import LoadedScenario
+    from sim.worlds.containers.running_project import RunningProject
+
+
+class CodeFinding(CommandError):
+    """An error in the nodes' code ended a virtual run."""
+
+
+def play_stations(
+    path: Path, changes: Sequence[str], remote: RemoteOptions, folder: "RunFolder", command: str, *, json: bool
+) -> None:
+    """Play a scenario's stations at another central system."""
+    from sim.runs.ocpp_run import OcppRun
+
+    password = os.environ.get("RECARGA_CHARGER_PASSWORD", "")
+    with stopping_in_order(), ProgressDisplay(json=json, time_lapse=False) as display:
+        try:
+            ocpp_run = OcppRun(
+                path, changes, remote.targets[0], folder, command, display.show, remote.stations, password
+            )
+            warn(ocpp_run.warnings, json=json)
+            run_loop(ocpp_run.play())
+        except KeyboardInterrupt:
+            raise _interrupted(folder) from None
+    gc.collect()  # stations refer to themselves: the report can use their memory
+
+
+def play_remote(
+    path: Path,
+    changes: Sequence[str],
+    remote: RemoteOptions,
+    folder: "RunFolder",
+    command: str,
+    spread: Spread,
+    *,
+    json: bool,
+    project: "RunningProject | None",
+) -> None:
+    """Play a scenario on nodes that already run: the targets, or those of a Compose project."""
+    from sim.runs.remote_run import RemoteRun
+    from sim.worlds.remote import RemoteError
+
+    credentials = remote.credentials()
+    with stopping_in_order(), TemporaryDirectory() as private, ProgressDisplay(json=json, time_lapse=False) as display:
+        try:
+            if project is not None and remote.token_file is None and remote.auth_keys is None:
+                credentials = asyncio.run(project.credentials(Path(private))) or credentials
+            on_warnings = partial(warn, json=json)
+            with spread.workers() as workers:
+                remote_run = RemoteRun(
+                    path,
+                    changes,
+                    remote.targets,
+                    folder,
+                    command,
+                    display.show,
+                    credentials,
+                    on_warnings,
+                    workers=workers,
+                    project=project,
+                )
+                run_loop(remote_run.play())
+        except RemoteError as error:
+            from sim.cli.outside import are_seed_servers, use_seed_race
+
+            if are_seed_servers(remote.targets):
+                raise use_seed_race("run", remote.targets) from error
+            raise
+        except KeyboardInterrupt:
+            raise _interrupted(folder) from None
+
+
+def _interrupted(folder: "RunFolder") -> CommandError:
+    """Write the report of the interrupted run, with the verdict ``INVALID``, and return the error to raise."""
+    if not folder.scenario.exists():
+        return CommandError("interrupted")
+    with suppress(LaboratoryError, KeyboardInterrupt):  # nothing was played; or the user doesn't want to wait for it
+        from sim.report.audited import audit_and_report
+
+        audit_and_report(folder.path)
+    return CommandError(f"interrupted; the incomplete run is in {folder.path}")
+
+
+def play(
+    loaded: "LoadedScenario",
+    folder: "RunFolder",
+    command: str,
+    mode: Mode,
+    broker: BrokerKind,
+    spread: Spread,
+    *,
+    json: bool,
+    planted: str | None,
+) -> None:
+    """Play a scenario on a network of the run's own, or without nodes."""
+    with stopping_in_order(), ProgressDisplay(json=json, time_lapse=not mode.is_live) as display:
+        try:
+            if mode.is_live:
+                from sim.runs.local_run import LocalRun
+                from sim.scenario.modes import warnings_in_mode
+
+                with spread.workers() as workers:
+                    local_run = LocalRun(
+                        loaded,
+                        folder,
+                        command,
+                        display.show,
+                        broker,
+                        workers=workers,
+                        on_containers=mode is Mode.COMPOSE,
+                    )
+                    warn([*local_run.warnings, *warnings_in_mode(loaded.scenario, mode.value)], json=json)
+                    run_loop(local_run.play())
+            elif mode is Mode.MODEL:
+                from sim.runs.model_run import ModelRun
+                from sim.scenario.modes import warnings_without_nodes
+
+                model_run = ModelRun(loaded, folder, command, display.show)
+                warn([*model_run.warnings, *warnings_without_nodes(loaded.scenario)], json=json)
+                model_run.play()
+            else:
+                _play_virtual(loaded, folder, command, display, json=json, planted=planted)
+        except KeyboardInterrupt:
+            raise _interrupted(folder) from None
+
+
+def play_with_control(
+    loaded: "LoadedScenario", path: Path, changes: Sequence[str], folder: "RunFolder", command: str, *, json: bool
+) -> None:
+    """Play a virtual run and its control run. ``command`` repeats the main run alone."""
+    from sim.cli.control import begin_control
+
+    with (
+        stopping_in_order(),
+        begin_control(path, changes, loaded.scenario.network.strategy, command) as control_run,
+        ProgressDisplay(json=json, time_lapse=True) as display,
+    ):
+        try:
+            _play_virtual(loaded, folder, f"{command} --control", display, json=json)
+        except KeyboardInterrupt:
+            raise _interrupted(folder) from None
+        control_run.finish(folder, display.show)
+
+
+def _play_virtual(
+    loaded: "LoadedScenario",
+    folder: "RunFolder",
+    command: str,
+    display: ProgressDisplay,
+    *,
+    json: bool,
+    planted: str | None = None,
+) -> None:
+    from sim.engine.errors import Deadlock, Livelock, RealIOError, UnhandledError
+    from sim.runs.virtual_run import VirtualRun
+
+    if planted is not None:
+        from sim.planted_bugs import find, plant
+
+        plant(find(planted))
+    try:
+        virtual_run = VirtualRun(loaded, folder, command, display.show)
+        warn(virtual_run.warnings, json=json)
+        gc.freeze()  # modules: collections during the run skip them, which spares 0.1 s
+        virtual_run.play(planted)
+    except (UnhandledError, Deadlock, Livelock, RealIOError) as error:
+        from sim.explore.one_seed import write_mistake
+
+        write_mistake(error, loaded.scenario.seed, folder)
+        what = f"{type(error).__name__} {error}"
+        about = f"this is an error in the nodes' code, not in the scenario; the incomplete run is in {folder.path}"
+        raise CodeFinding(f"{what}\n{about}") from error

@@ -1,0 +1,47 @@
+"""The world of ``--compose FILE``: the nodes of a Compose project that already runs, and stays running."""
+
+from collections.abc import Awaitable, Callable
+from pathlib import Path
+
+from sim.fleet.city import City
+from sim.scenario.faults import Fault
+from sim.worlds.containers.faults import ContainerFaults
+from sim.worlds.containers.running_project import RunningProject
+from sim.worlds.credentials import Credentials
+from sim.worlds.remote import RemoteError, RemoteWorld, points_of
+
+
+class RunningProjectWorld(RemoteWorld):
+    """A remote world that can play faults, on the containers of one project. No container or volume is removed."""
+
+    def __init__(self, project: RunningProject, folder: Path, credentials: Credentials) -> None:
+        urls = project.urls()
+        super().__init__(list(urls.values()), folder, credentials)
+        self._faults = ContainerFaults(project.hosts(), urls)
+
+    async def fill_empty_nodes(self, city: City) -> list[str]:
+        """Create a city's points at each node that has no point at all, and return these nodes. Raises ``RemoteError``."""
+        filled = []
+        async with self._session() as session:
+            for node_id, url in self.urls.items():
+                entries = city.files[node_id]["points"]
+                if not entries or await points_of(session, node_id, url):
+                    continue
+                filled.append(node_id)
+                for entry in entries:
+                    async with session.post(f"{url}/v1/points", json=entry) as answer:
+                        if not answer.ok:
+                            raise RemoteError(
+                                f"{node_id} has no points, and refuses the scenario's: {await answer.text()}"
+                            )
+        return filled
+
+    async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
+        """Begin a fault, wait for ``hold``, and end the fault."""
+        await self._faults.inject(fault, hold)
+
+    async def stop(self) -> None:
+        """End the faults that an interruption has left, and export every node's database."""
+        await self._faults.end_all()
+        await self._faults.wait_for_nodes()
+        await super().stop()
