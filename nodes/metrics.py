@@ -174,6 +174,11 @@ class _State(Collector):
         for (name, text), seconds in zip(CPU_METRICS.items(), cpu_times(), strict=True):
             yield counter(name, text, seconds)
         yield gauge("recarga_requests_in_flight", "Requests in flight", node_actor.in_flight)
+        yield gauge(
+            "recarga_point_requests_in_flight_max",
+            "Requests in flight at the point that has the most",
+            node_actor.in_flight_at_busiest_point,
+        )
         yield gauge("recarga_journal_pending_records", "Events and cached responses not yet on disk", journal.depth)
         yield gauge(
             "recarga_alarms", "Points with a timer, such as for the start of a reservation", len(node_actor.timers)

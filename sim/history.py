@@ -108,6 +108,10 @@ class HistoryWriter:
                 if line["f"] not in ("begin", "end"):
                     self._on_line(text)
 
+    def flush_file(self) -> None:
+        """Let other processes read the records that have been written."""
+        self._file.flush()
+
 
 class BufferedHistoryWriter(HistoryWriter):
     """A history writer that encodes records in batches, which takes half as long.

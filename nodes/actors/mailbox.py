@@ -1,7 +1,7 @@
 """A bounded mailbox, with envelopes for requests, their deadlines, and the backpressure that pauses the mailbox."""
 
 import asyncio
-from collections import deque
+from collections import Counter, deque
 from collections.abc import Callable
 from dataclasses import dataclass
 from math import inf
@@ -233,6 +233,11 @@ class Deadlines:
     def remove(self, envelope: Envelope) -> None:
         """Stop watching an envelope's deadline. The timer stays set, for later requests."""
         del self._waiting[envelope.reply]
+
+    def most_for_one_point(self) -> int:
+        """Return the highest number of watched envelopes that are for the same point."""
+        by_point = Counter(envelope.request.point_id for envelope in self._waiting.values())
+        return max(by_point.values(), default=0)
 
     def _arm(self, due_s: float) -> None:
         if self._timer is not None:

@@ -181,6 +181,11 @@ class NodeActor:
         """Return a driver's reservations in force."""
         return list(self._holdings.get(driver_id, {}).values())
 
+    @property
+    def in_flight_at_busiest_point(self) -> int:
+        """The highest number of requests for one point that have arrived, and aren't answered yet."""
+        return self._deadlines.most_for_one_point()
+
     async def flushed(self) -> None:
         """Wait until the present state of all points is durable. Raises ``StoreError`` if the store has failed."""
         await self.journal.flushed()

@@ -20,6 +20,7 @@ from sim.worlds.process import BrokerKind
 
 if TYPE_CHECKING:
     from sim.runs.run_folder import RunFolder
+    from sim.runs.spectator import Spectator
     from sim.scenario.load import LoadedScenario
     from sim.worlds.containers.running_project import RunningProject
 
@@ -57,6 +58,7 @@ def play_remote(
     *,
     json: bool,
     project: "RunningProject | None",
+    spectator: "Spectator | None",
 ) -> None:
     """Play a scenario on nodes that already run: the targets, or those of a Compose project."""
     from sim.runs.remote_run import RemoteRun
@@ -80,6 +82,7 @@ def play_remote(
                     on_warnings,
                     workers=workers,
                     project=project,
+                    spectator=spectator,
                 )
                 run_loop(remote_run.play())
         except RemoteError as error:
@@ -113,6 +116,7 @@ def play(
     *,
     json: bool,
     planted: str | None,
+    spectator: "Spectator | None",
 ) -> None:
     """Play a scenario on a network of the run's own, or without nodes."""
     with stopping_in_order(), ProgressDisplay(json=json, time_lapse=not mode.is_live) as display:
@@ -130,6 +134,7 @@ def play(
                         broker,
                         workers=workers,
                         on_containers=mode is Mode.COMPOSE,
+                        spectator=spectator,
                     )
                     warn([*local_run.warnings, *warnings_in_mode(loaded.scenario, mode.value)], json=json)
                     run_loop(local_run.play())

@@ -19,7 +19,7 @@ from rich.progress import (
 )
 
 from sim.cli.terminal import console, say
-from sim.wording import count, milliseconds
+from sim.wording import count, duration, milliseconds
 
 if TYPE_CHECKING:
     from sim.experiments.replication import Result, Task
@@ -75,15 +75,22 @@ class ProgressDisplay(Display):
         super().__init__(*columns, json=json, description="starting")
         self._lapse = TimeLapse() if time_lapse else None
         self._phase = ""
+        self._has_shown_nodes = False
 
     def show(self, progress: "RunProgress") -> None:
         """Show the progress."""
+        if progress.urls and not self._has_shown_nodes and not self._json:
+            self._has_shown_nodes = True
+            lines = (f"{node_id}: {url}/docs" for node_id, url in progress.urls.items())
+            (console() if self._bar is None else self._bar.console).print("\n".join(lines), markup=False)
         speed = None
         if self._lapse is not None and not progress.total_s:
             self._lapse = TimeLapse()  # a run is about to begin, such as the control run after the main run
         elif self._lapse is not None:
             speed = self._lapse.speed(progress.civil_s, time.monotonic())
         text = _text(progress, speed)
+        if progress.left_s is not None and progress.left_s >= 1:
+            text += f", about {duration(round(progress.left_s))} left"
         if self._bar is not None:
             total = progress.total_s or None
             self._bar.update(self._task, description=progress.phase, total=total, completed=progress.civil_s, text=text)
@@ -95,6 +102,7 @@ class ProgressDisplay(Display):
         if self._json:
             more: dict[str, Any] = {} if speed is None else {"speed": round(speed)}
             more |= {} if progress.recent is None else asdict(progress.recent)
+            more |= {} if progress.left_s is None else {"left_s": round(progress.left_s), "nodes": progress.urls}
             civil_s = round(progress.civil_s)
             say(event="progress", phase=progress.phase, civil_s=civil_s, requests=progress.requests, **more)
         else:

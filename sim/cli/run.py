@@ -2,6 +2,7 @@
 
 import asyncio
 import shlex
+from contextlib import nullcontext
 from pathlib import Path
 from typing import TYPE_CHECKING, Annotated
 
@@ -21,6 +22,7 @@ from sim.cli.run_options import (
     rerun_command,
 )
 from sim.cli.terminal import BadOption, CommandError, DetailsOption, ExitCode, JsonOption, console, foreseen, say, warn
+from sim.cli.watching import watching
 from sim.cli.workers import EngineOption, Spread, WorkersOption
 from sim.processes.dask import LOCAL
 from sim.worlds.process import BrokerKind
@@ -127,6 +129,14 @@ def run(
             "plays the faults on its containers. With a `race`, it kills the services that publish the targets' ports.",
         ),
     ] = None,
+    watch: Annotated[
+        bool,
+        typer.Option(
+            "--watch",
+            help="Show the run in a browser: live on real nodes, with buttons that kill or freeze them, or as a replay "
+            "after a virtual run.",
+        ),
+    ] = False,
 ) -> None:
     """Run a scenario, audit every response, and write a report.
 
@@ -150,7 +160,7 @@ def run(
         changes = [*_nodes_of(project), *(change or ()), *([] if seed is None else [f"seed={seed}"])]
         changes += ["virtual.through_api=true"] if through_api else []
         loaded = load_scenario(scenario, changes)
-        _check_scenario(loaded, mode, remote, spread, control=control)
+        _check_scenario(loaded, mode, remote, spread, control=control, watch=watch)
         try:
             folder = RunFolder.unused(out, loaded.scenario.name)
         except FileExistsError as error:
@@ -175,19 +185,19 @@ def run(
             from sim.cli.outside import race
 
             raise typer.Exit(int(race(loaded.scenario, remote.targets, folder, command, json=json, project=project)))
-        if remote.is_central_system:
-            if list(spread.words()):
-                raise BadOption(
-                    "--workers and --engine play vehicles; --target ws://… gets only stations, from one process"
+        with watching(folder, mode, json=json) if watch else nullcontext() as spectator:
+            if remote.is_central_system:
+                play_stations(scenario, changes, remote, folder, command, json=json)
+            elif mode is Mode.REMOTE:
+                play_remote(
+                    scenario, changes, remote, folder, command, spread, json=json, project=project, spectator=spectator
                 )
-            play_stations(scenario, changes, remote, folder, command, json=json)
-        elif mode is Mode.REMOTE:
-            play_remote(scenario, changes, remote, folder, command, spread, json=json, project=project)
-        elif control:
-            play_with_control(loaded, scenario, changes, folder, alone, json=json)
-        else:
-            play(loaded, folder, command, mode, broker, spread, json=json, planted=planted)
-        raise typer.Exit(int(report_on(folder, json=json, details=details)))
+            elif control:
+                play_with_control(loaded, scenario, changes, folder, alone, json=json)
+            else:
+                play(loaded, folder, command, mode, broker, spread, json=json, planted=planted, spectator=spectator)
+            exit_code = report_on(folder, json=json, details=details)
+        raise typer.Exit(int(exit_code))
 
 
 def _running_project(file: Path) -> "RunningProject":
@@ -216,11 +226,15 @@ def _nodes_of(project: "RunningProject | None") -> list[str]:
 
 
 def _check_scenario(
-    loaded: "LoadedScenario", mode: Mode, remote: RemoteOptions, spread: Spread, *, control: bool
+    loaded: "LoadedScenario", mode: Mode, remote: RemoteOptions, spread: Spread, *, control: bool, watch: bool
 ) -> None:
     """Raise ``BadOption`` or ``DocumentError`` if a scenario doesn't suit the options, before anything starts."""
     from sim.scenario.modes import check_compose, check_local
 
+    if watch and (mode is Mode.MODEL or remote.is_central_system or loaded.scenario.race is not None):
+        raise BadOption("--watch shows Recarga's nodes, and this run has none")
+    if remote.is_central_system and list(spread.words()):
+        raise BadOption("--workers and --engine play vehicles; --target ws://… gets only stations, from one process")
     if loaded.scenario.race is not None:
         from sim.cli.outside import check_race_options
 

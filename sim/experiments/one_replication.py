@@ -20,6 +20,7 @@ from sim.report.build import report_of
 from sim.report.html import render
 from sim.report.mode_notes import ignored_in_run
 from sim.report.notes import notes_of
+from sim.report.replay import build_replay
 from sim.report.run_files import read_run_files
 from sim.report.verdict import explain_model, judge
 from sim.runs.event_loop import run_loop
@@ -100,7 +101,7 @@ def _played(task: Task, loaded: LoadedScenario, folder: RunFolder, started_s: fl
     page = b""
     # without nodes a run fails only by limits, which is a result like any other, and its report has nothing to explain
     if task.with_report or (task.has_nodes and report.verdict != "PASS"):
-        page = render(report).encode()
+        page = render(report, replay=build_replay(report, folder.path, files.recording)).encode()
     records = records_of(files)
     found = measure(records, task.warm_up)
     if task.has_nodes:

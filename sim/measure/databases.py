@@ -96,6 +96,8 @@ class NodeDatabase:
     """
     bills: list[Sale] = field(default_factory=list)
     """Bills and credits. To compute revenue, use ``sim.measure.revenue.sales_of``, which adds the unbilled sessions."""
+    locations: dict[str, tuple[float, float]] = field(default_factory=dict)
+    """Latitude and longitude of the points that have a location, by id."""
 
 
 def read_databases(
@@ -148,6 +150,7 @@ def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: froz
         " WHERE driver_id LIKE ? ORDER BY point_id, started_ms",
         (drivers,),
     )
+    located = connection.execute("SELECT id, lat, lon FROM charging_point WHERE lat IS NOT NULL ORDER BY id")
     return NodeDatabase(
         node_id,
         epoch,
@@ -159,6 +162,7 @@ def _read(path: Path, connection: sqlite3.Connection, drivers: str, unused: froz
         sum(file.stat().st_size for file in (path, path.with_name(f"{path.name}-wal")) if file.exists()),
         [WindowRecord(*row) for row in connection.execute(windows, (drivers, False)) if row[0] not in unused],
         list(_bills(connection, drivers)) if has_bills else [],
+        {point_id: (lat, lon) for point_id, lat, lon in located if point_id not in unused},
     )
 
 

@@ -105,7 +105,7 @@ def total_of(name: str, sites: Sequence[SiteEconomics]) -> float | None:
 
 def arrivals_end_s(scenario: Scenario, recording: Recording) -> float:
     """Return when vehicles stop arriving: in a run that was aborted, its end."""
-    was_cut = recording.end is None or recording.end.aborted_by is not None
+    was_cut = recording.end is None or recording.end.is_early
     return min(scenario.time.duration_s, recording.civil_duration_s) if was_cut else scenario.time.duration_s
 
 

@@ -237,6 +237,10 @@ class Faults:
             return None
         return max((fault["mended"].at_s - fault["mending"].at_s for fault in planned), default=None)
 
+    def without_requests(self) -> list[Fault]:
+        """Return the faults so far, without counting the requests during each."""
+        return [Fault(**fault, meanwhile=Tally()) for fault in self._found]
+
     def rows_meanwhile(self, operations: Operations) -> set[int]:
         """Return the requests that were under way during any fault."""
         return {row for fault in self._found for row in _rows_meanwhile(fault, operations)}

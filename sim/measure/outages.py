@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from sim.history import Json
 from sim.measure.databases import NodeDatabase
 from sim.measure.intervals import Interval, clipped, length, union
+from sim.measure.point_waits import PointPeriod
 
 _FAILURE = "fault"
 _PLANNED = "maintenance"
@@ -55,6 +56,11 @@ class OutageLog:
                 self._since_ms.setdefault((point, kind), at_ms)
             elif kind in change and (point, kind) in self._since_ms:
                 self._ended.append((point, kind, (self._since_ms.pop((point, kind)), at_ms)))
+
+    def periods(self) -> list[PointPeriod]:
+        """Return the period of each outage."""
+        lasting = [PointPeriod(point, since_ms) for (point, _), since_ms in self._since_ms.items()]
+        return [*(PointPeriod(point, *interval) for point, _, interval in self._ended), *lasting]
 
     def figures(self, databases: Sequence[NodeDatabase], run: Interval) -> Outages:
         """Return the figures of a run. ``run`` is the scenario's time that was played."""

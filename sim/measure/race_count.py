@@ -2,7 +2,7 @@
 
 from array import array
 from collections import defaultdict
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterable, Iterator, Mapping
 from dataclasses import dataclass
 from math import inf
 from typing import Any, NamedTuple
@@ -30,7 +30,7 @@ class Races:
     """
 
 
-class _Claim(NamedTuple):
+class Claim(NamedTuple):
     """A window at a point that a request asks for."""
 
     row: int
@@ -57,8 +57,11 @@ class Claims:
             self.start_ms.append(window.get("start_ms") or now_ms)
             self.end_ms.append(window.get("end_ms") or inf)
 
-    def __iter__(self) -> Iterator[_Claim]:
-        return map(_Claim, self.row, self.point, self.start_ms, self.end_ms)
+    def __getitem__(self, at: int) -> Claim:
+        return Claim(self.row[at], self.point[at], self.start_ms[at], self.end_ms[at])
+
+    def __iter__(self) -> Iterator[Claim]:
+        return map(Claim, self.row, self.point, self.start_ms, self.end_ms)
 
 
 def _windows(invoked: Json) -> list[tuple[str, Mapping[str, Any]]]:
@@ -77,12 +80,19 @@ def _windows(invoked: Json) -> list[tuple[str, Mapping[str, Any]]]:
 
 
 def count_races(claims: Claims, operations: Operations) -> Races:
-    """Count the races of a run.
+    """Count the races of a run."""
+    races = find_races(claims, operations)
+    won = sum(any(operations.outcome[claim.row] == Outcome.ACCEPTED for claim in race) for race in races)
+    return Races(len(races), len({claim.row for race in races for claim in race}), won)
+
+
+def find_races(claims: Iterable[Claim], operations: Operations) -> list[list[Claim]]:
+    """Return the claims of each race. ``claims`` are in the order of sending.
 
     A request joins the race of the first rival that is already in a race, or else begins a new race.
     """
-    under_way: defaultdict[int, list[_Claim]] = defaultdict(list)
-    race_of: dict[_Claim, _Claim] = {}  # a race is known by the claim that began it
+    under_way: defaultdict[int, list[Claim]] = defaultdict(list)
+    race_of: dict[Claim, Claim] = {}  # a race is known by the claim that began it
     for claim in claims:
         if not _reached_owner(operations, claim.row):
             continue
@@ -93,8 +103,10 @@ def count_races(claims: Claims, operations: Operations) -> Races:
             race = next((race_of[rival] for rival in rivals if rival in race_of), claim)
             for member in (*rivals, claim):
                 race_of.setdefault(member, race)
-    won = {race for claim, race in race_of.items() if operations.outcome[claim.row] == Outcome.ACCEPTED}
-    return Races(len(set(race_of.values())), len({claim.row for claim in race_of}), len(won))
+    members = defaultdict(list)
+    for claim, race in race_of.items():
+        members[race].append(claim)
+    return list(members.values())
 
 
 def _reached_owner(operations: Operations, row: int) -> bool:
@@ -103,5 +115,5 @@ def _reached_owner(operations: Operations, row: int) -> bool:
     return is_decided or operations.error[row] == operations.errors.get(BUSY)
 
 
-def _are_rivals(first: _Claim, second: _Claim) -> bool:
+def _are_rivals(first: Claim, second: Claim) -> bool:
     return first.row != second.row and first.start_ms < second.end_ms and second.start_ms < first.end_ms

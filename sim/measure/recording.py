@@ -11,6 +11,7 @@ from sim.history import HistoryError, Json, read_history
 from sim.measure.columns import Operations, Outcome, Wishes, fates_of, outcome_of, refused_point, wishes_of
 from sim.measure.faults import Faults, Moment
 from sim.measure.outages import OutageLog
+from sim.measure.point_waits import PointWaits
 from sim.measure.race_count import Claims
 from sim.measure.run_metadata import Agreed, Gauges, ProcessUse, RunBegin, RunEnd, facts_from
 from sim.measure.staleness import Seen, Views
@@ -65,6 +66,7 @@ class Recording:
     """
     entry_classes: dict[str, str] = field(default_factory=dict)
     """The driver's class for each waiting entry, by the entry's id."""
+    point_waits: PointWaits = field(default_factory=PointWaits)
 
     def civil_ms(self, at_ns: int) -> int:
         """Return the scenario's time at a moment of the history."""
@@ -178,6 +180,7 @@ class Recorder:
             self._take_request(line)
         elif line["f"] == "fate":
             recording.vehicle_outcomes.add(line.get("class", ""), line["value"], line.get("civil_ms"))
+            recording.point_waits.take(line, recording.civil_ms(line["time_ns"]))
         elif line["f"] == "restart":
             self._take_restart(line["node"], line["value"])
         elif line["f"] == "copy":
@@ -241,8 +244,7 @@ class Recorder:
             self._undecided[key] = sent
         elif key is not None:
             self._undecided.pop(key, None)
-        if line.get("error") == _IN_LINE:
-            self.recording.entry_classes[line["value"]["entry"]] = line.get("class", "")
+        self._take_waiting(line, outcome)
         if self._has_takeovers:
             self._take_trip_wait(sent, invoked.get("value") or {}, line)
         if f == _TRIP:
@@ -252,6 +254,13 @@ class Recorder:
             self.recording.outages.add(point, invoked.get("value") or {}, key, at_ms)
         else:
             self._take_view(line, invoked, outcome)
+
+    def _take_waiting(self, line: Json, outcome: Outcome) -> None:
+        """Note whether an answer makes a driver wait, for a point or in a site's line."""
+        if line["f"] in ("reserve", "start") and outcome not in _UNDECIDED:
+            self.recording.point_waits.take(line, self.recording.civil_ms(line["time_ns"]))
+        if line.get("error") == _IN_LINE:
+            self.recording.entry_classes[line["value"]["entry"]] = line.get("class", "")
 
     def _take_trip_wait(self, row: int, asked: Json, line: Json) -> None:
         """Note which nodes a trip needed, and when the driver read the decision on a pending trip."""

@@ -87,6 +87,13 @@ class RunEnd:
     """The load generator's maximum number of connections to each node."""
     lost_workers: list[str] = field(default_factory=list)
     """Descriptions of the load generator's workers that ended or fell silent during the run."""
+    is_ended_by_hand: bool = False
+    """Whether somebody who watched the run has ended it early."""
+
+    @property
+    def is_early(self) -> bool:
+        """Whether a limit or a spectator has ended the run early."""
+        return self.aborted_by is not None or self.is_ended_by_hand
 
 
 def facts_from(kind: type[FactsT], value: Any) -> FactsT:
@@ -241,7 +248,7 @@ def generator_health(
             f"1 % of the requests were sent at least {end.late_ms_p99:,.0f} ms late "
             f"(the scenario allows {end.late_ms_p99_max:,.0f} ms)"
         )
-    if end.unfinished > 0 and end.aborted_by is None and not end.lost_workers:
+    if end.unfinished > 0 and not end.is_early and not end.lost_workers:
         reasons.append(f"{end.unfinished:,} of {count(vehicles, 'vehicle')} had not finished when the run ended")
     if begun_share is not None and begun_share > begun_share_max:
         reasons.append(

@@ -133,7 +133,7 @@ def staleness(views: Views, databases: Sequence[NodeDatabase], scale: float) -> 
         log = logs.get(name)
         if log is not None and name.partition(".")[0] != nodes[views.node[row]]:
             found.at_ms.append(at_ms)
-            found.behind_ms.append(round(_behind_ms(log, views.seq[row], at_ms) / scale, 3))
+            found.behind_ms.append(round(view_age_ms(log, views.seq[row], at_ms) / scale, 3))
     return found
 
 
@@ -142,10 +142,10 @@ def _kind(log: PointLog | None, seen: int, seen_ms: int, decided_on: int) -> str
         return "unseen"
     if seen >= decided_on:
         return "fresh"
-    return "stale" if log is not None and _behind_ms(log, seen, seen_ms) > 0 else "overtaken"
+    return "stale" if log is not None and view_age_ms(log, seen, seen_ms) > 0 else "overtaken"
 
 
-def _behind_ms(log: PointLog, seq: int, at_ms: int) -> int:
+def view_age_ms(log: PointLog, seq: int, at_ms: int) -> int:
     """Return how long before ``at_ms`` the first event after ``seq`` happened."""
     following = bisect_right(log.seqs, seq)
     if following == len(log.seqs):

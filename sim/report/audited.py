@@ -14,5 +14,5 @@ def audit_and_report(run_dir: Path) -> Report:
     history = SharedReading()
     promises = audit(run_dir, history.take).to_json()
     report = build_report(run_dir, promises, recording=history.recording)
-    write_report(report, run_dir)
+    write_report(report, run_dir, history.recording)
     return report

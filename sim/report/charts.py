@@ -45,7 +45,12 @@ _OF_BOTH = ("vehicles", "demand", "percentiles")
 
 def chart_data(report: Report) -> Markup:
     """Return the data of the interactive charts, as JSON that is safe inside a ``script`` element."""
-    text = orjson.dumps(_data(report)).decode()
+    return script_json(_data(report))
+
+
+def script_json(data: object) -> Markup:
+    """Return data as JSON that is safe inside a ``script`` element."""
+    text = orjson.dumps(data).decode()
     for character in "<>&":
         text = text.replace(character, f"\\u{ord(character):04x}")
     return Markup(text)  # noqa: S704 - nothing in it ends the element

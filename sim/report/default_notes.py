@@ -60,7 +60,7 @@ def default_notes(files: RunFiles) -> list[Note]:
             {class_fates.name: class_fates.fates.get(outcome, 0) for class_fates in vehicle_outcomes.by_class()}
         )
     totals = Counter({key: by_class.total() for key, by_class in limited.items()})
-    if files.recording.end is None or files.recording.end.aborted_by is not None:
+    if files.recording.end is None or files.recording.end.is_early:
         del totals["drain_s"]  # something else has closed the run, and the verdict says what
     few = _FEW * files.recording.begin.vehicles
     return [

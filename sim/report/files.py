@@ -6,15 +6,17 @@ import orjson
 
 from sim.errors import ReportError
 from sim.files import read_versioned, replace_file
+from sim.measure.recording import Recording
 from sim.report.html import render
 from sim.report.model import SCHEMA_VERSION, Report
+from sim.report.replay import build_replay
 from sim.report.row_tables import write_row_tables
 from sim.report.tables import as_parquet, tables
 from sim.runs.run_folder import RunFolder
 
 
-def write_report(report: Report, run_dir: Path) -> None:
-    """Write all files, each atomically. Raises ``ReportError``."""
+def write_report(report: Report, run_dir: Path, recording: Recording | None = None) -> None:
+    """Write all files, each atomically. ``recording`` is the history, if already read. Raises ``ReportError``."""
     folder = RunFolder(run_dir)
     replace_file(folder.report_json, orjson.dumps(report.to_json(), option=orjson.OPT_INDENT_2), ReportError)
     try:
@@ -28,7 +30,8 @@ def write_report(report: Report, run_dir: Path) -> None:
             replace_file(folder.tables / f"{name}.parquet", parquet, ReportError)
     write_row_tables(run_dir)
     written = sorted(path.name for path in folder.tables.glob("*.csv"))
-    replace_file(folder.report_html, render(report, written).encode(), ReportError)
+    page = render(report, written, build_replay(report, run_dir, recording))
+    replace_file(folder.report_html, page.encode(), ReportError)
 
 
 def read_report(run_dir: Path) -> Report:

@@ -1,4 +1,4 @@
-"""Renders ``report.html``: one file that needs no network and no JavaScript."""
+"""Renders ``report.html``: one file that needs no network, and JavaScript only for its replay."""
 
 import os
 import sys
@@ -29,6 +29,7 @@ from sim.report.diagram import Diagram
 from sim.report.figures.sequence import sequence_figures, step_time
 from sim.report.model import Report
 from sim.report.random_day import random_day
+from sim.report.replay import Replay
 from sim.report.verdict import PROMISES, limit_value, story_of
 from sim.report.wording import GLOSSARY, meaning_of
 
@@ -149,9 +150,9 @@ _ASSETS = files("sim.report") / "assets"
 _UPLOT = files("nodes.web") / "static" / "vendor" / "uplot"
 
 
-def render(report: Report, table_files: Collection[str] = ()) -> str:
+def render(report: Report, table_files: Collection[str] = (), replay: Replay | None = None) -> str:
     """Return the page. ``table_files`` are the names of the files in the neighbouring folder ``tables``, for links."""
-    context = {**_context(report), "table_files": table_files}
+    context = {**_context(report), "table_files": table_files, "replay": replay}
     return wording.visible(_environment().get_template("report.html").render(context))
 
 

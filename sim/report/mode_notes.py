@@ -29,6 +29,7 @@ def ignored_in_run(files: RunFiles) -> list[str]:
 def mode_notes(files: RunFiles) -> Iterator[Note]:
     """Yield all notes about the run's mode."""
     yield from _about_ignored_keys(files)
+    yield from _about_early_end(files)
     yield from _about_late_faults(files)
     yield from _about_connections(files)
     yield from _about_other_clients(files)
@@ -43,6 +44,13 @@ def _about_ignored_keys(files: RunFiles) -> Iterator[Note]:
     for is_warning in (True, False):
         if named := [key for key in keys if is_of_clocks(key) != is_warning]:
             yield Note(key=named[0], text=f"{ignored_words(named, begin.mode)}.", is_warning=is_warning)
+
+
+def _about_early_end(files: RunFiles) -> Iterator[Note]:
+    end = files.recording.end
+    if end is not None and end.is_ended_by_hand:
+        text = "The run was ended by hand, so the figures and verdicts cover only the part that was played."
+        yield Note(key="time.duration_s", text=text)
 
 
 def _about_late_faults(files: RunFiles) -> Iterator[Note]:

@@ -19,7 +19,10 @@ _CHECKS = 200
 class LimitWatch:
     """Checks the limits that have ``abort_after_s`` while the run goes on. Costs nothing if there are none."""
 
-    def __init__(self, scenario: Scenario, environment: Environment) -> None:
+    def __init__(self, scenario: Scenario, environment: Environment, *, is_watched: bool = False) -> None:
+        """``is_watched`` says that a spectator may end the run, too."""
+        self.is_ended_by_hand = False
+        self._is_watched = is_watched
         self._limits = [limit for limit in scenario.slo if limit.abort_after_s is not None]
         self._environment = environment
         self._load_s = scenario.time.duration_s
@@ -34,6 +37,17 @@ class LimitWatch:
         """Callback for the history's records; None if there are no limits to check."""
         return self.record if self._limits else None
 
+    @property
+    def has_ended(self) -> bool:
+        """Whether a limit or a spectator has ended the run."""
+        return self._ended.triggered
+
+    def end_by_hand(self) -> None:
+        """End the run on a spectator's order."""
+        if not self.has_ended:
+            self.is_ended_by_hand = True
+            self._ended.succeed()
+
     def record(self, line: Json) -> None:
         """Take a line of the history."""
         if self._recorder is None:
@@ -47,16 +61,16 @@ class LimitWatch:
             self._environment.process(self._watch())
 
     def or_aborted(self, event: Event) -> Event:
-        """Return an event that triggers with ``event``, or when a limit aborts the run."""
-        return event | self._ended if self._limits else event
+        """Return an event that triggers with ``event``, or when the run is ended early."""
+        return event | self._ended if self._limits or self._is_watched else event
 
     def _watch(self) -> Generator[Event, Any, None]:
-        while self.aborted_by is None:
+        while not self.has_ended:
             yield self._environment.timeout(self._every_s)
             self._check()
 
     def _check(self) -> None:
-        if self._recorder is None:
+        if self._recorder is None or self.has_ended:
             return
         measured = Measured(self._recorder.recording, load_s=self._load_s)
         for limit in self._limits:

@@ -27,17 +27,19 @@ from sim.runs.event_loop import uninterrupted
 from sim.runs.final_reads import read_final_points, read_final_views
 from sim.runs.fleet_part import Assignment
 from sim.runs.limit_watch import LimitWatch
+from sim.runs.nemesis import Nemesis
 from sim.runs.progress import OnProgress, Progress
 from sim.runs.recent_requests import RecentRequests
 from sim.runs.restart_watch import RestartWatch
 from sim.runs.run_folder import RunFolder, RunRecord
 from sim.runs.scheduler_problems import log_scheduler_problems
+from sim.runs.spectator import Spectator, WatchedNetwork
 from sim.runs.split_fleet import SplitFleet, WholeFleet
 from sim.runs.stations import GuestStations, keep_time, own_stations, with_lateness_of
 from sim.runs.workers import Worker
-from sim.scenario.faults import Fault, OneWay, Partition
+from sim.scenario.faults import Fault, OneWay, Partition, plain_fault
 from sim.scenario.load import LoadedScenario
-from sim.scenario.quantities import NOT_NODES, VEHICLES
+from sim.scenario.quantities import BROKER, NOT_NODES, VEHICLES
 from sim.wording import numeral
 from sim.worlds.containers.own_world import ComposeWorld
 from sim.worlds.http_target import HttpTarget
@@ -65,7 +67,7 @@ class LocalRun:
     Stages of ``play``:
 
     1. Start broker and nodes with their civil time stopped, and wait until all nodes know all points.
-    2. Start the civil time and, at the same moment, the vehicles (``_run_vehicles``) and the faults (``_nemesis``).
+    2. Start the civil time and, at the same moment, the vehicles (``_run_vehicles``) and the faults (``Nemesis``).
     3. At the end of the scenario, or when a limit aborts the run, let the vehicles unplug (``closing``).
     4. Wait until views and trips have converged.
     5. Read the views, and every point from its owner, for the audit; then stop the processes.
@@ -85,6 +87,7 @@ class LocalRun:
         guest_stations: GuestStations | None = None,
         *,
         on_containers: bool = False,
+        spectator: Spectator | None = None,
     ) -> None:
         """Plan the fleet. Raises ``DocumentError`` for invalid files that the scenario names.
 
@@ -97,6 +100,7 @@ class LocalRun:
         self._folder = folder
         self._command = command
         self._on_progress = on_progress
+        self._spectator = spectator
         self._fleet = Fleet(loaded.scenario, loaded.problem)
         self._vehicles = SplitFleet(self._fleet, loaded, workers) if workers else WholeFleet(self._fleet)
         self._recent = RecentRequests()
@@ -201,7 +205,23 @@ class LocalRun:
             log_scheduler_problems(self._folder.nodes, self._fleet.city, power_log)  # containers' logs exist only now
 
     def _show_phase(self, phase: str) -> None:
-        self._on_progress(Progress(phase, departed=self._fleet.departed, vehicles=self._fleet.size))
+        self._show(Progress(phase, departed=self._fleet.departed, vehicles=self._fleet.size))
+
+    def _show(self, progress: Progress) -> None:
+        self._on_progress(progress)
+        if self._spectator is not None:
+            self._spectator.show(progress)
+
+    def _watched_network(self) -> WatchedNetwork:
+        world = self._world
+        breakable = world.breakable if isinstance(world, RemoteWorld) else [*world.urls, BROKER]
+        return WatchedNetwork(self._fleet.city.points, world.urls, world.credentials.operator, breakable)
+
+    def _save_faults(self, ordered: Sequence[Fault]) -> None:
+        """Add a spectator's faults to the run's ``scenario.yaml``, so that any mode can play them again."""
+        if ordered:
+            faults: list[Any] = [plain_fault(fault) for fault in (*self._scenario.faults, *ordered)]
+            self._folder.write_scenario(self._loaded.resolved | {"faults": faults})
 
     def _show_started(self, started: int) -> None:
         self._show_phase(f"starting the network: {started} of {len(self._fleet.city.node_ids)} nodes are up")
@@ -211,7 +231,7 @@ class LocalRun:
         scenario = self._scenario
         scale = self._scenario.time.scale
         environment = Environment()
-        limits = LimitWatch(scenario, environment)
+        limits = LimitWatch(scenario, environment, is_watched=self._spectator is not None)
         # The nodes read their clock's settings from a file, so simulated time starts a little later for all at once.
         head_start_s = self._world.starts_in_s(start_ms)
         wall_ms = time.time_ns() // 1_000_000 + int(head_start_s * 1000)
@@ -236,9 +256,12 @@ class LocalRun:
         )
         record = RunRecord(self._loaded, self._fleet, client)
         record.begin(command=self._command, scale=scale, has_retry_after=True, **self._mode_members)
-        faults = [environment.process(self._nemesis(pacer, record, fault, limits)) for fault in scenario.faults]
+        nemesis = Nemesis(scenario, pacer, record, limits, self._world.inject)
+        if self._spectator is not None:
+            self._spectator.begin(self._watched_network())
+            environment.process(nemesis.follow_orders(self._spectator, closing))
         fleet = self._vehicles.start(client, start_ns)
-        finished = environment.process(self._phases(fleet, client, faults, limits))
+        finished = environment.process(self._phases(fleet, client, nemesis, limits))
         try:
             try:
                 await asyncio.sleep(max(0.0, head_start_s))
@@ -249,6 +272,7 @@ class LocalRun:
         finally:
             pacer.close()  # also after an error: a fault that went on could restart a process that was stopped
             client.history.flush()
+            self._save_faults(nemesis.ordered)
         generator = {"vehicles": resource_usage(os.getpid())} | self._vehicles.resource_usage()
         world = self._world
         network = await world.measure_usage() if isinstance(world, ComposeWorld) else world.resource_usage()
@@ -256,6 +280,7 @@ class LocalRun:
         record.end(
             **({} if self._stations is None else with_lateness_of(self._stations, client)),
             aborted_by=limits.aborted_by,
+            is_ended_by_hand=limits.is_ended_by_hand,
             connection_waits=client.connection_waits,
             connections_max=scenario.client.connections_max,
             lost_workers=self._vehicles.lost_workers(),
@@ -301,7 +326,7 @@ class LocalRun:
         return bool(self._fleet.city.stations) and not self._fleet.numbers and not self._scenario.crowds_per_hour
 
     def _phases(
-        self, fleet: Event, client: FleetClient, faults: Sequence[Event], limits: LimitWatch
+        self, fleet: Event, client: FleetClient, nemesis: Nemesis, limits: LimitWatch
     ) -> Generator[Event, Any, None]:
         """Run vehicles and crowds until the scenario's end, then close the run and give the vehicles time to unplug."""
         time_spec = self._scenario.time
@@ -321,29 +346,19 @@ class LocalRun:
         closing.succeed()
         everybody = fleet if crowds.latest is None else fleet & crowds.latest
         yield everybody | environment.timeout(_UNPLUG_S * time_spec.scale)
-        yield environment.all_of(faults)
+        yield nemesis.all_ended()
         if self._stations is not None:
             yield client.bridge.event_of(self._stations.leave())
 
-    def _nemesis(
-        self, pacer: Pacer, record: RunRecord, fault: Fault, limits: LimitWatch
-    ) -> Generator[Event, Any, None]:
-        """Inject a fault at the scheduled time, and end the fault.
-
-        (Jepsen calls the process that injects faults the nemesis.)
-        """
-
-        async def hold() -> None:
-            """Record the fault and wait for the fault's duration. The fault is active until this coroutine returns."""
-            record.fault(fault, "broken", pacer.now_s())
-            await asyncio.sleep(fault.for_s / self._scenario.time.scale)
-            record.fault(fault, "mending", pacer.now_s())
-
-        yield limits.or_aborted(pacer.environment.timeout(fault.at_s))
-        if limits.aborted_by is not None:
-            return
-        yield pacer.event_of(self._world.inject(fault, hold))
-        record.fault(fault, "mended", pacer.now_s())
+    def _progress(self, pacer: Pacer, record: RunRecord, client: FleetClient) -> Progress:
+        progress = record.progress("driving")
+        progress.recent = self._recent.figures(pacer.elapsed_ns())
+        progress.stations = "" if self._stations is None else self._stations.words()
+        progress.urls = self.urls
+        progress.elapsed_s = pacer.elapsed_ns() / 1e9
+        left_s = progress.total_s / pacer.scale - progress.elapsed_s
+        progress.left_s = 0.0 if client.closing.triggered else max(0.0, left_s)
+        return progress
 
     async def _watch(self, pacer: Pacer, record: RunRecord, finished: Event, client: FleetClient) -> None:
         """Report progress until the run has finished. Raises any error that ends the run early."""
@@ -353,10 +368,8 @@ class LocalRun:
             while not running.done():
                 await asyncio.wait((running, failing), timeout=_PROGRESS_S, return_when=asyncio.FIRST_COMPLETED)
                 client.history.flush()
-                progress = record.progress("driving")
-                progress.recent = self._recent.figures(pacer.elapsed_ns())
-                progress.stations = "" if self._stations is None else self._stations.words()
-                self._on_progress(progress)
+                client.history.flush_file()
+                self._show(self._progress(pacer, record, client))
                 if failing.done():
                     failing.result()
             running.result()

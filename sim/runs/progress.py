@@ -1,7 +1,7 @@
 """Progress of a run, for the terminal."""
 
-from collections.abc import Callable
-from dataclasses import dataclass
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, field
 
 
 @dataclass(frozen=True, slots=True)
@@ -32,6 +32,11 @@ class Progress:
     """Figures of the latest requests; None in virtual time."""
     stations: str = ""
     """The state of charging stations in words, in a run in real time."""
+    urls: Mapping[str, str] = field(default_factory=dict)
+    """The addresses of real nodes, by id."""
+    elapsed_s: float | None = None
+    left_s: float | None = None
+    """Wall-clock seconds since the first vehicle, and until the scenario's end, while vehicles drive on real nodes."""
 
 
 OnProgress = Callable[[Progress], None]

@@ -20,6 +20,7 @@ from sim.runs.event_loop import uninterrupted
 from sim.runs.local_run import LocalRun
 from sim.runs.progress import OnProgress
 from sim.runs.run_folder import RunFolder
+from sim.runs.spectator import Spectator
 from sim.runs.stations import GuestStations, guest_stations
 from sim.runs.workers import Worker, preparation_s
 from sim.scenario.load import load_scenario
@@ -62,6 +63,7 @@ class RemoteRun:
         head_start_s: float | None = None,
         workers: Sequence[Worker] | None = None,
         project: RunningProject | None = None,
+        spectator: Spectator | None = None,
     ) -> None:
         """Load the scenario. Raises ``DocumentError`` if the scenario cannot be played on remote nodes."""
         self._path = path
@@ -74,6 +76,7 @@ class RemoteRun:
         self._warn = warn
         self._head_start_s = head_start_s or _HEAD_START_S
         self._workers = workers
+        self._spectator = spectator
         credentials = credentials or Credentials()
         self._world: RemoteWorld
         if project is None:
@@ -113,6 +116,7 @@ class RemoteRun:
             point_ids=world.point_ids,
             guest_stations=stations,
             workers=self._workers,
+            spectator=self._spectator,
         )
         self._warn([*run.warnings, *warnings_in_mode(self._loaded.scenario, "remote")])
         try:

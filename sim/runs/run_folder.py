@@ -8,6 +8,7 @@
 ``ocpp.jsonl``        their connections and calls
 ``power.jsonl``       limits and charges of each site (``sim.power_log``)
 ``bills.jsonl``       what an operator of bills asked and saw, if there is one
+``gossip.json``       counters of gossip, in a virtual or a watched run
 ``control.json``      the result of the control run, if there was one
 ``report.json``       figures and verdicts
 ``report.html``       the report as one HTML file
@@ -116,6 +117,11 @@ class RunFolder:
     def received(self) -> Path:
         """The messages received by drivers, readers and subscribers of the broker."""
         return self.path / "received.tsv.gz"
+
+    @property
+    def gossip(self) -> Path:
+        """The samples of the nodes' counters of gossip messages."""
+        return self.path / "gossip.json"
 
     @property
     def control(self) -> Path:

@@ -7,6 +7,7 @@ import logging
 from collections.abc import Generator, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from functools import partial
 from pathlib import Path
 from typing import Any
 
@@ -30,6 +31,7 @@ from sim.fleet.misbehaving_client import MisbehavingClient
 from sim.fleet.operator import Operator, Watcher
 from sim.history import BufferedHistoryWriter, HistoryWriter
 from sim.power_log import PowerLog
+from sim.runs.gossip_counts import GossipCounts
 from sim.runs.limit_watch import LimitWatch
 from sim.runs.liveness_phase import LivenessPhase
 from sim.runs.progress import OnProgress, Progress
@@ -151,6 +153,7 @@ class VirtualRun:
         self._loop = VirtualLoop(self._environment, shuffle=shuffle, trace=self._trace)  # type: ignore[abstract] # ``RealIOGuard`` adds the forbidden methods dynamically
         self._faults = plan_faults(loaded.scenario)
         self._limits = LimitWatch(loaded.scenario, self._environment)
+        self._gossip = GossipCounts()
         self._agreed_ms: tuple[int, ...] = ()
 
     @property
@@ -178,6 +181,7 @@ class VirtualRun:
             finally:
                 playing.close()  # an error of the loop does not reach the coroutine: closing it runs its cleanup
                 history.flush()
+                self._gossip.write(self._folder.gossip)
                 log_scheduler_problems(self._folder.nodes, self._fleet.city, power_log)
 
     async def _play(self, history: BufferedHistoryWriter, power_log: PowerLog, planted: str | None) -> VirtualResult:
@@ -290,7 +294,7 @@ class VirtualRun:
         end = self._limits.or_aborted(environment.timeout(self._fleet.end_s))
         self._limits.start()
         faults = [environment.process(self._nemesis(world, record, fault)) for fault in self._faults]
-        environment.process(record.report_progress(self._on_progress))
+        environment.process(record.report_progress(partial(self._note_progress, world)))
         self._start_readers(client)
         environment.process(Crowds.of_scenario(client).run())
         if self._scenario.fleet.greedy_bursts_per_hour:
@@ -328,6 +332,11 @@ class VirtualRun:
         yield self._loop.event_of(liveness_phase.resolve_unknown())
         # Convergence: from here on nothing is sent.
         yield self._loop.event_of(self._measure_convergence(world, record))
+
+    def _note_progress(self, world: VirtualWorld, progress: Progress) -> None:
+        """Report the progress, and sample the gossip. A timer for the samples would change the trace hash."""
+        self._gossip.add(self._environment.now, world.gossip_counters())
+        self._on_progress(progress)
 
     def _nemesis(self, world: VirtualWorld, record: RunRecord, fault: Fault) -> Generator[Event, Any, None]:
         """Inject a fault at the scheduled time, and end the fault.

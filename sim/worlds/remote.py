@@ -225,6 +225,11 @@ class RemoteWorld:
         """Wait forever. A node that fails is seen in the answers."""
         await asyncio.Event().wait()
 
+    @property
+    def breakable(self) -> list[str]:
+        """The hosts on which this world can play faults."""
+        return []
+
     async def inject(self, fault: Fault, hold: Callable[[], Awaitable[None]]) -> None:
         """Raise ``AssertionError``: ``check_remote`` rejects scenarios with faults."""
         raise AssertionError(f"remote nodes take no faults, but the scenario has {fault.kind}: {hold}")

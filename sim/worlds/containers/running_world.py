@@ -18,6 +18,12 @@ class RunningProjectWorld(RemoteWorld):
         urls = project.urls()
         super().__init__(list(urls.values()), folder, credentials)
         self._faults = ContainerFaults(project.hosts(), urls)
+        self._project = project
+
+    @property
+    def breakable(self) -> list[str]:
+        """The project's nodes and broker."""
+        return list(self._project.hosts())
 
     async def fill_empty_nodes(self, city: City) -> list[str]:
         """Create a city's points at each node that has no point at all, and return these nodes. Raises ``RemoteError``."""

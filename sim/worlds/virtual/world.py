@@ -216,6 +216,14 @@ class VirtualWorld:
             host.kill()
         self.machines.collect_databases()
 
+    def gossip_counters(self) -> dict[str, tuple[int, int]]:
+        """Return how many gossip messages each running node has published, and received."""
+        return {
+            host.id: (node.publisher.published, sum(node.view.counts.values()))
+            for host in self.hosts.values()
+            if (node := host.node) is not None and node.publisher is not None
+        }
+
     def clocks_ms(self) -> dict[str, int]:
         """Return the time of each node's clock."""
         return {host.id: host.clock.now_ms() for host in self.hosts.values()}

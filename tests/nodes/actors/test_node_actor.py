@@ -450,3 +450,14 @@ async def test_a_repeat_is_timed_by_itself(bench: Bench) -> None:
     repeat = await bench.ask(window, "k", is_timed=True)
     assert repeat.timing == Timing(0.0, 0.0, 0.0)
     assert (await bench.ask(window, "k")).timing is None
+
+
+async def test_requests_that_wait_for_the_disk_count_for_their_point(bench: Bench) -> None:
+    bench.store.hold = True
+    tasks = [bench.reserve(60) for _ in range(3)]
+    tasks.append(asyncio.ensure_future(bench.actor.handle(Request("server1.b", CreatePoint(SPEC)))))
+    await run_ready_tasks()
+    assert (bench.actor.in_flight, bench.actor.in_flight_at_busiest_point) == (4, 3)
+    bench.store.release()
+    await asyncio.gather(*tasks)
+    assert bench.actor.in_flight_at_busiest_point == 0

@@ -1,0 +1,114 @@
+"""The frames of a run in progress. They come from the growing history, so watching asks the nodes for no point."""
+
+from collections import defaultdict
+from datetime import tzinfo
+from typing import BinaryIO
+
+import orjson
+
+from sim.history import Json
+from sim.measure.databases import PointLog
+from sim.measure.point_waits import PointPeriod
+from sim.measure.recording import Recorder
+from sim.runs.gossip_counts import GossipCounts
+from sim.watch.frames import Frame
+from sim.watch.layout import Layout
+from sim.watch.occupancy import Occupancy, Use
+from sim.watch.recorder import FrameRecorder
+
+
+class AcknowledgedUses:
+    """Follows reservations and charges by the answers that drivers got."""
+
+    def __init__(self, occupancy: Occupancy, no_show_ms: dict[str, int]) -> None:
+        """``no_show_ms`` says for each point how long a reservation waits for its driver."""
+        self._occupancy = occupancy
+        self._no_show_ms = no_show_ms
+        self._periods: dict[str, PointPeriod] = {}
+        """The periods of reservations and sessions, by id."""
+
+    def take(self, line: Json, civil_ms: int) -> None:
+        """Process an ``ok`` line of the history."""
+        answer = line.get("value") or {}
+        for record in answer.get("stops") or [answer]:
+            if "id" not in record:
+                continue
+            point_id = record["id"].rpartition(".")[0]
+            status = record.get("status")
+            if status == "RESERVED" and "start_ms" in record:
+                no_show_at_ms = record["start_ms"] + self._no_show_ms.get(point_id, 0)
+                period = PointPeriod(point_id, record["start_ms"], min(record["end_ms"], no_show_at_ms))
+                self._begin(record["id"], Use.RESERVED, period, civil_ms)
+            elif status == "ACTIVE" and line["f"] == "start":
+                self._end(record.get("reservation_id", ""), civil_ms)
+                self._begin(record["id"], Use.CHARGING, PointPeriod(point_id, civil_ms), civil_ms)
+            elif status not in ("RESERVED", "ACTIVE"):
+                self._end(record["id"], civil_ms)
+
+    def _begin(self, record_id: str, use: Use, period: PointPeriod, civil_ms: int) -> None:
+        self._end(record_id, civil_ms)  # a reservation may have moved
+        self._periods[record_id] = period
+        self._occupancy.add(use, period)
+
+    def _end(self, record_id: str, civil_ms: int) -> None:
+        if (period := self._periods.pop(record_id, None)) is not None:
+            period.until_ms = min(period.until_ms, civil_ms)
+
+
+class LiveRecord:
+    """Reads a history while the history is written, and builds its frames."""
+
+    def __init__(self, layout: Layout, no_show_ms: dict[str, int], frame_s: int, zone: tzinfo) -> None:
+        self.gossip = GossipCounts()
+        self._layout = layout
+        self._frame_s = frame_s
+        self._zone = zone
+        self._occupancy = Occupancy(layout.place_of, is_exact=False)
+        self._uses = AcknowledgedUses(self._occupancy, no_show_ms)
+        self._logs: dict[str, PointLog] = defaultdict(PointLog)
+        """The versions of each point, with the time at which a driver first got the version."""
+        self._recorders: tuple[Recorder, FrameRecorder] | None = None
+        self._incomplete = b""
+
+    def frames_until(self, elapsed_s: float, history: BinaryIO) -> list[Frame]:
+        """Read the history's new lines, and return the new frames that end by a moment of the history's time."""
+        *texts, self._incomplete = (self._incomplete + history.read()).split(b"\n")
+        for text in texts:
+            self._take(orjson.loads(text))
+        if self._recorders is None:
+            return []
+        recorder, frame_recorder = self._recorders
+        frames = []
+        while frame_recorder.until_s + self._frame_s <= elapsed_s:
+            frames.append(frame_recorder.next_frame(recorder.recording.faults.without_requests()))
+        return frames
+
+    def _take(self, line: Json) -> None:
+        if self._recorders is None:
+            self._begin(line)
+            return
+        recorder, _ = self._recorders
+        recorder.take(line)
+        if line["type"] != "ok":
+            return
+        civil_ms = recorder.recording.civil_ms(line["time_ns"])
+        self._uses.take(line, civil_ms)
+        if "witness" in line and "point" in line:
+            log = self._logs[line["point"]]
+            _, seq = line["witness"]
+            if not log.seqs or seq > log.seqs[-1]:
+                log.seqs.append(seq)
+                log.at_ms.append(civil_ms)
+
+    def _begin(self, line: Json) -> None:
+        recorder = Recorder(line)
+        frame_recorder = FrameRecorder(
+            self._layout,
+            recorder.recording,
+            occupancy=self._occupancy,
+            logs=self._logs,
+            gossip=self.gossip,
+            frame_s=self._frame_s,
+            zone=self._zone,
+        )
+        self._recorders = recorder, frame_recorder

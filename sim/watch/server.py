@@ -1,0 +1,189 @@
+"""The process that serves a run's live view. ``sim.watch.live_view`` starts the process, and describes its messages."""
+
+import asyncio
+import os
+import re
+import socket
+import sys
+from collections.abc import AsyncIterator, Callable
+from contextlib import suppress
+from pathlib import Path
+from secrets import compare_digest
+from typing import Annotated, Any, Literal
+
+import aiohttp
+import orjson
+import uvicorn
+from fastapi import APIRouter, Body, Depends, FastAPI, Header, HTTPException
+from fastapi.responses import FileResponse, HTMLResponse
+from fastapi.sse import EventSourceResponse, ServerSentEvent
+
+from sim.history import Json
+from sim.runs.run_folder import RunFolder
+from sim.runs.spectator import Order
+from sim.scenario.load import load_scenario
+from sim.watch.layout import Layout, round_frame_s
+from sim.watch.live_record import LiveRecord
+from sim.watch.page import live_page
+
+_POLL_S = 0.2
+_METRICS_S = 0.5
+"""Time limit for reading a node's metrics, so that a frozen node doesn't hold up the view."""
+_FETCH_S = 10
+"""Time that open pages have for fetching the report."""
+_NICENESS = 5
+_PUBLISHED = re.compile(r"^recarga_gossip_published_total (\S+)", re.MULTILINE)
+_RECEIVED = re.compile(r"^recarga_gossip_heard_total\S* (\S+)", re.MULTILINE)
+
+
+class WatchedRun:
+    """The frames and the progress of a run, for any number of pages."""
+
+    def __init__(self, network: Json) -> None:
+        self.folder = RunFolder(Path(network["folder"]))
+        self.scenario = load_scenario(self.folder.scenario).scenario
+        self.breakable: list[str] = network["breakable"]
+        self.progress: Json = {"phase": "starting", "elapsed_s": None, "left_s": None}
+        self.has_ended = False
+        self.open_pages = 0
+        self._urls: dict[str, str] = network["urls"]
+        self._headers = network["headers"]
+        time = self.scenario.time
+        self._frame_s = round_frame_s((time.duration_s + time.drain_s) / time.scale)
+        self._layout = Layout(list(self._urls), network["locations"], {fault.on_node for fault in self.scenario.faults})
+        self._record = LiveRecord(self._layout, network["no_show_ms"], self._frame_s, time.zone)
+        self._frames: list[str] = []
+
+    @property
+    def takes_faults(self) -> bool:
+        """Whether drivers still arrive. A later fault couldn't be played again in virtual time."""
+        elapsed_s = self.progress["elapsed_s"]
+        return elapsed_s is not None and elapsed_s * self.scenario.time.scale < self.scenario.time.duration_s
+
+    async def record_frames(self) -> None:
+        """Build a frame whenever the frame's period has passed, until the run has ended."""
+        timeout = aiohttp.ClientTimeout(total=_METRICS_S)
+        async with aiohttp.ClientSession(headers=self._headers, timeout=timeout) as session:
+            with self.folder.history.open("rb") as history:
+                while not self.has_ended:
+                    elapsed_s = self.progress["elapsed_s"] or 0
+                    if elapsed_s >= (len(self._frames) + 1) * self._frame_s:
+                        await self._sample_gossip(session, elapsed_s)
+                        self._frames += map(_as_json, self._record.frames_until(elapsed_s, history))
+                    await asyncio.sleep(_POLL_S)
+
+    async def events(self, first_frame: int) -> AsyncIterator[ServerSentEvent]:
+        """Yield the layout, and then the frames and the progress, until the page closes its connection."""
+        setting = {"frame_s": self._frame_s, "scale": self.scenario.time.scale}
+        hosts = {"urls": self._urls, "breakable": self.breakable}
+        yield ServerSentEvent(event="layout", raw_data=_as_json(self._layout.to_json() | setting | hosts))
+        sent = first_frame
+        while True:
+            if frames := self._frames[sent:]:
+                sent += len(frames)
+                yield ServerSentEvent(event="frames", id=str(sent), raw_data=f"[{','.join(frames)}]")
+            if self.has_ended:
+                yield ServerSentEvent(event="end", data={"folder": str(self.folder.path)})
+                await asyncio.sleep(_FETCH_S)
+                return
+            yield ServerSentEvent(event="progress", data=self.progress | {"takes_faults": self.takes_faults})
+            await asyncio.sleep(_POLL_S)
+
+    async def _sample_gossip(self, session: aiohttp.ClientSession, elapsed_s: float) -> None:
+        counters = {}
+
+        async def read(node_id: str) -> None:
+            with suppress(aiohttp.ClientError, TimeoutError):
+                async with session.get(f"{self._urls[node_id]}/metrics", raise_for_status=True) as response:
+                    metrics = await response.text()
+                counters[node_id] = _total(_PUBLISHED, metrics), _total(_RECEIVED, metrics)
+
+        await asyncio.gather(*(read(row) for row in self._layout.rows if row in self._urls))
+        self._record.gossip.add(elapsed_s, counters)
+        self._record.gossip.write(self.folder.gossip)
+
+
+def create_app(run: WatchedRun, secret: str, on_order: Callable[[Order], None]) -> FastAPI:
+    """Return the application. All routes lie below the secret, which no other site and no other user knows."""
+
+    async def check_secret(given: str) -> None:
+        if not compare_digest(given.encode(), secret.encode()):
+            raise HTTPException(404, "open the address that the terminal shows after 'Watch:'")
+
+    async def count_page() -> AsyncIterator[None]:
+        run.open_pages += 1
+        try:
+            yield
+        finally:
+            run.open_pages -= 1
+
+    router = APIRouter(prefix="/{given}", dependencies=[Depends(check_secret)])
+
+    @router.get("/")
+    async def page() -> HTMLResponse:
+        headers = {"Referrer-Policy": "no-referrer", "X-Frame-Options": "DENY"}
+        return HTMLResponse(live_page(run.scenario.name), headers=headers)
+
+    @router.get("/events", response_class=EventSourceResponse, dependencies=[Depends(count_page)])
+    async def events(last_event_id: Annotated[int, Header(ge=0)] = 0) -> AsyncIterator[ServerSentEvent]:
+        async for event in run.events(last_event_id):
+            yield event
+
+    @router.get("/report.html")
+    async def report() -> FileResponse:
+        if not run.folder.report_html.exists():
+            raise HTTPException(404, "the run has written no report")
+        return FileResponse(run.folder.report_html)
+
+    @router.post("/faults", status_code=202)
+    async def break_host(
+        action: Annotated[Literal["kill", "freeze"], Body()],
+        host: Annotated[str, Body()],
+        seconds: Annotated[float, Body(ge=1, le=60)],
+    ) -> None:
+        if host not in run.breakable or not run.takes_faults:
+            raise HTTPException(409, "The run can break only its own nodes and broker, and only while drivers arrive.")
+        on_order(Order(action, host, seconds))
+
+    @router.post("/end", status_code=202)
+    async def end_run() -> None:
+        on_order(Order("end"))
+
+    app = FastAPI(openapi_url=None)
+    app.include_router(router)
+    return app
+
+
+async def serve(listener: socket.socket, network: Json) -> None:
+    """Serve the view until standard input ends, and the open pages have fetched the report."""
+    run = WatchedRun(network)
+    app = create_app(run, network["secret"], _write_order)
+    server = uvicorn.Server(uvicorn.Config(app, log_level="error", lifespan="off", timeout_graceful_shutdown=1))
+    async with asyncio.TaskGroup() as tasks:
+        tasks.create_task(server.serve([listener]))
+        tasks.create_task(run.record_frames())
+        while line := await asyncio.to_thread(sys.stdin.buffer.readline):
+            run.progress = orjson.loads(line)
+        run.has_ended = True
+        while run.open_pages:  # noqa: ASYNC110 - each stream ends by itself within ``_FETCH_S``
+            await asyncio.sleep(_POLL_S)
+        server.should_exit = True
+
+
+def _write_order(order: Order) -> None:
+    sys.stdout.write(f"{_as_json(order._asdict())}\n")
+    sys.stdout.flush()
+
+
+def _as_json(data: Any) -> str:
+    return orjson.dumps(data).decode()
+
+
+def _total(metric: re.Pattern[str], metrics: str) -> int:
+    return round(sum(map(float, metric.findall(metrics))))
+
+
+if __name__ == "__main__":
+    if first_line := sys.stdin.buffer.readline():
+        os.nice(_NICENESS)
+        asyncio.run(serve(socket.socket(fileno=int(sys.argv[1])), orjson.loads(first_line)))
