@@ -18,6 +18,7 @@ PROTECTED = {
         "nodes/domain/tariffs/rules.py",
         "nodes/ocpi/cards.py",
         "nodes/ocpi/late_consent.py",
+        "nodes/ocpi/location_pushes.py",
         "nodes/ocpi/outbox.py",
         "nodes/ocpi/retry_queue.py",
         "nodes/ocpi/sessions.py",
