@@ -320,3 +320,29 @@ async def test_a_node_that_ignores_the_text_adds_only_matches_and_is_missing_if_
     searcher.replies["a"] = page_of("a.p", "a.q", next_cursor=next_cursor)
     page = await searcher.search.find(Filters(text=text), "", 2)
     assert ([point["id"] for point in page.items], [lack["node"] for lack in page.missing]) == (found, missing)
+
+
+def searcher_with_holders(*holders):
+    """Return a node that holds nothing itself, while the two holders hold the whole map."""
+    searcher = Searcher(*holders, placement=Placement(tuple((holder.node_id, SAMPLE) for holder in holders)))
+    searcher.view.area = NOWHERE
+    return searcher
+
+
+async def test_a_living_holder_is_asked_before_a_suspected_one():
+    searcher = searcher_with_holders(alive("a", state=NodeState.SUSPECT), alive("b"))
+    await searcher.search.find(Filters(near=HERE), "", 5)
+    assert searcher.asked == ["b"]
+
+
+async def test_the_second_holder_is_asked_if_the_first_does_not_hold_the_cell_yet():
+    searcher = searcher_with_holders(alive("a"), alive("b"))
+    searcher.replies["a"] = Answer(200, orjson.dumps({"items": [], "next_cursor": None, "lacks": None}))
+    found = await searcher.search.find(Filters(near=HERE), "", 5)
+    assert (searcher.asked, found.missing) == (["a", "b"], [])
+
+
+def test_a_nodes_own_points_are_always_of_its_company():
+    searcher = Searcher()
+    searcher.view.is_rival = lambda node_id: node_id != "sister"
+    assert [searcher.search.is_of_company(f"{owner}.p") for owner in (ME, "sister", "rival")] == [True, True, False]
