@@ -4,17 +4,20 @@ import orjson
 import pytest
 
 from nodes.auth.algorithm import Algorithm
-from nodes.auth.authenticator import Authenticator
+from nodes.auth.authenticator import OWN_TOKEN_S, Authenticator
 from nodes.auth.grants import Authority, Secret, is_witnessed, new_grant, read_chain, sign_grant, token_with
 from nodes.auth.key_file import FixedKeys, write_key_file
 from nodes.auth.keys import KEYS_MAX, new_key, read_keys
 from nodes.auth.revocations import REVOKED_MAX, Revocation
 from nodes.auth.tokens import TOKEN_BYTES_MAX, Grant, sign, unverified_claims
+from nodes.domain.timekeeping import StartTime
 from nodes.errors import ConfigError, Unauthenticated
 from nodes.requests.principal import Role
+from nodes.util.trusted_clock import TrustedClock
 from tests.nodes.manual_clock import ManualClock
 
 NOW_MS = ManualClock().now_ms()
+LEAP_S = 30 * 86_400
 OPERATOR = Grant("recarga", Role.OPERATOR, "Iara Lima")
 DRIVER = Grant("recarga", Role.DRIVER, "ana")
 ROOT_JWK = new_key(Algorithm.EDDSA)
@@ -33,9 +36,13 @@ GRANT = new_grant(SECRET, OPERATOR, NOW_MS, 3_600)
 CHAIN = sign_grant(ROOT, GRANT)
 
 
-def principal(token):
+def authenticator(clock):
     source = FixedKeys(orjson.dumps({"keys": [ROOT_JWK, NODES_JWK]}).decode(), (Role.NODE, "server1"))
-    return Authenticator(source, ManualClock(), node_id="server1", cluster="recarga", remembered_max=9).principal(token)
+    return Authenticator(source, clock, node_id="server1", cluster="recarga", remembered_max=9)
+
+
+def principal(token):
+    return authenticator(ManualClock()).principal(token)
 
 
 @pytest.mark.parametrize(
@@ -116,3 +123,17 @@ def test_no_key_file_is_written_that_nodes_would_refuse(tmp_path, keys, revocati
     with pytest.raises(ConfigError, match="more than"):
         write_key_file(tmp_path / "keys.json", [ROOT_JWK] * keys, [Revocation(1, "a")] * revocations, is_new=True)
     assert not list(tmp_path.iterdir())
+
+
+@pytest.mark.parametrize(("has_started_in_doubt", "lifetime_s"), [(False, OWN_TOKEN_S), (True, OWN_TOKEN_S + LEAP_S)])
+def test_a_leap_of_the_clock_lengthens_a_nodes_token_only_if_the_node_was_off(has_started_in_doubt, lifetime_s):
+    machine = ManualClock()
+    machine.runs_in_process_time = True
+    clock = TrustedClock(machine)
+    machine.civil_ms += LEAP_S * 1000
+    if has_started_in_doubt:
+        clock.resume(StartTime(last_ms=NOW_MS, gap_max_ms=60_000))
+    assert clock.is_in_doubt()
+
+    claims = unverified_claims(authenticator(clock).own_token("server2"))
+    assert claims["exp"] - claims["iat"] == lifetime_s

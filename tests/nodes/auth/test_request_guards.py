@@ -5,6 +5,8 @@ import pytest_asyncio
 
 from nodes.api.middleware.caller import is_tls
 from nodes.auth.permissions import LegacyApi
+from nodes.domain.partners.contract import contract_id
+from nodes.partners.contracts import CONTRACT_TOKEN
 from tests.nodes.attacks.network import network
 from tests.nodes.running import running_node
 
@@ -29,6 +31,13 @@ async def test_a_valid_token_beside_another_counts_for_nothing(net):
     assert [await status_with(net, headers) for headers in ([ana], [node, for_ana])] == [200, 200]
     assert await status_with(net, [("Authorization", "Basic YTpi"), ana]) == 401
     assert await status_with(net, [node, for_ana, for_ana]) == 401
+
+
+async def test_a_node_vouches_for_one_contract_at_a_time(net):
+    (node,) = net.ring.bearer("node", "server2").items()
+    for_guest = "Recarga-On-Behalf-Of", CONTRACT_TOKEN + contract_id(b"twelve bytes", "server2")
+    assert await status_with(net, [node, for_guest]) == 200
+    assert await status_with(net, [node, for_guest, for_guest]) == 401
 
 
 async def test_probes_are_answered_whatever_their_headers_claim(net):

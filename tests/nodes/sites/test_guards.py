@@ -364,3 +364,38 @@ def test_power_that_an_ended_session_may_still_draw_is_left_out_of_the_others_sh
         assert (await follow(garage, await plug_in(garage, 1, "bia")))["limit_w"] == HALF_W
 
     play(tmp_path, story)
+
+
+@pytest.mark.parametrize("has_car", [False, True])
+def test_a_station_that_keeps_refusing_is_asked_again_only_while_a_car_is_at_the_site(tmp_path, has_car):
+    async def story(garage):
+        charger = await garage.add(quirks=(Quirk("rejects-profiles"),))
+        garage.define(limit_w=2 * MAX_W, period_s=900)
+        if has_car:
+            await follow(garage, await plug_in(garage, 1))
+
+        async def is_asked_within(seconds):
+            charger.calls.clear()
+            await garage.wait(seconds)
+            return bool(charger.profiles)
+
+        # The pauses between the attempts are 5, 20, 60 and 300 s.
+        assert await is_asked_within(50)
+        assert await is_asked_within(50)
+        assert not await is_asked_within(280)
+        assert await is_asked_within(10) is has_car
+
+    play(tmp_path, story)
+
+
+def test_a_client_gets_no_grant_before_it_asks(tmp_path):
+    async def story(garage):
+        garage.define(limit_w=LIMIT_W, scheduler="equal_share")
+        session = await plug_in(garage)
+        await garage.wait(10)
+        slot = garage.node.power.by_point[session["point_id"]].slots[session["point_id"]]
+        assert slot.grant is None
+        await follow(garage, session)
+        assert slot.grant.power_w == MAX_W
+
+    play(tmp_path, story)
