@@ -111,7 +111,7 @@ class AuthMiddleware:
         The identity is the caller whose token the sending node forwards, or the driver under a contract of the sending
         node, or else the sending node itself. Both the node's token and a forwarded token are verified.
         """
-        node = identity.principal
+        node = identity.principal  # a guest if the credentials are doubtful, as with a repeated header
         if node.role is not Role.NODE or shown.by_cookie:
             raise UntrustedNode(
                 f"the request has headers for nodes only, but no valid token of a node: {identity.flaw or 'it has another one'}"
@@ -121,11 +121,9 @@ class AuthMiddleware:
         if shown.behalf is None:
             return identity
         if (guest := self._roaming.current.guest_of(shown.behalf, node.sub)) is not None:
-            if shown.is_doubtful:
-                raise UntrustedNode(f"{BEHALF_HEADER}: {node.sub} can only vouch for one contract")
             return CallerIdentity(guest.principal, guest, sent_by=node.sub)
         principal = self._authenticator.principal(shown.behalf, use=_use_of_token(scope))
-        if principal.role is Role.NODE or shown.is_doubtful:
+        if principal.role is Role.NODE:
             raise UntrustedNode(f"{BEHALF_HEADER}: expected one token, of a caller that is not a node")
         return CallerIdentity(principal, Caller(principal, shown.behalf), token=shown.behalf, sent_by=node.sub)
 
