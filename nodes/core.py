@@ -31,7 +31,7 @@ from nodes.config import NodeConfig
 from nodes.dispatcher import KINDS, Dispatcher
 from nodes.domain.alerts import ConditionSource
 from nodes.domain.cluster import NodeState
-from nodes.domain.commands import Command, Meter, PrepareStop, ReserveAny
+from nodes.domain.commands import Command, Meter, MoveReservation, PrepareStop, ReserveAny
 from nodes.domain.ids import owner_of
 from nodes.driver_bookings import DriverBookings
 from nodes.errors import RecargaError, StoreError
@@ -63,7 +63,7 @@ if TYPE_CHECKING:
 _log = logging.getLogger(__name__)
 
 _ACTORS_KINDS = (
-    *(kind for kind in get_args(Command) if kind not in (Meter, PrepareStop, ReserveAny)),
+    *(kind for kind in get_args(Command) if kind not in (Meter, MoveReservation, PrepareStop, ReserveAny)),
     ReadPoint,
     ReadCalendar,
     ReadReservation,

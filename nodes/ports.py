@@ -400,6 +400,10 @@ class MailFailure(NamedTuple):
     """Whether the recipient or the content is refused for good."""
 
 
+class ContentRefused(MailFailure):
+    """A permanent refusal that came after the content. Hosted relays report a wrong sender there, too."""
+
+
 class Mailer(Protocol):
     """A server that delivers mail."""
 

@@ -5,7 +5,7 @@
 name: waiting_exploration
 description: >-
   Drivers wait in line at full sites and for single points, while others name a point, come without a reservation, move their
-  window or plan a trip. Points fail and are retired. Nobody may be passed over or stranded, and unused bookings from the line are free.
+  window or plan a trip. Points fail, are repaired and are retired. Nobody may be passed over or stranded, and unused bookings from the line are free.
 seed: 1
 time:
   start: 2026-05-04T07:00:00Z
@@ -22,6 +22,7 @@ network:
   tariff: public
   terms: {no_show_s: 120, early_start_s: 120, late_stop_s: 60, cancel_until_s: 120, min_window_s: 60, max_window_s: 3600}
   area: {radius_m: 1000}
+  stations: {failures_per_hour: 4} # South's chargers break, also during charges, and are repaired
   sites:
     - {name: North, node: server1, chargers: {count: 3, max_power_w: 22000, connector: IEC_62196_T2}}
     - {name: South, node: server2, chargers: {count: 2, max_power_w: 22000, connector: IEC_62196_T2, ocpp: "1.6"}}
@@ -64,5 +65,5 @@ fleet:
       trip_drive_s: {uniform: [0, 120]}
       lead_s: {uniform: [0, 600]}
       stay_s: {uniform: [60, 180]}
-virtual: {retirements_per_hour: 8}
+virtual: {retirements_per_hour: 8, hoarding_per_hour: 120}
 client: {timeout_ms: 3000, retries_max: 4}

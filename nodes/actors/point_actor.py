@@ -1,6 +1,6 @@
 """The actor of one charging point: commands, queries and timers take effect one at a time, in the order of its mailbox."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass
 
 from nodes.actors.answers import (
@@ -33,12 +33,8 @@ from nodes.domain.decide import decide, point_time_ms
 from nodes.domain.events import (
     Event,
     PointChanged,
-    ReservationConfirmed,
-    ReservationMoved,
     ReservationReleased,
-    ReservationReserved,
     SessionStopped,
-    StationStateChanged,
 )
 from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, UnknownPoint, UnknownReservation, UnknownSession
@@ -46,11 +42,10 @@ from nodes.domain.reservation import Reservation
 from nodes.domain.session import Session
 from nodes.domain.stations.readings import Reading
 from nodes.domain.stations.transaction_rules import transaction_of
-from nodes.domain.waiting import relocation
-from nodes.domain.waiting.rules import LookAgain, bookings
+from nodes.domain.waiting.duties import SiteDuties
 from nodes.errors import DeadlineExceeded, StoreError, StoreFailed
 from nodes.ports import Buggify, Clock
-from nodes.requests.request import is_command, is_query
+from nodes.requests.request import Request, is_command, is_query
 from nodes.responses.answer import Answer, CachedResponse, Witness
 from nodes.responses.problems import PRECONDITION_FAILED, STATION_NOT_READY, STATION_OFFLINE, problem, refusal_answer
 from nodes.store.journal import Journal
@@ -58,9 +53,6 @@ from nodes.store.journal import Journal
 _TICK = Tick()
 _REWIND = Tick()
 """The tick that first brings a point back from the future."""
-_FREEING = (ReservationReleased, ReservationMoved, SessionStopped, PointChanged, StationStateChanged)
-"""Events after which an entry of the waiting line may fit into the point's calendar."""
-_BOOKING = (ReservationReserved, ReservationConfirmed, ReservationMoved)
 
 
 @dataclass(frozen=True, slots=True)
@@ -89,7 +81,7 @@ class ActorContext:
     on_over: Callable[[Point, Reservation | Session, bool], None] = lambda _point, _booking, _has_just_ended: None
     """Called within the transaction in which a reservation or session ends, or in which an ended session changes."""
     on_booked: Callable[[Point, Reservation], None] = lambda _point, _reservation: None
-    """Called within the transaction in which a reservation gets its window, if the node's waiting line has entries."""
+    """Called within the transaction in which a reservation gets its window, at a site or while drivers wait."""
     on_relocating: Callable[[Reservation, ReservationReleased], None] = lambda _reservation, _event: None
     """Called within the transaction in which a reservation is cancelled so that its driver gets another point."""
 
@@ -102,7 +94,7 @@ class PointActor:
     crash could undo a state that a caller has seen.
     """
 
-    __slots__ = ("_context", "_ended", "_line_ms", "_timer_ms", "lock", "mailbox", "point", "segment")
+    __slots__ = ("_context", "_ended", "_timer_ms", "duties", "is_repricing", "lock", "mailbox", "point", "segment")
 
     def __init__(self, point: Point, context: ActorContext) -> None:
         self.point = point
@@ -118,8 +110,9 @@ class PointActor:
         )
         self._context = context
         self._ended: dict[str, tuple[int, Reservation | Session]] = {}
-        self._line_ms: int | None = None
-        """Time at which the waiting line must be served again. 0: at once. None: not before the point changes."""
+        self.duties = SiteDuties(point, context.on_booked, context.on_relocating)
+        self.is_repricing = False
+        """Whether ``reprice`` has yet to take effect."""
         self._timer_ms: int | None = None
         """Time of the point's next change that needs no request, or None if no such change is pending."""
         self._set_timer(point_time_ms(point, context.clock.now_ms()))
@@ -141,18 +134,13 @@ class PointActor:
         self.mailbox.offer(_REWIND)
 
     def reprice(self) -> None:
-        """Make the point adopt the tariff and site in force, and serve the waiting line, before its next request."""
-        self._timer_ms = 0
+        """Make the point adopt the tariff and site in force, and do its duties, before its next request."""
+        self.is_repricing = True
         self.wake()
-
-    @property
-    def is_repricing(self) -> bool:
-        """Whether ``reprice`` has yet to take effect."""
-        return self._timer_ms == 0
 
     def is_due(self, now_ms: int) -> bool:
         """Whether the point has a timed change that is due by ``now_ms`` and has not been applied yet."""
-        return self._timer_ms is not None and self._timer_ms <= now_ms
+        return self.is_repricing or (self._timer_ms is not None and self._timer_ms <= now_ms)
 
     def in_force(self, identifier: str) -> Reservation | Session | None:
         """Return a reservation or session of this point that is in force, or the session that ended last."""
@@ -188,23 +176,19 @@ class PointActor:
                 self._rewind(self._context.clock.now_ms())
             now_ms = point_time_ms(self.point, self._context.clock.now_ms())
             # 2. Apply what was due before: the timer may be late, and a command must not see an expired reservation.
-            if self._timer_ms is not None and self._timer_ms <= now_ms:
+            if self.is_due(now_ms):
                 self._catch_up(now_ms)
-                self._line_ms = 0
-            # 3. Serve the line first if an entry may fit by now, so that the request can't overtake it.
-            if self._line_ms is not None:
-                self._serve_line(now_ms)
-            # 4. Answer the request. A reply that is done has expired or lost its caller: the command has no effect then.
+            if self.duties.are_pending:
+                self._change_each(self.duties.changes(now_ms), now_ms)
+            # 3. Decide, apply and reply. A reply that is done has expired or lost its caller: the command has no effect then.
             if isinstance(message, Envelope) and not message.reply.done():
                 self._answer(message, now_ms)
                 if message.request.is_timed:
                     message.decided_s = self._context.clock.stopwatch_s()
-            # 5. In the same transaction, relocate what the request has broken, and give what it has freed to the line.
-            if self.point.spec.site_id is not None and not self.point.is_working:
-                self._catch_up(now_ms)
-            if self._line_ms == 0:
-                self._serve_line(now_ms)
-            # 6. Set the timer for what is due next.
+            # 4. In the same transaction, do what the point now owes to its site and to the waiting line.
+            if self.duties.are_pending:
+                self._change_each(self.duties.changes(now_ms), now_ms)
+            # 5. Set the timer for what is due next.
             self._set_timer(now_ms)
         except Exception as error:
             # A bug between deciding and applying may leave memory and journal different, so the whole node stops.
@@ -224,21 +208,19 @@ class PointActor:
 
     def _catch_up(self, now_ms: int) -> None:
         """Apply the timed changes that are due by now, in turn, because each change may make another change due."""
+        self.is_repricing = False
+        self.duties.are_pending = True
+        self._change_each(self.duties.releases_of_replaced(now_ms), now_ms)
         while True:
             due = decide(self.point, _TICK, now_ms)
             if isinstance(due, Refusal) or not due:
                 return
             self._change(due, now_ms, None)
 
-    def _serve_line(self, now_ms: int) -> None:
-        """Book the oldest entries of the waiting line that fit into the point's calendar."""
-        retries_ms = []
-        for booking in bookings(self.point, now_ms) if self.point.line.entries else ():
-            if isinstance(booking, LookAgain):
-                retries_ms.append(booking.at_ms)
-            else:
-                self._change([booking], now_ms, None)
-        self._line_ms = min(retries_ms, default=None)
+    def _change_each(self, events: Iterable[Event], now_ms: int) -> None:
+        """Apply events that no request has asked for, each before the next is decided."""
+        for event in events:
+            self._change([event], now_ms, None)
 
     def _answer(self, envelope: Envelope, now_ms: int) -> None:
         """Execute a request, or repeat its cached response. The journal sends the reply once it is durable."""
@@ -269,8 +251,7 @@ class PointActor:
             reply.set_exception(signal)
             return
         segment = self.segment
-        # After a refusal, the node chooses another point for the same key.
-        if request.key is not None and (answer.status < 400 or type(request.action) is not ReserveAny):
+        if request.key is not None and (answer.status < 400 or not _is_attempt(request)):
             cached = CachedResponse(request.key, request.fingerprint, answer, now_ms)
             segment = context.journal.keep(cached)  # with its events in one transaction: a crash leaves both or neither
             context.idempotency_cache.remember(cached, segment, now_ms)
@@ -380,32 +361,10 @@ class PointActor:
             self._context.on_over(point, ended[0], True)  # a session comes before its reservation
         elif isinstance(subject, Session) and subject.ended_ms is not None:
             self._context.on_over(point, subject, False)
-        if ended and point.spec.site_id is not None:
-            self._tell_site(events, ended)
-        if point.line.entries:
-            self._tell_line(events)
+        self.duties.note(events, ended, now_ms)
         if subject is point:
             self._context.on_point(point.id)
         return subject
-
-    def _tell_site(self, events: Sequence[Event], ended: list[Reservation | Session]) -> None:
-        """Count the days that ended reservations have used, and put the drivers of relocated reservations in line."""
-        reservations = {booking.id: booking for booking in ended if isinstance(booking, Reservation)}
-        site = self.point.tariffs.site_of(self.point.id)
-        if site is not None and site.max_days_per_week:
-            for reservation in reservations.values():
-                self.point.used_days.add(site.id, reservation)
-        for event in events:
-            if isinstance(event, ReservationReleased) and event.to_site_id is not None:
-                self._context.on_relocating(reservations[event.reservation_id], event)
-
-    def _tell_line(self, events: Sequence[Event]) -> None:
-        """End the waiting entries that the events have made needless, and note whether the events have freed time."""
-        for event in events:
-            if isinstance(event, _FREEING):
-                self._line_ms = 0
-            if isinstance(event, _BOOKING) and (held := self.point.reservations.get(event.reservation_id)):
-                self._context.on_booked(self.point, held)
 
     def _remember_ended(self, ending: list[Reservation | Session]) -> None:
         """Keep ended reservations and sessions in memory until their end is durable, and drop them afterwards."""
@@ -418,13 +377,14 @@ class PointActor:
             self._ended[subject.id] = (self.segment, subject)
 
     def _set_timer(self, now_ms: int) -> None:
-        self._timer_ms = self.point.next_timer_ms(now_ms)
-        if self._line_ms is not None:
-            self._timer_ms = min(self._line_ms, self._timer_ms or self._line_ms)
-        if self.point.spec.site_id is not None and (due := relocation.next_due(self.point, now_ms)) is not None:
-            due_ms = max(due.at_ms, now_ms)
-            self._timer_ms = due_ms if self._timer_ms is None else min(due_ms, self._timer_ms)
+        self._timer_ms = self.duties.next_timer_ms(now_ms)
         self._context.timers.set(self.point.id, self._timer_ms)
+
+
+def _is_attempt(request: Request) -> bool:
+    """Whether the node has chosen the request's point. After a refusal, the node tries another point with the same key."""
+    kind = type(request.action)
+    return kind is ReserveAny or (kind is MoveReservation and request.part_of is not None)
 
 
 def _refuse(message: Envelope | Tick, error: StoreError) -> None:

@@ -243,6 +243,7 @@ class Conditions:
 
 
 _SENTENCES = {
+    AlertKind.DRIVER_DISPLACED: "A driver can't use the reserved point {subject}, and has no other. Repair the point, or free another",
     AlertKind.CLOCK_IN_DOUBT: f"Check the clock of {{subject}}: {{details.fault}}. To go on, {ADVICE}",
     AlertKind.BROKER_FAILING: "Node {subject} cannot gossip: {details.fault}",
     AlertKind.RIVAL_CLAIM: "{subject} says that {details.fault}; stop this node if it runs twice, or on an old copy",

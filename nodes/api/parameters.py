@@ -44,6 +44,9 @@ ByQuery = Annotated[
         "driver is notified by mail"
     ),
 ]
+AuthorQuery = Annotated[
+    Literal["operator"] | None, Query(description="`operator`: act as an operator. The driver is notified by mail")
+]
 PointPath = Annotated[str, Path(alias="id", pattern=POINT_ID_PATTERN, examples=["server1.centro-01"])]
 ReservationPath = Annotated[str, Path(alias="id", pattern=RESERVATION_ID_PATTERN, examples=["server1.centro-01.r2-17"])]
 TripPath = Annotated[str, Path(alias="id", pattern=TRIP_ID_PATTERN, examples=["server1.trip.t2-5"])]

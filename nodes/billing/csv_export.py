@@ -51,8 +51,8 @@ _COLUMNS = {
 }
 """The columns of bills, in English and Portuguese."""
 _PORTUGUESE = _COLUMNS | {"staff_number": "matrícula", "charges": "recargas"}
-_PLAIN_NUMBER = re.compile(r"[1-9][0-9]{0,10}")
-"""Pattern of numbers that a spreadsheet shows as written. Such a staff number needs no apostrophe."""
+_FORMULA_FREE = re.compile(r"\w[\w ./-]*")
+"""Pattern of staff numbers that can't be formulas. Payroll programs need them unchanged, so they get no apostrophe."""
 _BOM = "\N{ZERO WIDTH NO-BREAK SPACE}"
 """Byte order mark, without which Excel reads UTF-8 as the system's code page."""
 
@@ -81,7 +81,7 @@ class CsvFormat:
             row = [_as_text(subtotal["id"])]
             if by == "driver":
                 staff_number = subtotal["staff_number"]
-                row.append(staff_number if _PLAIN_NUMBER.fullmatch(staff_number) else _as_text(staff_number))
+                row.append(staff_number if _FORMULA_FREE.fullmatch(staff_number) else _as_text(staff_number))
             energy = self._number(subtotal["energy_wh"], 3)
             gross = self._number(subtotal["incl_minor"], minor_digits(subtotal["currency"]))
             rows.append([*row, str(subtotal["charges"]), energy, subtotal["currency"], gross])

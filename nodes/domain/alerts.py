@@ -39,6 +39,8 @@ class AlertKind(StrEnum):
 
     The subject is the point. `fault` names the remedy.
     """
+    DRIVER_DISPLACED = "driver_displaced"
+    """A driver can't use a reserved point of a site, and has no other. The subject is the point."""
     MAIL_FAILING = "mail_failing"
     """The mail server has accepted no mail. `fault` says why."""
     RIVAL_CLAIM = "rival_claim"

@@ -184,6 +184,7 @@ def _with_window(point: Point, event: ReservationExtended | ReservationMoved) ->
         reservation.tariff_id = event.tariff_id
         reservation.time_zone = event.time_zone
         reservation.departure_ms = event.departure_ms
+        reservation.operator_seq = point.seq if event.by_operator else None
     point.calendar.add(reservation.start_ms, reservation.end_ms, reservation.id)
     return reservation
 
@@ -353,6 +354,7 @@ def _stopped(point: Point, event: SessionStopped) -> tuple[Session, Reservation]
     if session.is_open:
         point.open_sessions[session.id] = session
     reservation = _end(point, event.reservation_id, event.reservation_status, event.end_ms, event.reason)
+    reservation.operator_seq = point.seq if event.by_operator else None
     point.session = None
     point.ended_session = session
     return _read(session, event), reservation

@@ -1,6 +1,7 @@
 """Rules for charging sessions: start, meter readings, stop."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from nodes.domain import ids
 from nodes.domain.amounts import cost_minor, plausible_energy_wh
@@ -106,7 +107,8 @@ def stop(point: Point, command: Stop, now_ms: int) -> Sequence[Event] | Refusal:
             return read
         session = read  # a copy
         session.metered_ms = now_ms
-    return [stopped(session, session.energy_wh, now_ms, "driver")]
+    over = stopped(session, session.energy_wh, now_ms, "driver")
+    return [replace(over, by_operator=True) if command.by_operator else over]
 
 
 def _settle(point: Point, command: Meter | Stop, now_ms: int) -> Sequence[Event] | Refusal:

@@ -139,12 +139,14 @@ class Relocate:
 
 @statically_frozen
 class MoveReservation:
-    """Give a reservation another window on its point. A start or end that is None stays unchanged."""
+    """Give a reservation another window. A start or end that is None stays unchanged."""
 
     reservation_id: str
     start_ms: int | None = None
     end_ms: int | None = None
     driver_id: str | None = None
+    by_operator: Annotated[bool | None, Layout(since=22)] = None
+    """True if an operator acts in the driver's place."""
 
 
 @statically_frozen
@@ -236,6 +238,8 @@ class Stop:
     session_id: str
     energy_wh: int | None = None
     driver_id: str | None = None
+    by_operator: Annotated[bool | None, Layout(since=22)] = None
+    """True if an operator acts in the driver's place."""
 
 
 @statically_frozen
@@ -296,6 +300,8 @@ class ReportTransaction:
 
     It may also be in ``readings``; the other readings are samples.
     """
+    fault: str | None = None
+    """The fault that the station has reported during the transaction. It takes effect together with the end."""
 
 
 @statically_frozen

@@ -45,6 +45,7 @@ from nodes.domain.events import (
     ReservationExtended,
     StationStateChanged,
 )
+from nodes.domain.ids import point_of
 from nodes.domain.move_rules import move
 from nodes.domain.point import Point, PointSpec
 from nodes.domain.refusals import PointExists, PointInvalid, Refusal, UnknownPoint
@@ -160,6 +161,8 @@ def _of_reservation(point: Point, command: Cancel | MoveReservation | Relocate, 
         return relocation.relocate(point, command, now_ms)
     if isinstance(command, Cancel):
         return reservation_rules.cancel(point, command, now_ms)
+    if point.node_points.get(point_of(command.reservation_id), point) is not point:
+        return relocation.take_over(point, command, now_ms)
     return move(point, command, now_ms)
 
 

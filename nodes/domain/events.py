@@ -109,7 +109,7 @@ class ReservationReleased:
     to_site_id: str | None = None
     """The site at which the driver gets a waiting entry for the same time, if the reservation is relocated."""
     to_point_id: str | None = None
-    """The point that the new waiting entry waits for, if an operator has chosen a point."""
+    """The point that the new waiting entry waits for, if an operator has chosen one; or the point of a move."""
 
 
 @statically_frozen
@@ -123,7 +123,7 @@ class ReservationExtended:
 
 @statically_frozen
 class ReservationMoved:
-    """The driver changed the window to ``[start_ms, end_ms)``. The other fields hold the reservation's new values."""
+    """The window was changed to ``[start_ms, end_ms)``. The other fields hold the reservation's new values."""
 
     type: ClassVar[str] = "reservation.moved"
     reservation_id: str
@@ -136,6 +136,7 @@ class ReservationMoved:
     tariff_id: str | None = None
     time_zone: str | None = None
     departure_ms: int | None = None
+    by_operator: bool | None = None
 
 
 @statically_frozen
@@ -313,6 +314,7 @@ class SessionStopped:
     """The session's real end, if the station reported the end late, so that ``end_ms`` is later."""
     curve: tuple[tuple[int, int], ...] = ()
     tariff_id: str | None = None
+    by_operator: bool | None = None
 
 
 @statically_frozen

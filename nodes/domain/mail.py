@@ -12,6 +12,7 @@ from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.session import Session
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
+from nodes.domain.waiting.site_limits import OVER_LIMIT
 
 Language = Literal["en", "pt"]
 _LABELS = r"[A-Za-z0-9-]+(?:\.[A-Za-z0-9-]+)+"
@@ -59,15 +60,20 @@ class MailKind(StrEnum):
     EXPIRED = "expired"
     OVERSTAY = "overstay"
     BLOCKED = "blocked"
+    CHANGED = "changed"
+    INTERRUPTED = "interrupted"
 
 
-KINDS_BY_REASON = {
-    "operator": MailKind.CANCELLED,
-    "point-retired": MailKind.LOST,
-    "point-unavailable": MailKind.LOST,
-    "site-deleted": MailKind.LOST,
-}
-"""The kind of mail for each cancellation reason of a reservation or waiting entry. Other reasons cause no mail."""
+QUIET_REASONS = (
+    *("driver", "declined", "booked-otherwise", "charged-nearby", "no-show", "not-taken", "window-over"),
+    *("trip-aborted", "stop-replaced", "relocated"),
+)
+"""The reasons of an end that cause no mail. Every other reason causes one, so that no new reason can be forgotten.
+
+The first reasons are the driver's own doing. A trip's response tells of its stops, and a relocation's mail is about the new
+booking.
+"""
+_KINDS_BY_REASON = {"operator": MailKind.CANCELLED, "driver-blocked": MailKind.CANCELLED, "fault": MailKind.INTERRUPTED}
 
 
 @dataclass(frozen=True, slots=True, kw_only=True)
@@ -111,15 +117,17 @@ class Mail(NamedTuple):
 
     @property
     def topic(self) -> str:
-        """The mail's topic: its kind, or ``first-in-line`` if the driver has lost a point and still waits for
-        another.
-        """
+        """The mail's topic: its kind, or a special case of ``lost``."""
+        if self.booking.reason == OVER_LIMIT:
+            return OVER_LIMIT
         is_waiting = isinstance(self.booking, WaitingEntry) and self.booking.status is EntryStatus.WAITING
         return "first-in-line" if is_waiting else self.kind.value
 
     @property
     def key(self) -> str:
-        """Key that identifies the mail. Mails with the same booking and topic have the same key."""
+        """Key that identifies the mail. Mails with the same booking and topic have the same key, except for changes."""
+        if self.kind is MailKind.CHANGED and isinstance(self.booking, Reservation):
+            return f"{self.booking.id}/{self.booking.operator_seq}/{self.topic}"
         return f"{self.booking.id}/{self.topic}"
 
 
@@ -130,15 +138,28 @@ def news_of(booking: Reservation | WaitingEntry, now_ms: int) -> Mail | None:
     """
     if isinstance(booking, WaitingEntry) and booking.status is EntryStatus.WAITING:
         return None if booking.replaces is None else Mail(MailKind.LOST, booking, booking.created_ms + GATHER_MS)
-    kind = MailKind.EXPIRED if booking.status is EntryStatus.EXPIRED else KINDS_BY_REASON.get(booking.reason or "")
+    kind = _kind_of_end(booking)
     ended_ms = (booking.ended_ms if isinstance(booking, WaitingEntry) else booking.released_ms) or 0
     is_of_interest = now_ms < max(booking.end_ms or 0, ended_ms + _LATE_NEWS_MS)
     return Mail(kind, booking, ended_ms + GATHER_MS) if kind is not None and is_of_interest else None
 
 
+def _kind_of_end(booking: Reservation | WaitingEntry) -> MailKind | None:
+    """Return the kind of mail about a booking's end, which follows from the end's reason and author."""
+    if booking.status is EntryStatus.EXPIRED:
+        return MailKind.EXPIRED
+    is_quiet = booking.reason is None or booking.reason in QUIET_REASONS
+    if isinstance(booking, Reservation) and booking.status is ReservationStatus.FULFILLED:
+        is_imposed = not is_quiet or booking.operator_seq is not None
+        return MailKind.INTERRUPTED if is_imposed and (booking.released_ms or 0) < booking.end_ms else None
+    return None if is_quiet else _KINDS_BY_REASON.get(booking.reason or "", MailKind.LOST)
+
+
 def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
     """Yield the mails about a point that are due or still to come, whether or not they have been sent."""
     for reservation in point.reservations.values():
+        if reservation.operator_seq is not None:
+            yield Mail(MailKind.CHANGED, reservation, now_ms)
         if reservation.status is not ReservationStatus.RESERVED:
             continue
         if reservation.replaces is not None:

@@ -54,7 +54,7 @@ def move(point: Point, command: MoveReservation, now_ms: int) -> Sequence[Event]
     price_minor, currency, tariff_id, zone, _ = price_after(point, held, start_ms)
     departure_ms = None if held.departure_ms is None else held.departure_ms + start_ms - held.start_ms
     window = held.id, held.driver_id, held.status, start_ms, end_ms
-    return [ReservationMoved(*window, price_minor, currency, tariff_id, zone, departure_ms)]
+    return [ReservationMoved(*window, price_minor, currency, tariff_id, zone, departure_ms, command.by_operator)]
 
 
 def too_late(point: Point, held: Reservation, start_ms: int, end_ms: int, now_ms: int) -> TooLateToMove | None:

@@ -59,7 +59,7 @@ class Reservation:
     reason: str | None = None
     """Why the reservation ended: ``driver``, ``no-show``, ``window-over``, ``fault``, ``point-unavailable``,
     ``trip-aborted``, ``stop-replaced``, ``point-retired``, ``declined``, ``not-taken``, ``charged-nearby``,
-    ``operator``, ``relocated``.
+    ``operator``, ``relocated``, ``over-limit``.
     """
     created_ms: Millis
     epoch: Counter
@@ -85,3 +85,5 @@ class Reservation:
     """The connector that the driver asked the site for."""
     replaces: Annotated[str | None, Layout(is_sparse=True, since=19)] = None
     """The id of the relocated reservation whose place this reservation takes."""
+    operator_seq: Annotated[Counter | None, Layout(is_public=False, since=22)] = None
+    """The point's version at the last move, or at the stop of the charge, if an operator has made that change."""

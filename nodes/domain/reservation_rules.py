@@ -238,8 +238,7 @@ def over_limit(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | 
     if not isinstance(event, (ReservationReserved, ReservationPrepared, ReservationMoved)):
         return None
     wanted = Window(event.start_ms, event.end_ms)
-    if isinstance(event, ReservationMoved):
-        moved = point.reservations[event.reservation_id]
+    if (moved := given_up(point, event)) is not None:
         if _time_left_ms(wanted, now_ms) <= _time_left_ms(moved, now_ms):
             return None  # also if the limit was lowered meanwhile
         others = [held for held in _counted(point, event.driver_id, wanted, now_ms) if held is not moved]
@@ -250,6 +249,13 @@ def over_limit(point: Point, events: Sequence[Event], now_ms: int) -> Refusal | 
             return None
         return _too_many(point, charging) or _too_much(point, [*charging, wanted], now_ms)
     return over_limit_with(point, event.driver_id, wanted, now_ms)
+
+
+def given_up(point: Point, event: ReservationReserved | ReservationPrepared | ReservationMoved) -> Reservation | None:
+    """Return the reservation whose window a driver gives up for an event's window, at this point or at another."""
+    if isinstance(event, ReservationReserved):
+        return point.holdings.get(event.driver_id, {}).get(event.replaces or "")
+    return point.reservations.get(event.reservation_id)
 
 
 def over_limit_with(point: Point, driver_id: str, wanted: Window, now_ms: int) -> Refusal | None:

@@ -5,8 +5,8 @@ from typing import Any, NamedTuple
 from sqlalchemy import Connection, union
 from sqlmodel import col, select
 
-from nodes.domain.mail import KINDS_BY_REASON, Contact, SentMail
-from nodes.domain.reservation import Reservation, ReservationStatus
+from nodes.domain.mail import QUIET_REASONS, Contact, SentMail
+from nodes.domain.reservation import Reservation
 from nodes.domain.waiting.entry import EntryStatus, WaitingEntry
 from nodes.ports import Start
 from nodes.store.models import ContactRow, ReservationRow, SentMailRow, WaitingEntryRow
@@ -46,14 +46,13 @@ def bookings_with_news(
     replaced_ids = select(WaitingEntryRow.replaces).where(entry_is_of_drivers, is_replacement)
     reservations = select(ReservationRow).where(
         col(ReservationRow.driver_id).in_(drivers),
-        ReservationRow.status == ReservationStatus.CANCELED.value,
-        col(ReservationRow.reason).in_(KINDS_BY_REASON),
+        col(ReservationRow.reason).not_in(QUIET_REASONS) | col(ReservationRow.operator_seq).is_not(None),
         col(ReservationRow.released_ms) >= since_ms,
         col(ReservationRow.id).not_in(replaced_ids),
     )
 
     status = col(WaitingEntryRow.status)
-    has_ended_badly = (status == EntryStatus.EXPIRED.value) | col(WaitingEntryRow.reason).in_(KINDS_BY_REASON)
+    has_ended_badly = (status == EntryStatus.EXPIRED.value) | col(WaitingEntryRow.reason).not_in(QUIET_REASONS)
     is_recent = col(WaitingEntryRow.ended_ms) >= since_ms
     seeks_another_point = (status == EntryStatus.WAITING.value) & is_replacement
     entries = select(WaitingEntryRow).where(entry_is_of_drivers, (has_ended_badly & is_recent) | seeks_another_point)

@@ -13,9 +13,9 @@ from nodes.actors.timers import PointTimers
 from nodes.cluster.lease import Lease
 from nodes.domain.alerts import AlertDetails, AlertKind, Condition
 from nodes.domain.billing.usage import full_since_ms
-from nodes.domain.events import ReservationReleased
+from nodes.domain.events import ReservationReleased, SessionStopped
 from nodes.domain.ids import is_trip_id
-from nodes.domain.mail import GATHER_MS, KINDS_BY_REASON, Mail, MailKind, mails_of, news_of
+from nodes.domain.mail import GATHER_MS, QUIET_REASONS, Mail, MailKind, mails_of, news_of
 from nodes.domain.point import Point
 from nodes.domain.reservation import Reservation
 from nodes.domain.sites.site import Site
@@ -24,7 +24,7 @@ from nodes.errors import StoreError
 from nodes.mail import queries
 from nodes.mail.contacts import Contacts
 from nodes.mail.texts import compose
-from nodes.ports import Clock, JournalEvent, Mailer, MailFailure, Store
+from nodes.ports import Clock, ContentRefused, JournalEvent, Mailer, MailFailure, Store
 from nodes.sites.registry import SiteRegistry
 from nodes.sites.safety import CLOCK_ERROR_MS
 from nodes.sites.service import PowerControl
@@ -34,6 +34,8 @@ _RETRY_S = (5.0, 60.0)
 """The first and the longest pause before a retry. Most mails are useful only for some minutes."""
 _REFUSALS_MAX = 5
 """Number of permanent refusals in a row that opens the alert, because a filter may be refusing all mails."""
+_REFUSED_CONTENTS_MAX = 10_000
+"""Number of refused mails that are remembered. A forgotten mail is only tried once more."""
 _FAILING_MS = 900_000
 """Duration of failing attempts that opens the alert. It is longer than greylisting or a server's restart."""
 _LISTED_KINDS = (MailKind.BOOKED, MailKind.MOVED, MailKind.POINT_DOWN)
@@ -90,6 +92,8 @@ class MailSender:
         """
         self._server_failures = 0
         self._refusals_in_a_row = 0
+        self._refused_contents: dict[str, bool] = {}
+        """The mails whose content was refused, by key, and whether the server has accepted another mail since."""
         self._failing_since_ms: int | None = None
         self._alert: Condition | None = None
 
@@ -97,8 +101,11 @@ class MailSender:
         """Review the changed points, and the reservations that have ended against the driver's will."""
         for event in events:
             self.review(event.point_id)
-            if isinstance(event.event, ReservationReleased) and event.event.reason in KINDS_BY_REASON:
-                self.review(event.event.reservation_id)
+            end = event.event
+            if isinstance(end, (ReservationReleased, SessionStopped)):
+                is_by_operator = isinstance(end, SessionStopped) and end.by_operator
+                if is_by_operator or end.reason not in QUIET_REASONS:
+                    self.review(end.reservation_id)
 
     def on_records(self, records: Sequence[object]) -> None:
         """Review the waiting entries that have bad news for a driver with a contact."""
@@ -255,9 +262,25 @@ class MailSender:
         if failure is not None and self._contacts.get(contact.id).email != contact.email:
             return
 
+        failure = self._judged(mails[0], failure)
         if contact.id in self._contacts.by_driver:
             self._note_for_driver(mails, contact.id, failure)
         await self._note_for_server(mails[0], failure)
+
+    def _judged(self, mail: Mail, failure: MailFailure | None) -> MailFailure | None:
+        """Return an attempt's failure. A refusal of the content is final only when the server accepts other mails.
+
+        Hosted relays report a wrong sender after the content, and then refuse every mail until the operator has mended that.
+        """
+        have_others_passed = self._refused_contents.pop(mail.key, False)
+        if failure is None:
+            self._refused_contents = dict.fromkeys(self._refused_contents, True)
+        elif isinstance(failure, ContentRefused) and not have_others_passed:
+            self._refused_contents[mail.key] = False
+            if len(self._refused_contents) > _REFUSED_CONTENTS_MAX:
+                del self._refused_contents[next(iter(self._refused_contents))]
+            return failure._replace(is_final=False)
+        return failure
 
     def _place_of(self, mail: Mail) -> Point | Site | None:
         """Return the point of a mail's booking, or the site that an entry waits for. A deleted site is None."""
@@ -291,12 +314,12 @@ class MailSender:
         # A reply about one mail may quote its address, which belongs in no log and no alert.
         fault = failure.text if failure.is_of_server else "the mail server refuses a mail; see its contact's last_error"
         _log.warning("mail %s is not sent: %s", mail.key, fault)
-        self._refusals_in_a_row += failure.is_final
+        self._refusals_in_a_row += failure.is_final or isinstance(failure, ContentRefused)
         if failure.is_final and self._refusals_in_a_row < _REFUSALS_MAX:
             return
         now_ms = self._clock.now_ms()
         self._failing_since_ms = self._failing_since_ms or now_ms
-        if failure.is_final or now_ms - self._failing_since_ms >= _FAILING_MS:
+        if self._refusals_in_a_row >= _REFUSALS_MAX or now_ms - self._failing_since_ms >= _FAILING_MS:
             details = AlertDetails(fault=fault)
             self._alert = Condition(
                 AlertKind.MAIL_FAILING, self._node_actor.config.node_id, self._failing_since_ms, details

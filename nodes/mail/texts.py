@@ -29,6 +29,9 @@ _SUBJECTS = {
     "expired": ("No point has become free at {}", "Nenhum ponto ficou livre em {}"),
     "overstay": ("Please move your car from {}", "Por favor, retire seu carro de {}"),
     "blocked": ("Another car is still at {}", "Outro carro ainda está em {}"),
+    "changed": ("The operator has changed your reservation at {}", "O operador alterou sua reserva em {}"),
+    "interrupted": ("Your charge at {} has ended early", "Sua recarga em {} terminou antes da hora"),
+    "over-limit": ("Your reservation at {} is cancelled", "Sua reserva em {} foi cancelada"),
 }
 """Subject lines in English and Portuguese, by ``Mail.topic``."""
 _OPENINGS = {
@@ -64,6 +67,15 @@ _OPENINGS = {
     "blocked": (
         "The previous driver's car is still plugged in. If you can't charge, your reservation lapses free of charge.",
         "O carro do motorista anterior ainda está conectado. Se você não conseguir carregar, a reserva expira sem cobrança.",
+    ),
+    "changed": ("Your reservation now has this time:", "Sua reserva agora tem este horário:"),
+    "interrupted": (
+        "The charger or the operator has ended your charge, and the reservation with it. Please check your car's battery.",
+        "O carregador ou o operador encerrou sua recarga e, com ela, a reserva. Confira a bateria do seu carro.",
+    ),
+    "over-limit": (
+        "The point works again, but your other reservations have reached the site's limit. So the following is cancelled, free of charge.",
+        "O ponto voltou a funcionar, mas suas outras reservas já atingiram o limite do local. Por isso, o que está abaixo foi cancelado, sem cobrança.",
     ),
 }
 """The first paragraph of a mail, by ``Mail.topic``. Topics that aren't listed need none."""

@@ -15,7 +15,7 @@ from typing_extensions import TypeIs
 
 from nodes.domain.cells import Area
 from nodes.domain.cluster import NodeState
-from nodes.domain.commands import Cancel, ChangePoint, Command, CreatePoint, Meter, PlugIn, Stop
+from nodes.domain.commands import Cancel, ChangePoint, Command, CreatePoint, Meter, MoveReservation, PlugIn, Stop
 from nodes.domain.fields import without_later
 from nodes.domain.frozen import statically_frozen
 from nodes.domain.ids import NODE_ID_PATTERN, owner_of
@@ -469,7 +469,7 @@ class Request:
 
 _LIMITS = ("max_reservations", "max_reserved_s")
 """Terms unknown to older versions."""
-_EXTENDED = (Cancel, CreatePoint, ChangePoint, PlugIn)
+_EXTENDED = (Cancel, CreatePoint, ChangePoint, MoveReservation, PlugIn, Stop)
 """Commands to which later versions have added fields, other than a driver's needs."""
 
 
@@ -491,10 +491,12 @@ def _field_names(kind: type) -> list[str]:
     return [declared.name for declared in fields(kind)]
 
 
-def _as_released(command: Cancel | CreatePoint | ChangePoint | PlugIn) -> object:
+def _as_released(command: Cancel | CreatePoint | ChangePoint | MoveReservation | PlugIn | Stop) -> object:
     """Return the command without the fields added later: stored responses have the fingerprints of older versions."""
     if isinstance(command, Cancel):
         return {"reservation_id": command.reservation_id, "driver_id": command.driver_id}
+    if isinstance(command, (MoveReservation, Stop)):
+        return {name: value for name, value in _as_dict(command).items() if name != "by_operator"}
     if isinstance(command, CreatePoint):
         terms = {name: value for name, value in asdict(command.spec.terms).items() if value or name not in _LIMITS}
         return {"spec": without_later(command.spec) | {"terms": terms}}

@@ -15,14 +15,16 @@ import aiosmtplib
 
 from nodes.domain.mail import ADDRESS_PATTERN
 from nodes.errors import ConfigError
-from nodes.ports import Letter, MailFailure
+from nodes.ports import ContentRefused, Letter, MailFailure
 from nodes.util.process import is_this_machine
 
 _PORTS = {"smtp": 587, "smtps": 465}
 _REPLY_CHARS_MAX = 200
 _OF_SESSION = (421, 530)
 """Reply codes that may come at any step, and concern all mails: the server is closing, or demands a login or TLS."""
-_OF_SETTINGS = re.compile(r"(?i)\b5\.(1\.[78]|[357]\.\d+)\b|sender|relay(?! recipient)|helo|client host|authenticat")
+_OF_SETTINGS = re.compile(
+    r"(?i)\b5\.(1\.[78]|[37]\.\d+|5\.[1-9])\b|sender|relay(?! recipient)|helo|client host|authenticat"
+)
 """Matches a reply to RCPT that blames the node, and not the recipient. Postfix reports all restrictions at RCPT."""
 
 
@@ -119,7 +121,9 @@ def _refusal(error: aiosmtplib.SMTPResponseException) -> MailFailure:
     if error.code in _OF_SESSION or not is_of_mail:
         return MailFailure(text)
     is_of_settings = is_of_recipient and _OF_SETTINGS.search(_without_addresses(reply)) is not None
-    return MailFailure(text, is_of_server=False, is_final=error.code >= 500 and not is_of_settings)
+    is_final = error.code >= 500 and not is_of_settings
+    kind = ContentRefused if is_final and not is_of_recipient else MailFailure
+    return kind(text, is_of_server=False, is_final=is_final)
 
 
 def _without_addresses(reply: str) -> str:

@@ -1,5 +1,7 @@
 """The connectors of a station: states, assigned charging points, and commands to the points."""
 
+from dataclasses import replace
+
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.commands import (
     BeginTransaction,
@@ -162,6 +164,12 @@ class Connectors:
         if station_id == self.id and self._faults:
             await self._apply_fault(point, connector)
 
+    def _waiting_fault(self, point_id: str) -> str | None:
+        """Return the fault of a point's connector, unless the point is another station's by now."""
+        station_id, connector = self._registry.connectors.get(point_id, (None, 0))
+        fault = self._faults.get(connector) or self._faults.get(0)
+        return _FAULT + fault if fault is not None and station_id == self.id else None
+
     async def release_points(self) -> None:
         """End the station's active sessions at their last reading, and clear its faults. Raises ``TryLater``.
 
@@ -186,6 +194,8 @@ class Connectors:
 
         Raises ``TryLater`` if the command still fails, so that the station repeats its message.
         """
+        if self._faults and isinstance(command, ReportTransaction):
+            command = replace(command, fault=self._waiting_fault(point_id))
         request = Request(point_id, command, _key_of(command))
         answer = await self._ask(request)
         for attempt in range(_TRIES):

@@ -1,10 +1,11 @@
 """The feature that adds reserving any point of a site, the waiting list and weekly reservations to a node."""
 
 from collections.abc import Iterable
+from functools import partial
 from typing import TYPE_CHECKING
 
 from nodes.core import Core
-from nodes.domain.commands import ReserveAny
+from nodes.domain.commands import MoveReservation, ReserveAny
 from nodes.domain.history.erasure import Person
 from nodes.domain.session import Session
 from nodes.drivers.blocks import Blocks
@@ -13,7 +14,9 @@ from nodes.requests.request import LeaveLine, ReadEntry, ReserveWeekly
 from nodes.sites.registry import SiteRegistry
 from nodes.waiting import queries
 from nodes.waiting.choice import Chooser
+from nodes.waiting.displaced import displaced_drivers
 from nodes.waiting.entries import Entries
+from nodes.waiting.moves import Moves
 from nodes.waiting.weekly import Weekly
 
 if TYPE_CHECKING:
@@ -34,11 +37,16 @@ class WaitingFeature(Entries, Feature):
         core.dispatcher.route([ReserveAny], chooser.answer)
         core.dispatcher.route([ReserveWeekly], Weekly(actor, sites, chooser).answer)
         core.dispatcher.route([ReadEntry, LeaveLine], self.answer)
+        moves = Moves(actor, core.clock)
+        core.dispatcher.route([MoveReservation], moves.answer)
+        core.condition_sources.append(partial(displaced_drivers, actor))
+        actor.booked.add(moves.on_booked)
         actor.booked.add(self.on_booked)
         actor.relocating.add(self.on_relocating)
         actor.point_changed.add(self.on_point_changed)
         sites.watch(self.on_site_changed)
         blocks.on_change.add(self._on_blocks)
+        moves.resume()
         self._recover_walk_ins()
         for site_id, ended in actor.recovered(queries.load).used_days:
             actor.used_days.add(site_id, ended)

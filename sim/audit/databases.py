@@ -24,6 +24,7 @@ from sim.audit.rows import (
     PointRow,
     ReservationRow,
     SessionRow,
+    SiteRow,
     TripRow,
 )
 from sim.databases import DatabaseInUseError, open_read_only
@@ -191,6 +192,7 @@ T = TypeVar(
     SessionRow,
     TripRow,
     EntryRow,
+    SiteRow,
     JournalRow,
     AnswerRow,
     TariffRow,
@@ -228,6 +230,7 @@ class Database:
     """The subjects of alerts about doubtful bills."""
     entries: list[EntryRow] = field(default_factory=list)
     passes: list[PassRow] = field(default_factory=list)
+    sites: list[SiteRow] = field(default_factory=list)
 
     def owns(self, point_id: str) -> bool:
         """Whether the point is this node's."""
@@ -292,6 +295,7 @@ def _read(path: Path, connection: sqlite3.Connection) -> Database:
         frozenset(subject for (subject,) in connection.execute(_ALERTED)) if "alert" in tables else frozenset(),
         _table(path, connection, "waiting_entry", EntryRow) if "waiting_entry" in tables else [],
         _table(path, connection, "ocpi_pass", PassRow) if "ocpi_pass" in tables else [],
+        _table(path, connection, "site", SiteRow) if "site" in tables else [],
     )
 
 

@@ -214,7 +214,7 @@ class Pairing:
         operation.end_index = line["index"]
         operation.end_ns = line["time_ns"]
         operation.told = told if isinstance(told, dict) else {}
-        if "site_id" in operation.asked:
+        if "site_id" in operation.asked or (f == "move" and kind == "ok"):
             operation.point = _point_in(operation.told)  # the one that the node has chosen
         operation.error = self._text(line, "error")
         operation.witness = self._witness(line)

@@ -2,6 +2,8 @@
 
 - A relocated reservation leaves exactly one waiting entry for its driver and time. No entry replaces a reservation
   that is still in force (``relocation-differs``).
+- The rest of a charge that a failure has interrupted may get such an entry, too.
+- A move to another point books the new reservation first, and then releases the old one (``relocation-differs``).
 - No reservation for any point lapses at a point that has been out of service since before its start (``stranded``).
 """
 
@@ -12,6 +14,7 @@ from sim.audit.point_model import PointState
 from sim.audit.rows import EntryRow, Event, ReservationRow
 from sim.audit.verdicts import Findings
 
+_INTERRUPTIONS = ("fault", "station", "point-retired")
 _LEAD_MS = 3 * 86_400_000
 """Lead time within which a reservation must begin for a failure to relocate the reservation at once."""
 
@@ -25,13 +28,15 @@ def check_relocations(database: Database, findings: Findings) -> None:
         if entry.replaces is not None:
             replacing[entry.replaces].append(entry)
     for event in events:
-        if event.data.get("to_site_id") is not None:
-            name = event.data["reservation_id"]
+        name = event.data.get("reservation_id", "")
+        is_interrupted = event.type == "session.stopped" and event.data["reason"] in _INTERRUPTIONS
+        if event.data.get("to_site_id") is not None or (is_interrupted and name in for_any_point and name in replacing):
             _check_entries(event, database.reservations.get(name), replacing.pop(name, []), findings)
     for name, entries in replacing.items():
         message = f"{entries[0].id} replaces {name}, which was never given up"
         findings.violated("relocation-differs", entries[0].site_id, message, rows=entries)
     if for_any_point:
+        _check_moves(events, findings)
         _check_nobody_stranded(events, for_any_point, findings)
 
 
@@ -42,6 +47,23 @@ def _check_entries(event: Event, old: ReservationRow | None, entries: list[Entry
         names = ", ".join(entry.id for entry in entries) or "nothing"
         message = f"{event.data['reservation_id']} was relocated, but {names} waits for its driver and time"
         findings.violated("relocation-differs", event.point_id, message, events=[event], rows=entries)
+
+
+def _check_moves(events: list[Event], findings: Findings) -> None:
+    """Check that both steps of each move to another point have happened, in their order."""
+    unfinished: dict[str, Event] = {}
+    for event in events:
+        data = event.data
+        if data.get("replaces") is not None and data.get("entry_id") is None:
+            unfinished[data["replaces"]] = event
+        elif data.get("to_point_id") is not None and data.get("to_site_id") is None:
+            findings.checked += 1
+            if unfinished.pop(data["reservation_id"], None) is None:
+                message = f"{data['reservation_id']} was released for a move, but nothing replaces it"
+                findings.violated("relocation-differs", event.point_id, message, events=[event])
+    for name, event in unfinished.items():
+        message = f"{event.data['reservation_id']} replaces {name}, which was not released for it"
+        findings.violated("relocation-differs", event.point_id, message, events=[event])
 
 
 def _check_nobody_stranded(events: list[Event], for_any_point: set[str], findings: Findings) -> None:

@@ -5,6 +5,7 @@
 - An acknowledged entry exists (``entry-lost``). It has one reservation if it is booked, and otherwise none (``entry-differs``).
 - Such a reservation costs nothing unless it is used (``unused-billed``).
 - A relocated reservation is replaced exactly once, and none is left at a failed point (``sim.audit.p15_relocations``).
+- No driver holds more than a site allows (``sim.audit.p15_limits``).
 
 Only what certainly fits counts. So points that are kept for groups are left out, because the journal doesn't say who was in these.
 """
@@ -14,6 +15,7 @@ from collections.abc import Iterator
 
 from sim.audit.audit_input import AuditInput
 from sim.audit.databases import Database
+from sim.audit.p15_limits import check_site_limits
 from sim.audit.p15_relocations import check_relocations
 from sim.audit.requests import IN_LINE
 from sim.audit.rows import EntryRow, Event
@@ -34,6 +36,8 @@ def check_waiting(audit_input: AuditInput, findings: Findings) -> None:
         _check_bookings(database, findings)
         _check_unused(audit_input, database, findings)
         check_relocations(database, findings)
+        if audit_input.history.metadata.mode != "remote":  # a deployed node's limits may have been lowered
+            check_site_limits(database, findings)
         if database.entries:
             _Replay(audit_input, database, findings).run()
 

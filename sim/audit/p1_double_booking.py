@@ -184,12 +184,13 @@ def _grants(audit_input: AuditInput) -> dict[str, list[_Grant]]:
 def _releasable_index(audit_input: AuditInput, operation: Operation) -> float:
     """Return the line of the first request to cancel or move the reservation, or to start (and later end) a session.
 
-    At charging stations drivers do that without a request. A relocation needs no request either; the journal's replay checks
+    At charging stations drivers do that without a request. A site's relocation or limit needs no request either; the journal's replay checks
     its cause.
     """
     name = operation.told["id"]
-    is_relocated = name in audit_input.reservations and audit_input.reservations[name].reason == "relocated"
-    if is_relocated or any(session.station_id is not None for session in audit_input.sessions_of[name]):
+    row = audit_input.reservations.get(name)
+    is_by_site = row is not None and row.reason in ("relocated", "over-limit")
+    if is_by_site or any(session.station_id is not None for session in audit_input.sessions_of[name]):
         return 0
     driver_id = operation.told["driver_id"]
     assert operation.point is not None

@@ -23,7 +23,7 @@ CONFIRMED = frozenset({"CONFIRMED", "CANCELED"})
 _STOOD = frozenset({"RESERVED", "ACTIVE", "FULFILLED", "NO_SHOW", "CANCELED"})
 """Statuses of a stop that was confirmed at some time."""
 _HELD = frozenset({"PENDING", "RESERVED", "ACTIVE"})
-_BY_THE_POINT = frozenset({"fault", "point-unavailable", "point-retired", "no-show", "window-over"})
+_BY_THE_POINT = frozenset({"fault", "point-unavailable", "point-retired", "no-show", "window-over", "over-limit"})
 """Reasons for which a point may end a single confirmed stop."""
 _CLOCKS_MS = 2_000
 """Allowed difference between the clocks of remote nodes."""

@@ -356,7 +356,8 @@ _SAME: dict[str, tuple[str, tuple[str, ...]]] = {
 def is_made_by(event: Event, operation: Operation) -> bool:
     """Whether the operation's response is about this event."""
     is_settled = event.type == SETTLED and operation.f in ("meter", "stop")
-    if event.type != EVENT_OF.get(operation.f) and not is_settled:
+    is_moved_here = operation.f == "move" and event.data.get("replaces") == operation.asked["id"]
+    if event.type != EVENT_OF.get(operation.f) and not is_settled and not is_moved_here:
         return False
     if operation.f == "operate":
         return described(point_row(event)) == {name: operation.told.get(name) for name in DESCRIBED}

@@ -53,6 +53,7 @@ AGAINST_TERMS = {
     "no-show-blamed": "a no-show, although the point was out of service",
     "no-show-excused": "cancelled as unusable, although the point was in service",
     "not-from-line": "ended free of charge, although it was not booked from the line",
+    "limited-needlessly": "it was cancelled for a site's limit, although its point had not just been repaired",
     "relocated-needlessly": "relocated, although the point worked and no operator asked for it",
     "window-stretched": "extended by more than the terms allow",
     "moved-late": "moved or shortened when it could no longer be cancelled",
@@ -329,6 +330,8 @@ def _wrong_release(state: PointState, event: Event, held: ReservationRow) -> str
         case "relocated":
             has_cause = event.data.get("to_point_id") is not None or state.was_unusable_since(event.at_ms)
             return None if has_cause else "relocated-needlessly"
+        case "over-limit":
+            return None if state.was_unusable_since(event.at_ms - 1) else "limited-needlessly"
         case "no-show":
             return "no-show-blamed" if state.was_out_since(held.start_ms) else None
         case "point-unavailable":

@@ -165,6 +165,15 @@ class PassRow(NamedTuple):
     created_ms: int
 
 
+class SiteRow(NamedTuple):
+    """A site's limits per driver."""
+
+    id: str
+    time_zone: str | None = None
+    max_parallel_reservations: int | None = None
+    max_days_per_week: int | None = None
+
+
 class EntryRow(NamedTuple):
     """A waiting entry, which waited from after the journal's event ``first_ver`` until after ``last_ver``."""
 

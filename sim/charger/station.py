@@ -269,6 +269,8 @@ class Station:
         self.tell(f"connector {connector}: fault {error}")
         failing.error = error
         if failing.transaction is not None:
+            if error == "GroundFailure":  # the protection trips before the transaction ends
+                self.charging.refresh()
             self.charging.stop(failing, reason)
         else:
             self.charging.refresh()

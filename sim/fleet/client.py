@@ -76,6 +76,7 @@ class SingleUseIdentities:
         "operator": -5_000_000,
         "station": -6_000_000,
         "greedy": -7_000_000,
+        "hoarder": -8_000_000,
     }
     """Process numbers count down from here, by class. Vehicles and read-only clients use higher numbers."""
 

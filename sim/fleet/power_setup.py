@@ -45,7 +45,7 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
         city.power_site_of |= dict.fromkeys(site.points, site)
         is_costed = path[1] == "sites" and _check_economics(city, site, scenario, path[:-1], locate)
         if scenario.asking_classes and path[1] == "sites" and not (site.power and site.power.has_limit):
-            _add_to_file(city, site, {"id": site.slug, "name": _printable(site.name), "points": _slugs(site)})
+            _add_to_file(city, site, scenario, {"id": site.slug, "name": _printable(site.name), "points": _slugs(site)})
         if site.power is None:
             continue
         for key, file_name in site.power.files():
@@ -60,11 +60,13 @@ def add_power_sites(city: City, scenario: Scenario, end_s: float, locate: Locate
             site.billing_periods = billing_periods_of(scenario, site)
             city.warnings += _read_curves(site, site.power, scenario.time, end_s)
             _define(site, _name_of(site.power.scheduler, names), scenario.time, end_s, partial(_within, locate, path))
-            _add_to_file(city, site, site.definition)
+            _add_to_file(city, site, scenario, site.definition)
 
 
-def _add_to_file(city: City, site: PowerSite, definition: Json | None) -> None:
+def _add_to_file(city: City, site: PowerSite, scenario: Scenario, definition: Json | None) -> None:
     assert site.node_id is not None
+    if definition is not None and scenario.virtual.hoarding_per_hour:
+        definition = definition | {"max_parallel_reservations": 1, "max_days_per_week": 2}
     file = city.files[site.node_id]
     file["sites"] = [*file.get("sites", ()), definition]
     city.site_ids |= dict.fromkeys(site.points, point_id(site.node_id, site.slug))

@@ -12,11 +12,13 @@ if TYPE_CHECKING:
     from nodes.actors.node_actor import NodeActor
     from nodes.actors.point_actor import PointActor
     from nodes.domain.events import Event
+    from nodes.domain.waiting.duties import SiteDuties
     from nodes.domain.waiting.entry import WaitingEntry
     from nodes.domain.waiting.line import Line
     from nodes.requests.request import Request
     from nodes.responses.answer import Answer
     from nodes.store.journal import Journal
+    from nodes.waiting.entries import Entries
 
 _LINE = ("line",)
 
@@ -35,21 +37,21 @@ def _after_commit(journal: Journal, act: Callable[[], object]) -> None:
 
 
 @planted_bug(
-    "nodes.actors.point_actor:PointActor._serve_line",
+    "nodes.actors.point_actor:PointActor._change_each",
     "P15",
     budget_seeds=30,
     scenario=_LINE,
     settings={"virtual": {"fsync_ms": {"uniform": [100, 1_000]}}},
 )
-def line_served_later(original: Callable[..., None], actor: PointActor, now_ms: int) -> None:
+def line_served_later(original: Callable[..., None], actor: PointActor, events: Iterable[Event], now_ms: int) -> None:
     """A freed point serves the waiting list in a later turn, after the commit.
 
     A newcomer can take the point in between. Reported as ``passed-over``.
     """
     journal = actor._context.journal
     if journal.is_durable(actor.segment) or not actor.point.line.entries:
-        return original(actor, now_ms)
-    actor._line_ms = None
+        return original(actor, events, now_ms)
+    actor.duties.are_pending = False
     return _after_commit(journal, actor.reprice)
 
 
@@ -96,18 +98,18 @@ async def key_per_point(original: Callable[..., Awaitable[Answer]], node_actor: 
 
 
 @planted_bug(
-    "nodes.actors.point_actor:PointActor._tell_line",
+    "nodes.domain.waiting.duties:SiteDuties._tell_line",
     "P15",
     budget_seeds=20,
     scenario=(*_LINE, "operator_acts_per_hour"),
     settings={"virtual": {"operator_acts_per_hour": 60}},
 )
-def cleared_fault_serves_nobody(original: Callable[..., None], actor: PointActor, events: Sequence[Event]) -> None:
+def cleared_fault_serves_nobody(original: Callable[..., None], duties: SiteDuties, events: Sequence[Event]) -> None:
     """A point serves the waiting list only at the end of a booking, and not on returning into service.
 
     Reported as ``left-waiting``.
     """
-    original(actor, [event for event in events if event.type != "point.changed"])
+    original(duties, [event for event in events if event.type != "point.changed"])
 
 
 @planted_bug(
@@ -122,16 +124,28 @@ def failed_point_keeps_reservations(_original: Callable[..., object], *_argument
 
 
 @planted_bug(
-    "nodes.actors.point_actor:PointActor._tell_site",
+    "nodes.waiting.entries:Entries.on_relocating",
     "P15",
     budget_seeds=30,
     scenario=(*_LINE, "operator_acts_per_hour", "crash_at_commit_share"),
     settings={"virtual": {"operator_acts_per_hour": 60, "crash_at_commit_share": 0.02}},
 )
-def relocation_in_two_commits(original: Callable[..., None], actor: PointActor, *arguments: object) -> None:
+def relocation_in_two_commits(original: Callable[..., None], entries: Entries, *arguments: object) -> None:
     """A relocated driver gets the waiting entry after the cancellation's commit, so a crash in between leaves the
     driver with nothing.
 
     Reported as ``relocation-differs``.
     """
-    _after_commit(actor._context.journal, lambda: original(actor, *arguments))
+    _after_commit(entries._node_actor.journal, lambda: original(entries, *arguments))
+
+
+@planted_bug(
+    "nodes.domain.waiting.duties:SiteDuties._restore_limits",
+    "P15",
+    budget_seeds=10,
+    scenario=(*_LINE, "operator_acts_per_hour"),
+    settings={"virtual": {"operator_acts_per_hour": 60, "hoarding_per_hour": 240}},
+)
+def repair_ignores_limits(_original: Callable[..., object], *_arguments: object) -> Iterable[Event]:
+    """A driver who has replaced a broken point keeps both reservations after the repair. Reported as ``over-site-limit``."""
+    return ()

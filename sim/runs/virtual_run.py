@@ -27,6 +27,7 @@ from sim.fleet.client import FleetClient, Identity
 from sim.fleet.crowds import Crowds
 from sim.fleet.fleet import Fleet
 from sim.fleet.greedy_caller import GreedyCaller
+from sim.fleet.hoarder import Hoarder
 from sim.fleet.misbehaving_client import MisbehavingClient
 from sim.fleet.operator import Operator, Watcher
 from sim.history import BufferedHistoryWriter, HistoryWriter
@@ -299,6 +300,8 @@ class VirtualRun:
         environment.process(Crowds.of_scenario(client).run())
         if self._scenario.fleet.greedy_bursts_per_hour:
             environment.process(GreedyCaller.of_scenario(client).run())
+        if virtual.hoarding_per_hour:
+            environment.process(Hoarder(client).run())
         operator = self._operator(client)
         operating = environment.process(operator.run())
         outages = [environment.process(operator.take_out(outage)) for outage in self._fleet.outages]

@@ -87,6 +87,7 @@
     archive_fault_share: 0.01
     repeat_share: 0.01
     operator_acts_per_hour: 6
+    hoarding_per_hour: 120
     retirements_per_hour: 4
     meter_values_per_hour: 60
     grid_limits_per_hour: 1

@@ -92,6 +92,11 @@ class Virtual(ScenarioModel):
     """Another name of ``fleet.crowd_size``. If a file has both keys, this key counts."""
     operator_acts_per_hour: PerHour = 0
     """How often the operator changes a price, or takes a point out of service for a while."""
+    hoarding_per_hour: PerHour = 0
+    """How often one driver asks a site's point for one more reservation on the next days.
+
+    Each site then allows a driver one reservation at a time, and two days a week.
+    """
     retirements_per_hour: PerHour = 0
     """How often the operator retires a point, which ends the point's reservations and charge, and brings the point
     back soon after.

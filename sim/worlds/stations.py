@@ -268,7 +268,7 @@ class StationFleet(ABC):
                     await self._stay_offline(station, settings.offline_s.draw(rng))
                 case "failure":
                     number = rng.choice(list(station.connectors))
-                    station.fail(number)
+                    station.fail(number, rng.choice(("InternalError", "GroundFailure")))
                     await self._sleep(rng.uniform(*_FAILURE_S))
                     station.repair(number)
                 case _:

@@ -198,7 +198,7 @@ def driver_of(http: HttpRequest, named: str | None) -> str | None:
 
 
 def is_by_operator(http: HttpRequest, driver_id: str | None, by: str | None) -> bool:
-    """Whether a cancellation is made in the operator's name.
+    """Whether a cancellation, a move or a stop is made in the operator's name.
 
     This is the case if the request says so in ``by``, or has an operator's token and names no driver. Raises
     ``Forbidden`` if another caller claims to be an operator.
@@ -208,7 +208,7 @@ def is_by_operator(http: HttpRequest, driver_id: str | None, by: str | None) -> 
         return by is not None
     is_operator = identity.principal.role is Role.OPERATOR
     if by is not None and not is_operator:
-        raise Forbidden("by: only an operator cancels as the operator")
+        raise Forbidden("by: only an operator acts as the operator")
     return is_operator and (by is not None or driver_id is None)
 
 

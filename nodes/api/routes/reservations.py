@@ -8,12 +8,13 @@ from fastapi import Request as HttpRequest
 from nodes.api.documentation import WINDOW_PROBLEMS, command_docs, listed, query_docs, success
 from nodes.api.middleware.caller import coordinator_of, driver_of, driver_who, is_by_operator
 from nodes.api.operations import DRIVERS, NODES, OPERATORS, Operations
-from nodes.api.parameters import ByQuery, ReservationPath, WhoseQuery
+from nodes.api.parameters import AuthorQuery, ByQuery, ReservationPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler, respond
 from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver_or_point
 from nodes.api.schemas.requests import MoveBody, RelocateBody, ReservationBody, StartBody
 from nodes.api.schemas.responses import EntryAnswer, ReservationAnswer, ReservationPage, SessionAnswer
 from nodes.domain.commands import Cancel, Relocate, StartReservation
+from nodes.domain.frozen import replaced
 from nodes.domain.ids import RESERVATION_ID_PATTERN, owner_of, point_of
 from nodes.requests.request import BookingKind, ReadReservation
 from nodes.responses.problems import METHOD_NOT_ALLOWED, problem
@@ -107,17 +108,24 @@ def reservations_router(handler: RequestHandler) -> APIRouter:
         "method-not-allowed",
         docs=command_docs(),
     )
-    async def move_reservation(reservation_id: ReservationPath, body: MoveBody, http: HttpRequest) -> Response:
+    async def move_reservation(
+        reservation_id: ReservationPath, body: MoveBody, http: HttpRequest, by: AuthorQuery = None
+    ) -> Response:
         """Changes the window atomically: after a refusal the reservation is unchanged. Time can be given up until
         `cancel_until_ms`, and added until the reservation is over. A new start gets the present tariff. While the car
         charges, only the end can change. If the tariff prices reservations or no-shows, a start in the past can't be
         changed. A stated departure moves with the start.
+
+        If the new time is taken, a reservation for any point that hasn't begun moves to a free point of its site. The
+        response then has a new `id`, and the old id in `replaces`.
 
         A trip's confirmed stop moves alone, even over another stop's time, and the trip keeps showing the planned
         window. Older nodes answer 405.
         """
         point_id = point_of(reservation_id)
         action = body.action(reservation_id, driver_of(http, body.driver_id))
+        if is_by_operator(http, body.driver_id, by):
+            action = replaced(action, by_operator=True)
         response = await handler.send(http, point_id, action)
         if response.status_code != METHOD_NOT_ALLOWED.status:
             return response

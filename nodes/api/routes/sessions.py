@@ -7,9 +7,9 @@ from fastapi import APIRouter, Depends, Response
 from fastapi import Request as HttpRequest
 
 from nodes.api.documentation import command_docs, listed, query_docs, success
-from nodes.api.middleware.caller import driver_of, identity_of
+from nodes.api.middleware.caller import driver_of, identity_of, is_by_operator
 from nodes.api.operations import AT_CHARGER, DRIVERS, Operations
-from nodes.api.parameters import SessionPath, WhoseQuery
+from nodes.api.parameters import AuthorQuery, SessionPath, WhoseQuery
 from nodes.api.request_handler import RequestHandler
 from nodes.api.routes.driver_bookings import RequestedPage, bookings_page, page_of_driver_or_point
 from nodes.api.schemas.requests import FollowBody, MeterBody, NeedsBody, StopBody
@@ -151,14 +151,18 @@ def sessions_router(handler: RequestHandler) -> APIRouter:
         "energy-implausible",
         docs=command_docs(),
     )
-    async def stop(session_id: SessionPath, http: HttpRequest, body: StopBody | None = None) -> Response:
+    async def stop(
+        session_id: SessionPath, http: HttpRequest, body: StopBody | None = None, by: AuthorQuery = None
+    ) -> Response:
         """Ends the session and its reservation, and returns the cost.
 
         Repeating the request changes nothing, except that a reading completes the bill of a session that ended without
         a reading (see `meter`).
         """
         wish = body or StopBody()
-        action = Stop(session_id, wish.energy_wh, driver_of(http, wish.driver_id))
+        is_of_charger = wish.energy_wh is not None and by is None  # chargers may report with an operator's token
+        by_operator = is_by_operator(http, wish.driver_id, by) and not is_of_charger
+        action = Stop(session_id, wish.energy_wh, driver_of(http, wish.driver_id), by_operator or None)
         return await ask(http, action)
 
     return api.router

@@ -224,7 +224,9 @@ def _line_and_body(request: Request) -> tuple[str, str, dict[str, Any] | None]:
         case Meter() | Stop():
             body = without_later(action)
             del body["session_id"]
-            return "POST", f"/v1/sessions/{action.session_id}/{'stop' if isinstance(action, Stop) else 'meter'}", body
+            query = _who_acts(None, by_operator=body.pop("by_operator", False))
+            verb = "stop" if isinstance(action, Stop) else "meter"
+            return "POST", f"/v1/sessions/{action.session_id}/{verb}{query}", body
         case _:
             raise AssertionError(f"{type(action).__name__} is never sent to another node")
 
@@ -235,10 +237,11 @@ def _of_reservation(
     path = f"/v1/reservations/{action.reservation_id}"
     match action:
         case Cancel():
-            return "DELETE", path + _who_cancels(action.driver_id, by_operator=action.ignores_deadline), None
+            return "DELETE", path + _who_acts(action.driver_id, by_operator=action.ignores_deadline), None
         case Relocate():
             return "POST", f"{path}/relocate", {"point_id": action.point_id}
         case MoveReservation():
+            path += _who_acts(None, by_operator=bool(action.by_operator))
             return "PATCH", path, {"driver_id": action.driver_id, "start_ms": action.start_ms, "end_ms": action.end_ms}
         case StartReservation():
             body = {"driver_id": action.driver_id, "max_energy_wh": action.max_energy_wh}
@@ -252,11 +255,11 @@ def _of_line(action: ReserveAny | ReserveWeekly | LeaveLine) -> tuple[str, str, 
         case ReserveWeekly():
             return "POST", "/v1/reservations/weekly", asdict(action)
         case LeaveLine():
-            query = _who_cancels(action.driver_id, by_operator=action.by_operator)
+            query = _who_acts(action.driver_id, by_operator=action.by_operator)
             return "DELETE", f"/v1/waiting/{action.entry_id}{query}", None
 
 
-def _who_cancels(driver_id: str | None, *, by_operator: bool) -> str:
+def _who_acts(driver_id: str | None, *, by_operator: bool) -> str:
     whose = _whose(driver_id)
     if not by_operator:
         return whose

@@ -12,6 +12,7 @@ from nodes.domain.charging_rules import plug_in, stopped
 from nodes.domain.commands import BeginTransaction, DropSession, PlugIn, ReportTransaction
 from nodes.domain.events import (
     Event,
+    PointChanged,
     ReservationReserved,
     SessionAttached,
     SessionMetered,
@@ -106,6 +107,15 @@ def _begin(point: Point, command: BeginTransaction, now_ms: int) -> Sequence[Eve
     ]
 
 
+def _end(point: Point, session: Session, command: ReportTransaction, ended_ms: int, now_ms: int) -> list[Event]:
+    """End a running session. A pending fault begins in the same change, so that nobody is given the broken point."""
+    reason = "driver" if command.reason in BY_DRIVER else "station"
+    over = replace(stopped(session, session.energy_wh, now_ms, reason), stop_reason=command.reason, stopped_ms=ended_ms)
+    if command.fault is None:
+        return [over]
+    return [replace(over, reason="fault"), PointChanged(point.spec, point.maintenance, command.fault)]
+
+
 def _report(point: Point, command: ReportTransaction, now_ms: int) -> Sequence[Event] | Refusal:
     """Record readings, and the end. A session that is over for the point, because its window ended or it never had one, goes
     on being billed until the station has reported the end.
@@ -119,9 +129,7 @@ def _report(point: Point, command: ReportTransaction, now_ms: int) -> Sequence[E
     ended_ms = None if command.ended_ms is None else max(session.started_ms, min(command.ended_ms, now_ms))
     if session is point.session:
         if ended_ms is not None:
-            reason = "driver" if command.reason in BY_DRIVER else "station"
-            over = stopped(read, read.energy_wh, now_ms, reason)
-            return [*_new_start(session, read), replace(over, stop_reason=command.reason, stopped_ms=ended_ms)]
+            return [*_new_start(session, read), *_end(point, read, command, ended_ms, now_ms)]
         if read is session:
             return []
         return [*_new_start(session, read), _metered(read, now_ms)]

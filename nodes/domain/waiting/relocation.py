@@ -8,15 +8,26 @@ A relocation has two steps, and each step changes one point in one transaction.
 So after a crash at any moment the driver has exactly one of these: the old reservation, the entry, or the new reservation.
 """
 
+from collections.abc import Iterator
+from dataclasses import replace
 from typing import NamedTuple
 
-from nodes.domain.commands import Relocate, Reserve
-from nodes.domain.events import ReservationReleased
+from nodes.domain.commands import MoveReservation, Relocate, Reserve
+from nodes.domain.events import ReservationReleased, ReservationReserved
+from nodes.domain.ids import point_of
+from nodes.domain.move_rules import move
 from nodes.domain.partners.contract import home_of
 from nodes.domain.point import Point
-from nodes.domain.refusals import CannotRelocate, Refusal, ReservationOver, UnknownPoint, UnknownReservation
+from nodes.domain.refusals import (
+    CannotRelocate,
+    Refusal,
+    ReservationOver,
+    UnknownPoint,
+    UnknownReservation,
+    WindowTaken,
+)
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.reservation_rules import reserve
+from nodes.domain.reservation_rules import held_by, reserve
 from nodes.domain.waiting.rules import READY_WITHIN_MS
 
 RELOCATED = "relocated"
@@ -34,6 +45,10 @@ _STATION_GRACE_MS = 120_000
 """How long a station may be offline or unavailable, as during a restart, before reservations are relocated."""
 _UNPLUG_GRACE_MS = 60_000
 """How long a car may stay plugged in after its session before it counts as blocking the next driver."""
+_INTERRUPTIONS = ("fault", "station", "point-retired")
+"""The reasons of a charge's end that a failure of the point can cause."""
+_FAULT_REPORT_MS = 60_000
+"""How long after stopping a charge a station may report the fault that has caused the stop."""
 
 
 class Due(NamedTuple):
@@ -72,6 +87,18 @@ def _due_ms(point: Point, held: Reservation) -> int | None:
     return min(due_ms, point.no_show_ms(held))
 
 
+def stranded_at(point: Point, now_ms: int) -> Iterator[Reservation]:
+    """Yield the reservations that begin soon at a site's point that is out of service, unless their drivers have another."""
+    if point.spec.site_id is None or point.out_of_service is None:
+        return
+    for held in point.reservations.values():
+        others = (other for other in held_by(point, held.driver_id) if other is not held)
+        has_another = any(other.start_ms < held.end_ms and held.start_ms < other.end_ms for other in others)
+        is_soon = held.status is ReservationStatus.RESERVED and held.start_ms <= now_ms + _OUT_OF_SERVICE_LEAD_MS
+        if is_soon and not has_another:
+            yield held
+
+
 def is_worth_relocating(point: Point, held: Reservation, at_ms: int) -> bool:
     """Whether a reservation hasn't lapsed by a time, and the rest of its window is long enough to be reserved."""
     rest_ms = held.end_ms - max(held.start_ms, at_ms)
@@ -84,6 +111,46 @@ def due_relocation(point: Point, now_ms: int) -> list[ReservationReleased]:
     if due is None or now_ms < due.at_ms:
         return []
     return [ReservationReleased(due.reservation.id, ReservationStatus.CANCELED, now_ms, RELOCATED, point.spec.site_id)]
+
+
+def rest_of_charge(point: Point, used: Reservation, now_ms: int) -> ReservationReleased | None:
+    """Return the relocation of the rest of a window, if the point's failure has just ended the window's charge.
+
+    The result only describes the waiting entry. It is not journalled, because the reservation has ended with its charge.
+    """
+    was_interrupted = used.reason in _INTERRUPTIONS and now_ms <= (used.released_ms or 0) + _FAULT_REPORT_MS
+    has_rest = used.end_ms - now_ms >= point.spec.terms.min_window_s * 1000
+    if point.is_working or not (used.is_any_point and was_interrupted and has_rest):
+        return None
+    if any(other.start_ms < used.end_ms for other in held_by(point, used.driver_id)):
+        return None  # the driver has found another point
+    return ReservationReleased(used.id, used.status, now_ms, RELOCATED, point.spec.site_id)
+
+
+def take_over(point: Point, command: MoveReservation, now_ms: int) -> list[ReservationReserved] | Refusal:
+    """Replace another point's reservation for any point, whose move fails there only because the new time is taken."""
+    origin = point.node_points[point_of(command.reservation_id)]
+    if not isinstance(move(origin, command, now_ms), WindowTaken):
+        return CannotRelocate("the reservation's own point decides")
+    held = origin.reservations[command.reservation_id]
+    has_begun = held.status is not ReservationStatus.RESERVED or held.start_ms <= now_ms
+    is_replaced = any(other.replaces == held.id for other in held_by(point, held.driver_id))
+    if not held.is_any_point or has_begun or is_replaced:
+        return CannotRelocate("the reservation stays at its point")
+    start_ms = command.start_ms or held.start_ms
+    is_ready = point.station_state is None or (point.is_working and start_ms >= now_ms + READY_WITHIN_MS)
+    if not is_ready or held.asked_connector not in (None, point.spec.connector):
+        return CannotRelocate(f"{point.id} doesn't suit the reservation")
+    departure_ms = None if held.departure_ms is None else held.departure_ms + start_ms - held.start_ms
+    wish = Reserve(held.driver_id, start_ms, command.end_ms or held.end_ms, departure_ms, held.wanted_wh)
+    reserved = reserve(point, wish, now_ms)
+    if isinstance(reserved, Refusal):
+        return reserved
+    # The old time of creation keeps the move from renewing the period in which any reservation can be cancelled.
+    connector = held.asked_connector
+    return [
+        replace(reserved, created_ms=held.created_ms, is_any_point=True, asked_connector=connector, replaces=held.id)
+    ]
 
 
 def relocate(point: Point, command: Relocate, now_ms: int) -> list[ReservationReleased] | Refusal:

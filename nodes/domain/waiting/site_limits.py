@@ -1,17 +1,19 @@
 """A site's limits per driver: reservations at the same time, and days per week."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 
 from nodes.domain.calendar import Window
 from nodes.domain.events import Event, ReservationMoved, ReservationPrepared, ReservationReserved
 from nodes.domain.point import Point
 from nodes.domain.refusals import Refusal, TooManyAtOnce, TooManyDays
 from nodes.domain.reservation import Reservation, ReservationStatus
-from nodes.domain.reservation_rules import held_by, is_neighbour
+from nodes.domain.reservation_rules import given_up, held_by, is_neighbour
 from nodes.domain.sites.site import Site
 from nodes.domain.tariffs.pricing.calendar import local_day
 from nodes.domain.tariffs.rules import zone_of
 
+OVER_LIMIT = "over-limit"
+"""The reason of a reservation that was cancelled at its point's repair, because its driver has another by then."""
 _FIRST_MONDAY = 4
 """The day number of Monday, 5 January 1970, counted in days from 1 January 1970."""
 
@@ -24,7 +26,7 @@ def refusal_of_events(point: Point, events: Sequence[Event], now_ms: int) -> Ref
     if not isinstance(event, (ReservationReserved, ReservationPrepared, ReservationMoved)):
         return None
     wanted = Window(event.start_ms, event.end_ms)
-    moved = point.reservations.get(event.reservation_id)
+    moved = given_up(point, event)
     if moved is not None and moved.start_ms <= wanted.start_ms and wanted.end_ms <= moved.end_ms:
         return None  # giving up time is allowed, even if the limits were lowered meanwhile
     return refusal_of_window(point, event.driver_id, wanted, now_ms, moved)
@@ -51,6 +53,47 @@ def refusal_of_window(
     return TooManyDays(site.max_days_per_week) if other_days >= site.max_days_per_week else None
 
 
+def beyond_limits(point: Point) -> Iterator[Reservation]:
+    """Yield the reservations that name a point and take their drivers beyond the site's limits, the latest first.
+
+    The caller may release each reservation before taking the next.
+    """
+    site = point.tariffs.site_of(point.id)
+    if site is None or not (site.max_parallel_reservations or site.max_days_per_week):
+        return
+    for held in sorted(filter(_stays_at_failure, point.reservations.values()), key=lambda held: -held.start_ms):
+        others = _usable_beside(point, site, held)
+        at_once = _most_at_once(others, Window(held.start_ms, held.end_ms))
+        if 0 < (site.max_parallel_reservations or 0) <= at_once or _takes_a_day_too_many(point, site, held, others):
+            yield held
+
+
+def _usable_beside(point: Point, site: Site, held: Reservation) -> list[Window]:
+    """Return the other windows that a reservation's driver can use at the site, or will get back by a relocation.
+
+    The driver's other reservations of that point and day are left out, because cancelling only one would free no day.
+    """
+    zone = zone_of(point.spec, site) or "UTC"
+    own = (point.id, local_day(held.start_ms, zone))
+    windows = [
+        Window(other.start_ms, other.end_ms)
+        for other in held_by(point, held.driver_id)
+        if is_neighbour(point, other.point_id)
+        and not _is_stranded(point, other)
+        and (other.point_id, local_day(other.start_ms, zone)) != own
+    ]
+    relocating = (
+        entry for entry in point.line.of_driver(held.driver_id) if entry.replaces and entry.site_id == site.id
+    )
+    return [*windows, *(entry.window(point.updated_ms) for entry in relocating)]
+
+
+def _takes_a_day_too_many(point: Point, site: Site, held: Reservation, others: list[Window]) -> bool:
+    starts_ms = [*(other.start_ms for other in others), *point.used_days.starts_ms(site.id, held.driver_id)]
+    other_days = _other_days_in_week(starts_ms, held.start_ms, zone_of(point.spec, site) or "UTC")
+    return 0 < (site.max_days_per_week or 0) <= other_days
+
+
 def held_at_site(point: Point, driver_id: str) -> list[Reservation]:
     """Return a driver's reservations at a point and its site, except reservations that a broken point has made
     useless.
@@ -58,18 +101,21 @@ def held_at_site(point: Point, driver_id: str) -> list[Reservation]:
     return [
         held
         for held in held_by(point, driver_id)
-        if is_neighbour(point, held.point_id) and not _is_stranded(point, held)
+        if is_neighbour(point, held.point_id) and not (point.is_working and _is_stranded(point, held))
     ]
 
 
 def _is_stranded(point: Point, held: Reservation) -> bool:
     """Whether a reservation is for another point that doesn't work, and won't be relocated."""
     other = point.node_points.get(held.point_id, point)
-    stays = held.status is ReservationStatus.RESERVED and not held.is_any_point
-    return stays and point.is_working and not other.is_working
+    return _stays_at_failure(held) and other is not point and not other.is_working
 
 
-def _most_at_once(held: list[Reservation], wanted: Window) -> int:
+def _stays_at_failure(held: Reservation) -> bool:
+    return held.status is ReservationStatus.RESERVED and not held.is_any_point
+
+
+def _most_at_once(held: Sequence[Reservation | Window], wanted: Window) -> int:
     """Return the greatest number of reservations that hold one moment of the wanted window."""
     overlapping = [other for other in held if wanted.overlaps(Window(other.start_ms, other.end_ms))]
     moments_ms = [max(other.start_ms, wanted.start_ms) for other in overlapping]

@@ -91,6 +91,7 @@ class ReservationRow(Row, table=True):
     is_any_point: bool | None = None
     asked_connector: str | None = None
     replaces: str | None = None
+    operator_seq: int | None = None
 
 
 _AT_STATION = column("station_id").is_not(None)

@@ -4,8 +4,18 @@ import asyncio
 
 import pytest
 
-from nodes.domain.commands import Cancel, ChangePoint, ClearFault, ReportFault, Reserve, ReserveAny
-from nodes.ports import MailFailure
+from nodes.domain.commands import (
+    Cancel,
+    ChangePoint,
+    ClearFault,
+    MoveReservation,
+    ReportFault,
+    Reserve,
+    ReserveAny,
+    StartReservation,
+    Stop,
+)
+from nodes.ports import ContentRefused, MailFailure
 from nodes.requests.request import LeaveLine
 from tests.nodes.history.erasures import erase, progress
 from tests.nodes.mail.mailing import HOUR_MS, give_address, play
@@ -250,3 +260,57 @@ def test_a_car_that_overstays_causes_mail_to_both_drivers(tmp_path, mailer, vers
         assert [(letter.to.partition("@")[0], letter.kind) for letter in mailer.letters] == mails
 
     virtual_site.play(tmp_path, story)
+
+
+def test_each_new_time_from_an_operator_is_mailed_and_the_drivers_own_is_not(tmp_path, mailer):
+    async def story(garage):
+        held = await any_point(garage)
+        for in_h, by_operator in ((25, True), (26, None), (25, True)):
+            await garage.ask(FIRST, MoveReservation(held["id"], **window(in_h), by_operator=by_operator))
+            await asyncio.sleep(5)
+        await restart(garage)
+        await asyncio.sleep(5)
+        assert mailer.kinds == ["changed", "changed"]
+
+    in_garage(tmp_path, story)
+
+
+@pytest.mark.parametrize(
+    ("end", "kinds"),
+    [
+        (Stop, []),
+        (lambda session_id: Stop(session_id, by_operator=True), ["interrupted"]),
+        (lambda _: ReportFault("burnt"), ["interrupted"]),
+        (lambda _: ChangePoint(retired=True), ["interrupted"]),
+    ],
+)
+def test_the_end_of_a_charge_is_mailed_unless_the_driver_has_stopped(tmp_path, mailer, end, kinds):
+    async def story(garage):
+        held = await garage.ask(FIRST, Reserve("ana", **window(0)))
+        session = await garage.ask(FIRST, StartReservation(held["id"]))
+        await garage.ask(FIRST, end(session["id"]))
+        await asyncio.sleep(5)
+        await restart(garage)
+        await asyncio.sleep(5)
+        assert mailer.kinds == kinds
+
+    in_garage(tmp_path, story)
+
+
+@pytest.mark.parametrize("is_of_all_mails", [True, False])
+def test_a_refused_content_is_given_up_only_if_other_mails_get_through(tmp_path, mailer, is_of_all_mails):
+    async def story(garage):
+        refused = "" if is_of_all_mails else give_address(garage)
+        mailer.failures[refused] = ContentRefused("554 not verified", is_of_server=False, is_final=True)
+        give_address(garage, "bia")
+        for driver_id in ("ana", "bia"):
+            held = await garage.ask(FIRST, Reserve(driver_id, **window()))
+            await garage.ask(FIRST, Cancel(held["id"], by_operator=True))
+        await asyncio.sleep(300)
+        kinds = [alert["kind"] for alert in await garage.node.alerts.read()]
+        assert ("mail_failing" in kinds) == is_of_all_mails
+        mailer.failures.clear()
+        await asyncio.sleep(120)
+        assert len(mailer.letters) == (2 if is_of_all_mails else 1)
+
+    in_garage(tmp_path, story)

@@ -15,6 +15,8 @@ const KINDS = [
   "idle-fee",
   "cancelled",
   "moved",
+  "changed",
+  "interrupted",
   "lost",
   "point-down",
   "expired",

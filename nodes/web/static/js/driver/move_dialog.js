@@ -107,7 +107,8 @@ export function moveDialog(held) {
       fresh: true,
     }).catch(() => null);
     if (data === null || dayMs !== calendar.dayMs()) return;
-    const busy = data.busy.filter(([from]) => from !== held.start_ms);
+    const mayChangePoint = held.is_any_point && held.status === "RESERVED" && held.start_ms > now();
+    const busy = mayChangePoint ? [] : data.busy.filter(([from]) => from !== held.start_ms);
     calendar.show({ busy, own: [[held.start_ms, held.end_ms]], terms: point?.terms ?? null });
     const nextMs = busy.find(([from]) => from >= held.end_ms)?.[0];
     showText(next, !mayMove && nextMs !== undefined && t("move.next", { when: moment(nextMs, zone) }));
@@ -121,7 +122,12 @@ export function moveDialog(held) {
     await showProgress(outcome, entry);
     if (entry.state === "done") {
       storeBooking("reservations", entry.answer);
-      toast(t("move.done", { when: windowText(entry.answer.start_ms, entry.answer.end_ms, zone) }));
+      const when = windowText(entry.answer.start_ms, entry.answer.end_ms, zone);
+      if (entry.answer.id === held.id) toast(t("move.done", { when }));
+      else {
+        storeBooking("reservations", { ...held, status: "CANCELED", reason: "relocated" });
+        toast(t("move.done_elsewhere", { when, point: nameOfPoint(entry.answer.point_id) }));
+      }
       return entry.answer;
     }
     const free = alternative(entry.problem);

@@ -26,6 +26,7 @@ const URGENCY = [
   "bill_disputed",
   "party_failing",
   "fault",
+  "driver_displaced",
   "site_problem",
   "power_limit_ignored",
   "clock_jumped",

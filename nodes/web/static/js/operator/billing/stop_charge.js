@@ -24,7 +24,7 @@ export async function stopCharge(sessionId) {
       const link = await linkOf(session);
       const effect = h("p", { class: link === "offline" ? "note bad" : "soft" }, t(`stop.${link}`, values));
       if (!(await confirm(t("stop.ask", values), t("stop.button"), t("stop.no"), effect))) return false;
-      await call("POST", `${path}/stop`, { body: {} });
+      await call("POST", `${path}/stop?by=operator`, { body: {} });
       toast(t(link === "offline" ? "stop.done_offline" : "stop.done", values));
     } else toast(t("stop.over", values));
     refreshPoint(session.point_id).catch(() => {}); // events bring it, too

@@ -1,4 +1,4 @@
-// The operator's page of drivers: their list, and one driver with devices, cards, mail, block and data.
+// The operator's page of drivers: their list, and one driver with devices, cards, bookings, mail, block and data.
 
 import { call, get, missingNodes } from "../../core/api.js";
 import { confirm } from "../../core/dialog.js";
@@ -23,6 +23,7 @@ import {
 } from "../../core/page_parts.js";
 import { toast } from "../../core/toast.js";
 import { driverCards } from "./card_list.js";
+import { bookingsSection } from "./driver_bookings.js";
 import { dataSection, erasureText } from "./driver_erasure.js";
 import { mailSection } from "./driver_mail.js";
 import { explainForDrivers } from "./driver_name.js";
@@ -95,6 +96,7 @@ function driverView(root, name) {
   let erasure = null; // its state at each server, once that is read
   const note = statusNote();
   const about = h("div", { class: "note", role: "status", hidden: true });
+  const bookings = h("div", {});
   const cards = h("div", {});
   const mail = h("div", {});
   const readMail = mailSection(mail, name);
@@ -215,12 +217,14 @@ function driverView(root, name) {
     about,
     section(t("drivers.devices"), {}, devices.element, open),
     cards,
+    bookings,
     mail,
     data,
   );
   const cardList = driverCards(cards, name);
   return endAll([
     poll(read, POLL_MS),
+    poll(bookingsSection(bookings, name), POLL_MS),
     cardList.end,
     dataSection(data, name, followErasure, () => about.scrollIntoView({ block: "center" })),
   ]);

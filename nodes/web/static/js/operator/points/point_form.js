@@ -67,9 +67,7 @@ export function pointForm({ nodes = () => [], point = null, onSaved }) {
     id,
     connectorName(CONNECTOR_IDS.includes(id) ? { connector: id } : point),
   ]);
-  const zones = [...new Set([draft.zone, EMPTY.zone, ...Intl.supportedValuesOf("timeZone")])]
-    .sort()
-    .map((zone) => [zone, zone.replaceAll("_", " ") || "–"]);
+  const zones = zoneOptions(draft.zone);
   const tariff = point?.tariff_id?.split(".")[1];
   const code = { class: "mono", spellcheck: "false", autocapitalize: "none" };
   const amount = { inputmode: "decimal", spellcheck: "false" };
@@ -293,4 +291,10 @@ async function checkedPosition({ lat, lon }, id) {
   const choices = [isSwapped && choice("swap", true), choice("keep", !isSwapped), choice("back")];
   const question = joinWords([say("far.ask", { lat, lon }), isSwapped && say("far.swapped", swapped)]);
   return { swap: swapped, keep: { lat, lon } }[await choose(question, choices)] ?? null;
+}
+
+/** Return the options of a select of time zones, which include the present zone. */
+export function zoneOptions(present) {
+  const zones = new Set([present, OWN_ZONE, ...Intl.supportedValuesOf("timeZone")]);
+  return [...zones].sort().map((zone) => [zone, zone.replaceAll("_", " ") || "–"]);
 }

@@ -46,7 +46,7 @@ function moveReservation(reservation, day) {
   const fields = windowFields(reservation.start_ms, reservation.end_ms, day.zone);
   return askForFields(t("move.title"), describe(reservation, day), fields, t("save"), async (window, error) => {
     if (window.start_ms === reservation.start_ms) window.start_ms = undefined; // a start that has passed can't be asked for
-    return announce(await send("PATCH", `/v1/reservations/${reservation.id}`, window, error), day);
+    return announce(await send("PATCH", `/v1/reservations/${reservation.id}?by=operator`, window, error), day);
   });
 }
 

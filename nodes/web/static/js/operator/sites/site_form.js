@@ -22,7 +22,7 @@ import { nameOfPoint, points } from "../../core/point_store.js";
 import { matches } from "../../core/point_text.js";
 import { showRefusal, toastError } from "../../core/problems.js";
 import { toast } from "../../core/toast.js";
-import { slug } from "../points/point_form.js";
+import { slug, zoneOptions } from "../points/point_form.js";
 import { readSites } from "./sites.js";
 
 const SCHEDULERS = ["fair", "equal_share", "first_come", "earliest_deadline", "least_laxity", "cheapest"];
@@ -92,6 +92,10 @@ export async function editSite(chosen, nodes) {
     }),
     max_parallel_reservations: countField("site.max_parallel", site.max_parallel_reservations, PARALLEL_MAX),
     max_days_per_week: countField("site.max_days", site.max_days_per_week, WEEK_DAYS),
+    time_zone: field("new.zone", site.time_zone ?? "", {
+      options: zoneOptions(site.time_zone ?? ""),
+      check: (text) => ({ value: text || null }),
+    }),
     scheduler: field("site.scheduler", site.scheduler, {
       options: [...new Set([...SCHEDULERS, site.scheduler])].map((name) => [
         name,
@@ -266,6 +270,7 @@ export async function editSite(chosen, nodes) {
     h("div", { class: "wire" }, fields.limit_a.element, fields.limit_w.element, fields.voltage_v.element),
     smallText(t("site.limit_hint")),
     fields.scheduler.element,
+    fields.time_zone.element,
     h("div", { class: "wire" }, fields.max_parallel_reservations.element, fields.max_days_per_week.element),
     smallText(t("site.per_driver_hint")),
     h("fieldset", { class: "stack" }, h("legend", {}, t("operator.points")), search, choices),
