@@ -17,9 +17,10 @@ from nodes.domain.mail import Contact
 from nodes.driver_import.plan import KnownDrivers, PlannedDriver, plan_import
 from nodes.driver_import.schemas import ImportPreviewAnswer
 from nodes.driver_import.table import parse_drivers
+from nodes.drivers import queries
 from nodes.drivers.blocks import Blocks
 from nodes.drivers.invitations import Invitations
-from nodes.drivers.routes.accounts import all_drivers
+from nodes.drivers.routes.accounts import all_drivers, drivers_in_memory
 from nodes.responses.answer import Answer
 from nodes.util.long_work import in_thread, paced
 
@@ -35,12 +36,14 @@ def import_router(handler: RequestHandler, blocks: Blocks, contacts: Iterable[Co
 
     async def read_known(http: HttpRequest) -> tuple[KnownDrivers, set[str]]:
         """Return the known drivers to compare the table with, and the nodes that did not respond."""
-        known = KnownDrivers(())
+        in_memory = await drivers_in_memory(node, blocks, invitations)
+        with node.actor.count_request():
+            known = KnownDrivers(await node.store.read_long(queries.known_names, in_memory.names))
         missing_nodes = set()
         cursor = None
         while True:
             query = DriverQuery(node.config.limits.page_size_max, after=cursor)
-            page = await all_drivers(node, blocks, invitations, query, caller_of(http))
+            page = await all_drivers(node, blocks, invitations, query, caller_of(http), skips_own=True)
             known.names.update(driver["id"] for driver in page["items"])
             missing_nodes |= {missing["node"] for missing in page["missing"]}
             cursor = page["next_cursor"]

@@ -54,13 +54,19 @@ def _with_cards(notice: DriverNotice) -> DriverNotice:
     return replace(notice, cards=tuple(statement.get("cards") or ()))
 
 
-def list_drivers(connection: Connection, query: DriverQuery, others: Collection[str]) -> list[str]:
-    """Return a page of the names in bookings, bills and contacts, and of ``others``."""
+def known_names(connection: Connection, others: Collection[str]) -> set[str]:
+    """Return the names in bookings, bills and contacts, together with ``others``."""
     booked = {
         name for model in (ReservationRow, SessionRow, BillRow) for name in driver_names(connection, model.__table__)
     }
     names = {name for name in booked if not name.startswith(UNKNOWN_DRIVER)}.union(others)
     names.update(connection.scalars(select(ContactRow.id)))
+    return names
+
+
+def list_drivers(connection: Connection, query: DriverQuery, others: Collection[str]) -> list[str]:
+    """Return a page of the ``known_names``."""
+    names = known_names(connection, others)
     part = folded(query.part or "")
     like = None if query.like is None else folded(query.like)
     after = ("", "") if query.after is None else (folded(query.after), query.after)

@@ -4,7 +4,7 @@ from collections import Counter, defaultdict
 from dataclasses import replace
 from functools import partial
 from itertools import islice
-from typing import Annotated, Any
+from typing import Annotated, Any, NamedTuple
 
 from fastapi import APIRouter, Path, Query, Response
 from fastapi import Request as HttpRequest
@@ -336,16 +336,30 @@ def device_json(node_id: str, invitation: Invitation) -> Json:
     }
 
 
-async def own_drivers(node: Core, blocks: Blocks, invitations: Invitations, query: DriverQuery) -> Json:
-    """Return a ``DriverList`` of this node."""
+class DriversInMemory(NamedTuple):
+    """The drivers who have a card, a device, a notice or a group at this node, with their cards and devices."""
+
+    names: set[str]
+    cards: Counter[str]
+    devices: dict[str, list[Invitation]]
+
+
+async def drivers_in_memory(node: Core, blocks: Blocks, invitations: Invitations) -> DriversInMemory:
+    """Return the drivers that this node knows without its database. Each call scans all cards and devices."""
     cards: Counter[str] = Counter()
     async for card in paced(blocks.cards(), 5_000):
         cards[card.driver_id] += 1
     devices = defaultdict(list)
     async for invitation in invitations.of_drivers():
         devices[invitation.holder].append(invitation)
-    others = {*cards, *devices, *(notice.driver_id for notice in blocks.notices.values() if notice.driver_id)}
-    others.update(*(group.drivers or () for group in node.actor.tariffs.groups.values()))
+    names = {*cards, *devices, *(notice.driver_id for notice in blocks.notices.values() if notice.driver_id)}
+    names.update(*(group.drivers or () for group in node.actor.tariffs.groups.values()))
+    return DriversInMemory(names, cards, devices)
+
+
+async def own_drivers(node: Core, blocks: Blocks, invitations: Invitations, query: DriverQuery) -> Json:
+    """Return a ``DriverList`` of this node."""
+    others, cards, devices = await drivers_in_memory(node, blocks, invitations)
     with node.actor.count_request():
         names = await node.store.read_long(queries.list_drivers, replace(query, limit=query.limit + 1), others)
     items = [
@@ -361,13 +375,20 @@ async def own_drivers(node: Core, blocks: Blocks, invitations: Invitations, quer
 
 
 async def all_drivers(
-    node: Core, blocks: Blocks, invitations: Invitations, query: DriverQuery, caller: Caller | None
+    node: Core,
+    blocks: Blocks,
+    invitations: Invitations,
+    query: DriverQuery,
+    caller: Caller | None,
+    *,
+    skips_own: bool = False,
 ) -> Json:
-    """Return a ``DriverList`` of the nodes that the caller's token is for."""
+    """Return a ``DriverList`` of the nodes that the caller's token is for; with ``skips_own``, of the other nodes."""
+    node_ids = [node_id for node_id in node.fan_out.nodes_of(caller) if node_id != node.id or not skips_own]
     call = api_get("/v1/drivers", limit=query.limit, q=query.part or None, like=query.like, cursor=query.after)
     own = partial(own_drivers, node, blocks, invitations, query)
     question = Question(caller, own, call, lambda _node_id, body: DriverList.model_validate(body).model_dump())
-    gathered = await node.fan_out.gather(node.fan_out.nodes_of(caller), question)
+    gathered = await node.fan_out.gather(node_ids, question)
     merged: dict[str, Json] = {}
     has_more = False
     for page in gathered.parts.values():

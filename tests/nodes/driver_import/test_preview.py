@@ -1,10 +1,12 @@
 """The preview of an import: who is who, and which rows are refused."""
 
 import io
+from unittest.mock import Mock
 
 import openpyxl
 import pytest
 
+from nodes.drivers import queries
 from tests.nodes.running import ok, running_node
 
 HEADER = "Employee ID;Name;E-mail;Card"
@@ -38,6 +40,16 @@ async def test_namesakes_become_two_drivers_and_nothing_is_written(client):
     ]
     assert "becomes the driver Timo Brandt (1187)" in plan["notes"][1]
     assert (await ok(client, "GET", "/v1/drivers"))["items"] == []
+
+
+async def test_a_preview_reads_the_own_drivers_once_however_many_pages_they_fill(client, monkeypatch):
+    names = [f"d{number:04}" for number in range(2 * client.node.config.limits.page_size_max + 1)]
+    await ok(client, "PUT", "/v1/groups/staff", {"drivers": names})
+    known_names = Mock(wraps=queries.known_names)
+    monkeypatch.setattr(queries, "known_names", known_names)
+    plan = await preview(client, HEADER, f"1;{names[-1]};;", "2;zoe;;")
+    assert [driver["is_new"] for driver in plan["drivers"]] == [False, True]
+    assert known_names.call_count == 1
 
 
 async def test_a_later_file_finds_a_namesake_by_number_even_with_leading_zeros(client):
