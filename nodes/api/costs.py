@@ -8,6 +8,8 @@ from collections.abc import Iterable
 from contextlib import suppress
 from urllib.parse import parse_qsl
 
+from nodes.config import Limits
+
 BODY_BYTE_MS = 0.000_2
 """Cost of parsing and checking a byte of JSON, in a request's body or in a station's message."""
 _ROW_MS = 0.025
@@ -18,6 +20,8 @@ _SORTED_POINT_MS = 0.000_25
 """Cost of ordering a point by its distance."""
 _NETWORK_RADIUS_M = 20_000.0
 """Radius within which a search is assumed to meet all points."""
+_RADIUS_M_MAX = 1e8
+"""A bound above every radius that a search accepts."""
 _POINTS = "/v1/points"
 _PLAIN_SEARCH = frozenset({"limit", "cursor", "near", "radius_m"})
 """Parameters of a search that the index answers without testing points."""
@@ -31,8 +35,8 @@ _OF_MANY_ROWS = (
 _MANY_ROWS = 200
 
 
-def read_cost_ms(path: str, query: str, points: int, page_size: int) -> float:
-    """Return the cost of a GET request at a node that knows ``points`` points, and lists ``page_size`` by default."""
+def read_cost_ms(path: str, query: str, points: int, limits: Limits) -> float:
+    """Return the cost of a GET request at a node that knows ``points`` points."""
     if path in _OF_ALL_POINTS:
         return points * _SCANNED_POINT_MS
     rows = _MANY_ROWS if path.endswith(_OF_MANY_ROWS) else 0
@@ -40,10 +44,11 @@ def read_cost_ms(path: str, query: str, points: int, page_size: int) -> float:
         return rows * _ROW_MS
     parameters = dict(parse_qsl(query))
     if path != _POINTS:
-        return max(rows, _number(parameters, "limit", 0)) * _ROW_MS
-    radius_m = _number(parameters, "radius_m", 5_000) if "near" in parameters else None
+        return max(rows, _number(parameters, "limit", 0, limits.page_size_max)) * _ROW_MS
+    radius_m = _number(parameters, "radius_m", 5_000, _RADIUS_M_MAX) if "near" in parameters else None
     is_filtered = not parameters.keys() <= _PLAIN_SEARCH
-    return search_cost_ms(points, _number(parameters, "limit", page_size), radius_m, is_filtered=is_filtered)
+    limit = _number(parameters, "limit", limits.page_size, limits.page_size_max)
+    return search_cost_ms(points, limit, radius_m, is_filtered=is_filtered)
 
 
 def search_cost_ms(points: int, limit: float, radius_m: float | None, *, is_filtered: bool) -> float:
@@ -61,9 +66,9 @@ def _points_within(points: int, radius_m: float | None) -> float:
     return points if radius_m is None else points * min(1.0, radius_m / _NETWORK_RADIUS_M) ** 2
 
 
-def _number(parameters: dict[str, str], name: str, default: float) -> float:
+def _number(parameters: dict[str, str], name: str, default: float, maximum: float) -> float:
     """Return a parameter as a number. The default stands for a missing or invalid value, which the route refuses."""
     with suppress(KeyError, ValueError):
-        if 0 <= (number := float(parameters[name])) <= (1_000 if name == "limit" else 1e8):
+        if 0 <= (number := float(parameters[name])) <= maximum:
             return number
     return default

@@ -39,7 +39,7 @@ class FairShare:
     def _cost_ms(self, scope: Scope) -> float:
         if scope["method"] == "GET":
             query = scope["query_string"].decode("latin-1")
-            return read_cost_ms(scope["path"], query, self._node.point_index.size, self._limits.page_size)
+            return read_cost_ms(scope["path"], query, self._node.point_index.size, self._limits)
         for name, value in scope["headers"]:
             if name == b"content-length" and value.isdigit():
                 return min(int(value), self._limits.body_bytes_max) * BODY_BYTE_MS

@@ -10,6 +10,7 @@ from nodes.api.costs import read_cost_ms, trip_cost_ms
 from nodes.api.middleware.caller import SCOPE_KEY, CallerIdentity
 from nodes.api.middleware.fair_share import flow_of
 from nodes.cluster.rivals import Rivals
+from nodes.config import Limits
 from nodes.requests.principal import Principal, Role
 from nodes.util import fair_queue
 from nodes.util.fair_queue import ANONYMOUS, CHEAP_MS, CallerClass, Flow
@@ -40,7 +41,16 @@ THEIRS = frozenset({"b1", "b2"})
 )
 def test_the_cost_of_a_read_follows_from_its_kind_and_size(target, points, is_cheap):
     path, _, query = target.partition("?")
-    assert (read_cost_ms(path, query, points, 100) < CHEAP_MS) == is_cheap
+    assert (read_cost_ms(path, query, points, Limits()) < CHEAP_MS) == is_cheap
+
+
+@pytest.mark.parametrize("path", ["/v1/points", "/v1/snapshot"])
+def test_the_cost_of_a_list_grows_up_to_the_largest_page_of_the_node(path):
+    def cost_ms(limit):
+        return read_cost_ms(path, f"limit={limit}", 20_000, Limits(page_size_max=5_000))
+
+    assert cost_ms(5_000) == pytest.approx(5 * cost_ms(1_000))
+    assert cost_ms(5_001) < cost_ms(1_000)  # the route refuses it
 
 
 @pytest.mark.parametrize(
