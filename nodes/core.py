@@ -110,6 +110,7 @@ class Core:
         random_bytes: Callable[[int], bytes],
         lease: Lease | None,
         key_limits: KeyLimits | None,
+        queue_clock: Clock | None = None,
     ) -> None:
         """Open the store, and recover the points and the state that ``loaders`` read.
 
@@ -155,6 +156,7 @@ class Core:
             on_opened=self.clock.resume,
             amnesty=self.clock.amnesty,
         )
+        self.fair_queue = FairQueue(queue_clock or clock, lambda: self.actor.in_flight > 0)
         self.started_ms = clock.now_ms()
         self._build_cluster(peers if lease is None else LeasedPeers(peers, lease), key_limits, faults)
         self._build_requests(faults)
@@ -218,7 +220,6 @@ class Core:
         config = self.config
         limits = config.limits
         clock = self.clock
-        self.fair_queue = FairQueue(clock, lambda: self.actor.in_flight > 0)
         self.point_index = PointIndex(self.actor, self.view, clock, self.bus)
         self.search = PointSearch(self.actor, self.point_index, clock)
         self.dispatcher = Dispatcher(

@@ -115,6 +115,7 @@ class Node(Core):
         mailer: Mailer | None = None,
         web: Web | None = None,
         public_url: str | None = None,
+        queue_clock: Clock | None = None,
     ) -> None:
         """Open the store and recover. Raises ``StoreError``; then nothing is left open.
 
@@ -131,6 +132,8 @@ class Node(Core):
         - ``web`` sends requests to outside parties. None: the node can't reach outside parties.
         - ``public_url`` is the address at which outside parties reach this node, and to which links in mails lead.
           None: ``url`` is used.
+        - ``queue_clock`` times the fair queue in place of ``clock``. A simulation passes a clock whose timers wait for
+          the busy event loop, as real timers do.
         """
         super().__init__(
             config,
@@ -145,6 +148,7 @@ class Node(Core):
             random_bytes=random_bytes,
             lease=lease,
             key_limits=key_limits,
+            queue_clock=queue_clock,
         )
         self.features: list[Feature] = []
         """The features, in the order in which they start. A feature depends only on earlier features."""

@@ -104,8 +104,7 @@ class FairQueue:
         self.refused: Counter[CallerClass] = Counter()
         self.has_new_request = False
         """Set by whoever receives a request. The loop accepts only one connection at a time, so more may be waiting."""
-        self.clock = clock
-        """The clock of the pauses. A simulation replaces it with a clock whose timers wait for a busy loop."""
+        self._clock = clock
         self._has_cheap_work = has_cheap_work
         self._backlogs: dict[Flow, _Backlog] = {}
         self._ready: list[tuple[float, int, _Backlog]] = []
@@ -132,7 +131,7 @@ class FairQueue:
             if not granted.done():
                 await self._wait(flow, granted)
             seat_s = max(_SEAT_S_MIN, _SEAT_FACTOR * cost_ms / 1000)
-            timer = self.clock.call_later_s(seat_s, lambda: self._release(backlog, granted))
+            timer = self._clock.call_later_s(seat_s, lambda: self._release(backlog, granted))
             yield
         finally:
             if timer is not None:
@@ -151,9 +150,9 @@ class FairQueue:
 
     async def _wait(self, flow: Flow, granted: asyncio.Future[None]) -> None:
         self.delayed[flow.caller_class] += 1
-        since_s = self.clock.monotonic_s()
+        since_s = self._clock.monotonic_s()
         await granted
-        self.waited_s[flow.caller_class] += self.clock.monotonic_s() - since_s
+        self.waited_s[flow.caller_class] += self._clock.monotonic_s() - since_s
 
     def _release(self, backlog: _Backlog, granted: asyncio.Future[None]) -> None:
         """Let a flow's next work follow, unless the work of ``granted`` never began or has already made way."""
@@ -184,23 +183,23 @@ class FairQueue:
             backlog.seat = granted
             granted.set_result(None)
             # The timer fires when the loop is free again, so it measures how long the work has held the loop.
-            self.clock.call_later_s(_SOON_S, partial(self._begin_pause, self.clock.monotonic_s(), cost_ms))
+            self._clock.call_later_s(_SOON_S, partial(self._begin_pause, self._clock.monotonic_s(), cost_ms))
             return
         self._is_pausing = False
 
     def _begin_pause(self, granted_s: float, cost_ms: float) -> None:
-        now_s = self.clock.monotonic_s()
+        now_s = self._clock.monotonic_s()
         rest_s = min(now_s - granted_s, cost_ms / 1000, _REST_S_MAX)
         self._pause(now_s + rest_s)
 
     def _pause(self, until_s: float) -> None:
         self.has_new_request = False
-        self.clock.call_later_s(_POLL_S, partial(self._end_pause, until_s))
+        self._clock.call_later_s(_POLL_S, partial(self._end_pause, until_s))
 
     def _end_pause(self, until_s: float) -> None:
         """Grant the next turn, unless the node is busy with other requests and the pause may last longer."""
         is_busy = self.has_new_request or self._has_cheap_work()
-        if self._ready and is_busy and self.clock.monotonic_s() < until_s:
+        if self._ready and is_busy and self._clock.monotonic_s() < until_s:
             self._pause(until_s)
         else:
             self._dispatch()

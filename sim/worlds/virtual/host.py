@@ -356,6 +356,7 @@ class Host:
         )
         peers.on_request = shared.on_peer_request
         peers.on_answer = shared.on_peer_answer
+        cpu = self.disk.cpu
         node = Node(
             config,
             self.clock,
@@ -369,12 +370,12 @@ class Host:
             lease=self.lease,
             key_limits=self._key_limits if shared.companies else None,
             web=shared.web_of(self),
+            queue_clock=None if cpu is None else BusyLoopClock(shared.loop, rng, cpu),
         )
         self.node = node
         self._gauges = Gauges(node)
-        if (cpu := self.disk.cpu) is not None:
+        if cpu is not None:
             cpu.is_expensive = lambda search: estimate_ms(node, search) >= CHEAP_MS
-            node.fair_queue.clock = BusyLoopClock(shared.loop, rng, cpu)
         if config.archive is not None:
             node.history.archiver.folder = self._archive = self._new_archive(config.archive, node.actor.epoch, process)
         shared.on_boot(node)
