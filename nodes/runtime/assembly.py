@@ -118,7 +118,7 @@ def assemble(
 ) -> tuple[Node, Authenticator | None]:
     """Return the node, not started, and the authenticator. A standby passes ``store``. Raises ``RecargaError``."""
     config = replace(settings.config, hears_addresses=not settings.has_keys)
-    clock = TrustedClock(clock_of(settings))
+    clock = TrustedClock(clock_of(settings), trusts_start=settings.trusts_clock)
     authenticator = _authenticator(settings, clock)
     url = _url_of(settings, port)
     holder = holder_of(settings, port)

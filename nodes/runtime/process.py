@@ -157,8 +157,6 @@ async def running(  # noqa: PLR0915 - the steps of a start, in their order
 
         server = await stack.enter_async_context(contextlib.AsyncExitStack())  # it stops after the node
         stack.push_async_callback(node.stop)
-        if settings.trusts_clock and node.clock.is_in_doubt():
-            node.clock.believe("the node was started with --trust-clock")
         app = _application(settings, node, authenticator, traces)
         await _ask_peers(
             node, settings, authenticator, stack, is_current=standby is not None and standby.follows_serving

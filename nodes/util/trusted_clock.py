@@ -38,7 +38,9 @@ class TrustedClock:
     A laboratory's clock, which doesn't run in process time, is always believed.
     """
 
-    def __init__(self, machine: Clock) -> None:
+    def __init__(self, machine: Clock, *, trusts_start: bool = False) -> None:
+        """Follow ``machine``. With ``trusts_start``, its time at the start is believed whatever the database says."""
+        self._trusts_start = trusts_start
         self.machine = machine
         self.is_watching: bool = getattr(machine, "runs_in_process_time", False)
         self.doubted_since_ms: int | None = None
@@ -89,6 +91,9 @@ class TrustedClock:
     def resume(self, start: StartTime | None) -> None:
         """Doubt the machine's time if it doesn't fit the database. ``start`` is None if the database has no trusted time."""
         if start is None or not self.is_watching or start.believes(self._machine_ms()):
+            return
+        if self._trusts_start:
+            self.believe("the node was started with --trust-clock")
             return
         self._count_from(start.last_ms)
         self._leap_min_ms = start.gap_max_ms

@@ -93,6 +93,8 @@ def _alerts_table(items: "Sequence[Alert]", localizer: Localizer, now_ms: int) -
             kind += f": {plain(item.details.fault)}"
         elif item.kind == "bill_disputed":
             kind += f": {plain(item.details.bill_id or '')}"
+        if item.kind == "clock_in_doubt":
+            kind += f". {localizer('clock_advice')}"
         table.add_row(
             *map(Text, (localizer.moment(item.since_ms, now_ms), plain(item.node), plain(item.subject), kind))
         )

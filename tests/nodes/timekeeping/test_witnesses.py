@@ -52,17 +52,21 @@ async def test_an_old_database_names_the_step_that_makes_it_usable(tmp_path, mac
         refused = await client.reserve(minute=120)
         assert (refused.status, refused.problem) == (503, "clock-in-doubt")
         assert "recarga alerts confirm-clock" in refused.body["detail"]
-        english = os.environ | {"RECARGA_LANGUAGE": "en"}
+        english = os.environ | {"RECARGA_LANGUAGE": "en", "COLUMNS": "400"}
+        listing = [sys.executable, "-m", "sim", "alerts", "list", "--node", client.url]
+        listed = await asyncio.to_thread(subprocess.run, listing, capture_output=True, text=True, env=english)
+        assert "recarga alerts confirm-clock" in listed.stdout, listed.stderr
         confirming = [sys.executable, "-m", "sim", "alerts", "confirm-clock", "--node", client.url]
         said = await asyncio.to_thread(subprocess.run, confirming, capture_output=True, text=True, env=english)
         assert (said.returncode, said.stdout) == (0, "server1: the clock is confirmed\n"), said.stderr
         assert (await client.reserve(minute=120)).status == 201
 
 
-async def test_an_old_database_is_usable_at_once_with_the_option(tmp_path, machines):
+async def test_an_old_database_is_usable_at_once_with_the_option(tmp_path, machines, caplog):
     await use_long_ago(tmp_path, machines)
     async with running_node(tmp_path, trusts_clock=True) as client:
         assert (await client.reserve()).status == 201
+    assert [record.levelname for record in caplog.records if "--trust-clock" in record.message] == ["WARNING"]
 
 
 async def test_an_operator_whose_own_clock_differs_confirms_nothing(tmp_path, machines):
