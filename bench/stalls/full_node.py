@@ -9,6 +9,7 @@ from pathlib import Path
 from typing import Any
 
 from nodes.config import Limits
+from nodes.domain.alerts import Alert, AlertDetails, AlertKind
 from nodes.domain.drivers import DEVICE_S, LINK_S, DriverNotice, Invitation
 from nodes.domain.ocpi import Evse, PublishedLocation
 from nodes.domain.stations.station import Card, ConnectorPoint, Registration, Station
@@ -81,6 +82,12 @@ def write(folder: Path, share: float) -> Path:
         batch.register(
             Station(id=f"CP{number}", registration=Registration.ACCEPTED, connectors=(plug,), created_ms=now_ms)
         )
+        offline: dict[str, Any] = {
+            "kind": AlertKind.STATION_OFFLINE,
+            "subject": f"CP{number}",
+            "details": AlertDetails(),
+        }
+        batch.register(Alert(id=f"server1.a0-{number}", since_ms=now_ms, **offline))
     for number in most(_INVITATIONS_MAX):
         times = {"created_ms": now_ms, "use_by_ms": now_ms + LINK_S * 1000, "expires_ms": now_ms + DEVICE_S * 1000}
         holder = f"driver-{number}"

@@ -69,7 +69,7 @@ Key = tuple[AlertKind, str]
 """An alert's kind and subject. There is at most one alert per key."""
 _RECOVERED = 1.2
 """Hysteresis against flapping: a disk's alert closes at this multiple of the free space at which the alert opens."""
-_CHECKED_AT_ONCE = 1_000
+_CHECKED_AT_ONCE = 500
 """How many stations and points are checked before other tasks get a turn."""
 
 
@@ -103,32 +103,37 @@ class Conditions:
         self._started_ms = started_ms
         self._archiver = archiver
 
-    async def suspects(self, known: Mapping[Key, Alert], now_ms: int) -> set[str]:
+    async def suspects(self, known: Mapping[Key, Alert], now_ms: int) -> list[str]:
         """Return the ids of the stations and points with a problem or an alert. Requests are served meanwhile."""
         of_stations = (
             self._of_station(station, known, now_ms) for station in list(self._stations.registry.stations.values())
         )
         of_points = (self._of_point(point, known, now_ms) for point in self._node_actor.points())
-        found: set[str] = set()
+        found: list[str] = []
         for number, conditions in enumerate(chain(of_stations, of_points), 1):
-            found.update(condition.subject for condition in conditions)
+            found.extend(condition.subject for condition in conditions)
             if number % _CHECKED_AT_ONCE == 0:
                 await asyncio.sleep(0)
-        return found.union(subject for _, subject in known)
+        found.extend(subject for _, subject in known)
+        return list(dict.fromkeys(found))
 
-    def present(
-        self, known: Mapping[Key, Alert], now_ms: int, only: Container[str] | None = None
-    ) -> Iterator[Condition]:
-        """Yield all problems. If ``only`` is given, stations and points with other ids are skipped.
-
-        A problem with an alert (``known``) is reported until the problem is certainly over.
-        """
+    def present(self, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
+        """Yield all problems. A problem with an alert (``known``) is reported until the problem is certainly over."""
         for station in self._stations.registry.stations.values():
-            if only is None or station.id in only:
-                yield from self._of_station(station, known, now_ms)
+            yield from self._of_station(station, known, now_ms)
         for point in self._node_actor.points():
-            if only is None or point.id in only:
-                yield from self._of_point(point, known, now_ms)
+            yield from self._of_point(point, known, now_ms)
+        yield from self.of_node(known, now_ms)
+
+    def of_suspect(self, subject: str, known: Container[Key], now_ms: int) -> Iterator[Condition]:
+        """Yield the problems of the station or the point with this id."""
+        if (station := self._stations.registry.stations.get(subject)) is not None:
+            yield from self._of_station(station, known, now_ms)
+        if (point := self._node_actor.point(subject)) is not None:
+            yield from self._of_point(point, known, now_ms)
+
+    def of_node(self, known: Mapping[Key, Alert], now_ms: int) -> Iterator[Condition]:
+        """Yield the problems that are found in neither a station nor a point."""
         state = self._archiver.state
         failure = self._archiver.failure
         if failure is not None:

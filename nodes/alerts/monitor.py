@@ -1,7 +1,7 @@
 """Opens and closes a node's alerts, and queues the webhook messages."""
 
 import asyncio
-from collections.abc import Awaitable, Callable, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Sequence
 from dataclasses import replace
 from itertools import count
 
@@ -9,18 +9,21 @@ from nodes.actors.node_actor import NodeActor
 from nodes.alerts import queries
 from nodes.alerts.conditions import Conditions, Key, described
 from nodes.alerts.webhooks import Webhooks
-from nodes.domain.alerts import DOUBTS, Alert, AlertDetails, AlertKind
+from nodes.domain.alerts import DOUBTS, Alert, AlertDetails, AlertKind, Condition
 from nodes.domain.billing.bill import Bill, BillCause, BillKind
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.ports import Clock, Receiver
 from nodes.responses.record_json import Json, record_json
 from nodes.stations.pending import STANDBY_WH
+from nodes.util.long_work import paced
 
 _NO_PAYER = "no driver pays"
 _DOUBTS_OF_STATION_MAX = 20
 _ALERTS_MAX = 2_000
 """Bound on all alerts. Beyond this bound or the bound per station, a station's further doubts share an alert."""
 _FAULT_CHARS = 1_000
+_ALERTS_AT_ONCE = 200
+"""How many alerts are opened, closed or listed before other tasks get a turn."""
 
 
 class AlertMonitor:
@@ -124,7 +127,7 @@ class AlertMonitor:
     async def read(self) -> list[Json]:
         """Check now, and return the open alerts once durable. Raises ``StoreError``."""
         await self._check()
-        items = [self._json(alert) for alert in self.open_alerts()]
+        items = [self._json(alert) async for alert in paced(self.open_alerts(), _ALERTS_AT_ONCE)]
         await self._journal.flushed()
         return items
 
@@ -133,21 +136,28 @@ class AlertMonitor:
             if measure is not None:
                 await measure()
             await self._check()
-            self._announce()
+            await self._announce()
             await self._clock.sleep_s(self._limits.alert_check_s)
 
     async def _check(self) -> None:
+        """Open and close alerts, in steps. A suspect is examined again in the step that opens its alerts."""
         suspects = await self.conditions.suspects(self._alerts, self._clock.now_ms())
-        if self._is_stopped:
-            return
-        now_ms = self._clock.now_ms()
         gone = dict(self._alerts)
-        for kind, subject, since_ms, details in self.conditions.present(self._alerts, now_ms, suspects):
-            gone.pop((kind, subject), None)
-            self._open(kind, subject, since_ms, details)
-        for alert in gone.values():
-            if alert.closed_ms is None:
-                self._save(replace(alert, closed_ms=now_ms))
+
+        def keep_open(conditions: Iterable[Condition]) -> None:
+            if self._is_stopped:
+                return
+            for kind, subject, since_ms, details in conditions:
+                gone.pop((kind, subject), None)
+                self._open(kind, subject, since_ms, details)
+
+        async for suspect in paced(suspects, _ALERTS_AT_ONCE):
+            keep_open(self.conditions.of_suspect(suspect, self._alerts, self._clock.now_ms()))
+        keep_open(self.conditions.of_node(self._alerts, self._clock.now_ms()))
+        async for key, alert in paced(gone.items(), _ALERTS_AT_ONCE):
+            is_unchanged = self._alerts.get(key) is alert
+            if is_unchanged and alert.closed_ms is None and not self._is_stopped:
+                self._save(replace(alert, closed_ms=self._clock.now_ms()))
 
     def _open(self, kind: AlertKind, subject: str, since_ms: int, details: AlertDetails) -> None:
         alert = self._alerts.get((kind, subject))
@@ -161,21 +171,34 @@ class AlertMonitor:
         elif alert.details != details:  # not worth a write: the next process reads them anew
             self._alerts[kind, subject] = replace(alert, details=details)
 
-    def _announce(self) -> None:
+    async def _announce(self) -> None:
         """Queue messages about new alerts, and about alerts that have stayed closed.
 
         A pause follows, so that several changes share a message.
         """
         if self._clock.monotonic_s() < self._quiet_until_s:
             return
-        now_ms = self._clock.now_ms()
-        pause_s = self._limits.alert_pause_s
+        due = [key for key, alert in self._alerts.items() if self._is_new(alert) or self._is_over(alert)]
+        step = self._limits.webhook_alerts_max
+        async for first in paced(range(0, len(due), step), at_once=1):
+            self._queue_messages([self._alerts[key] for key in due[first : first + step]])
+        if due:
+            self._quiet_until_s = self._clock.monotonic_s() + self._limits.alert_pause_s
+
+    def _is_new(self, alert: Alert) -> bool:
+        """Whether a receiver has not been told of the alert."""
+        return not self.webhooks.receivers.keys() <= set(alert.told)
+
+    def _is_over(self, alert: Alert) -> bool:
+        """Whether the alert has stayed closed for a whole pause."""
+        pause_ms = self._limits.alert_pause_s * 1000
+        return alert.closed_ms is not None and abs(self._clock.now_ms() - alert.closed_ms) >= pause_ms
+
+    def _queue_messages(self, alerts: Sequence[Alert]) -> None:
+        """Queue the messages about some alerts, and store in the same transaction that the alerts are announced."""
         receivers = self.webhooks.receivers
-        alerts = list(self._alerts.values())
-        new = [alert for alert in alerts if not receivers.keys() <= set(alert.told)]
-        over = [
-            alert for alert in alerts if alert.closed_ms is not None and abs(now_ms - alert.closed_ms) >= pause_s * 1000
-        ]
+        new = list(filter(self._is_new, alerts))
+        over = list(filter(self._is_over, alerts))
         for key in receivers:
             self.webhooks.queue(key, "alert.opened", [self._json(alert) for alert in new if key not in alert.told])
             self.webhooks.queue(key, "alert.closed", [self._json(alert) for alert in over])
@@ -184,8 +207,6 @@ class AlertMonitor:
         for alert in over:
             del self._alerts[alert.kind, alert.subject]
             self._journal.register(replace(alert, is_deleted=True))
-        if new or over:
-            self._quiet_until_s = self._clock.monotonic_s() + pause_s
 
     def _save(self, alert: Alert) -> None:
         self._alerts[alert.kind, alert.subject] = alert

@@ -8,7 +8,7 @@ from typing import Any
 import orjson
 import pytest
 
-from nodes.alerts import conditions
+from nodes.alerts import conditions, monitor
 from nodes.alerts.conditions import Disk
 from nodes.domain.commands import ChangePoint, ClearFault, ReportFault
 from nodes.domain.stations.station import Registration, Station
@@ -56,6 +56,48 @@ def test_a_long_check_lets_requests_in_and_reports_nothing_that_they_have_mended
             await asyncio.sleep(0)
         place.node.actor.point(POINT).fault = None
         assert set(await reading) == {ELSEWHERE}
+
+    play(tmp_path, story)
+
+
+async def _half_checked(place: VirtualSite, monkeypatch: pytest.MonkeyPatch) -> asyncio.Task[Any]:
+    """Return a check that has opened or closed one alert, and pauses."""
+    monkeypatch.setattr(monitor, "_ALERTS_AT_ONCE", 1)
+    before = len(place.node.alerts.open_alerts())
+    reading = asyncio.create_task(_open(place, "fault"))
+    for _ in range(20):
+        await asyncio.sleep(0)
+        if abs(len(place.node.alerts.open_alerts()) - before) == 1:
+            return reading
+    pytest.fail("the check did not pause after its first alert")
+
+
+@pytest.mark.parametrize("is_closing", [False, True])
+def test_alerts_change_in_steps_until_the_monitor_stops(tmp_path, monkeypatch, is_closing):
+    async def story(place):
+        for point_id in (POINT, ELSEWHERE):
+            await place.ask(ReportFault("broken"), point_id)
+        if is_closing:
+            await place.node.alerts.read()
+            for point_id in (POINT, ELSEWHERE):
+                await place.ask(ClearFault(), point_id)
+        reading = await _half_checked(place, monkeypatch)
+        place.node.alerts.stop()
+        assert len(await reading) == 1
+
+    play(tmp_path, story)
+
+
+def test_a_check_does_not_overwrite_an_alert_that_has_changed_between_its_steps(tmp_path, monkeypatch):
+    async def story(place):
+        for command in (ReportFault("broken"), ClearFault()):
+            await place.node.alerts.read()
+            for point_id in (POINT, ELSEWHERE):
+                await place.ask(command, point_id)
+        reading = await _half_checked(place, monkeypatch)
+        place.node.alerts.rewrite_faults(lambda _fault: "erased")
+        assert [alert["details"]["fault"] for alert in (await reading).values()] == ["erased"]
+        assert await _open(place, "fault") == {}
 
     play(tmp_path, story)
 
