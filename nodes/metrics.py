@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable
 from itertools import accumulate
 from typing import Protocol
 
-from prometheus_client import CollectorRegistry, generate_latest
+from prometheus_client import generate_latest
 from prometheus_client.core import CounterMetricFamily, GaugeMetricFamily, HistogramMetricFamily, Metric
 from prometheus_client.registry import Collector
 
@@ -22,7 +22,7 @@ from nodes.domain.point import PointStatus
 from nodes.point_search.index import PointIndex
 from nodes.util.fair_queue import CallerClass, FairQueue
 from nodes.util.hooks import Hook
-from nodes.util.long_work import let_others_run
+from nodes.util.long_work import let_others_run, paced
 from nodes.util.process import cpu_times
 from nodes.util.trusted_clock import TrustedClock
 
@@ -68,22 +68,24 @@ class NodeMetrics:
 
         The argument is the reason, from a fixed set of names.
         """
-        self._registry = CollectorRegistry()
-        self._state = CollectorRegistry()
-        self._state.register(_State(node))
-        self._registry.register(self._answers)
-        self._registry.register(self._refusals)
-        self._registry.register(_Turns(node.fair_queue))
+        self._node = node
+        self._collectors = (_State(node), self._answers, self._refusals, _Turns(node.fair_queue))
 
     def text(self) -> bytes:
         """Return all metrics in Prometheus' text format."""
-        return generate_latest(self._state) + generate_latest(self._registry)
+        now_ms = self._node.clock.now_ms()
+        points = _Points(point.status(now_ms) for point in self._node.actor.points())
+        return b"".join(map(generate_latest, (*self._collectors, points)))
 
     async def text_in_steps(self) -> bytes:
-        """Return ``text``, with a pause after the part that counts all points."""
-        state = generate_latest(self._state)
-        await let_others_run()
-        return state + generate_latest(self._registry)
+        """Return ``text``, and let other requests go on while the points are counted and between the collectors."""
+        now_ms = self._node.clock.now_ms()
+        points = _Points([point.status(now_ms) async for point in paced(self._node.actor.points())])
+        parts = []
+        for collector in (*self._collectors, points):
+            await let_others_run()
+            parts.append(generate_latest(collector))
+        return b"".join(parts)
 
 
 class _Answers(Collector):
@@ -192,7 +194,6 @@ class _State(Collector):
         yield self._broker_refusals()
         yield counter("recarga_journal_commits", "Group commits, with one fsync each", journal.commits)
         yield counter("recarga_journal_records", "Events and cached responses written to disk", journal.records)
-        yield self._points()
         for source in node.metric_sources:
             yield from source()
         gossip = CounterMetricFamily("recarga_gossip_heard", "Gossip messages received", labels=["outcome"])
@@ -252,15 +253,18 @@ class _State(Collector):
             refused.add_metric([peer], its_refusals)
         return state, opened, refused
 
-    def _points(self) -> Metric:
-        counts = dict.fromkeys(PointStatus, 0)
-        now_ms = self._node.clock.now_ms()
-        for point in self._node.actor.points():
-            counts[point.status(now_ms)] += 1
+
+class _Points(Collector):
+    """Counts the node's points by status, for one scrape."""
+
+    def __init__(self, statuses: Iterable[PointStatus]) -> None:
+        self._counts = Counter(statuses)
+
+    def collect(self) -> Iterable[Metric]:
         family = GaugeMetricFamily("recarga_points", "Own points", labels=["status"])
-        for status, count in counts.items():
-            family.add_metric([status], count)
-        return family
+        for status in PointStatus:
+            family.add_metric([status], self._counts[status])
+        yield family
 
 
 def gauge(name: str, text: str, value: float) -> Metric:

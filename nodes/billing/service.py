@@ -1,6 +1,5 @@
 """Assembles the parts of a node's billing, and produces receipts and exports."""
 
-import asyncio
 from collections.abc import AsyncIterator, Sequence
 
 import orjson
@@ -136,7 +135,7 @@ class Billing:
         if not (values := await self._store.read(find_signed_values, bill["session_id"])):
             return None
         station = self._stations.registry.find(station_id)
-        return await asyncio.to_thread(ocpi_signed_data, values, () if station is None else station.meter_keys)
+        return await in_thread(ocpi_signed_data, values, () if station is None else station.meter_keys)
 
     async def _at_owner(self, bill: Json, form: str, caller: Caller | None) -> Json:
         owner = owner_of(bill["id"])

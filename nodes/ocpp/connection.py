@@ -14,7 +14,7 @@ import orjson
 
 from nodes.ocpp.frames import ID_CHARS_MAX, LARGE_BYTES, head_of, parse_interruptibly, read_frame
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Json, Version, check, error_code
-from nodes.util.long_work import in_thread
+from nodes.util.long_work import in_thread, let_others_run
 
 CALL_TIMEOUT_S = 30.0
 """How long a node waits for the response to a call. Stations answer within seconds, even over a bad mobile network."""
@@ -318,7 +318,7 @@ class Connection:
             message_id, action, payload, size_bytes = self._waiting.popleft()
             self._count_waiting(-size_bytes)
             try:
-                response = await self._answer_one(action, payload)
+                response = await self._answer_one(action, payload, is_large=size_bytes > LARGE_BYTES)
             except CallFailed as error:
                 self._refuse(message_id, error)
             except TryLater as reason:
@@ -333,14 +333,19 @@ class Connection:
                 await asyncio.sleep(0)  # most answers never wait: let the link send, and other connections be served
         self._answering = None
 
-    def _answer_one(self, action: str, payload: Any) -> Awaitable[Json]:
+    async def _answer_one(self, action: str, payload: Any, *, is_large: bool) -> Json:
+        """Check a call and answer it. The check can't be interrupted, so a large call's check is a step of its own."""
+        if is_large:
+            await let_others_run()
         try:
             check(self.version, action, payload)
         except CallFailed as error:
             if self._answer_invalid is None:
                 raise
-            return self._answer_invalid(action, payload, error)
-        return self._answer(action, payload)
+            return await self._answer_invalid(action, payload, error)
+        if is_large:
+            await let_others_run()
+        return await self._answer(action, payload)
 
     def _complete_call(self, message_id: str, result: object) -> None:
         """Pass a response to the waiting call.

@@ -62,11 +62,11 @@ async def republish_new_points(node: Node) -> None:
             node.publisher.on_time(point_id)
 
 
-_GC_THRESHOLDS = (3_000, 30, 600)
+_GC_THRESHOLDS = (3_000, 10, 1_800)
 """Thresholds of the garbage collector.
 
 The young generation is collected often, so that each pause is under a millisecond, but not so often that the objects of
-the requests in flight alone trigger a collection. The middle generation is collected before its pause exceeds about 25 ms.
+the requests in flight alone trigger a collection. The middle generation is collected before its pause exceeds about 10 ms.
 The oldest is collected seldom, because the many cached responses are never garbage.
 """
 _FOLLOWER_ASKS_S = 0.1

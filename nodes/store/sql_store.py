@@ -13,6 +13,7 @@ from nodes.store.database import Database, SqliteDatabase
 from nodes.store.export import ExportedTable, ExportPosition
 from nodes.store.postgres.connection_watch import SessionWatch
 from nodes.store.sqlite.writer_process import WriterProcess
+from nodes.util.long_work import threads_give_way
 
 
 class SqlStore:
@@ -92,7 +93,8 @@ class SqlStore:
 
     async def read_long(self, query: Query[*Ts, T], *arguments: *Ts) -> T:
         """Run a slow query in separate threads, so that the query doesn't hold up ``read``."""
-        return await self._run(self._slow_reader, self._database.read, query, *arguments)
+        with threads_give_way():
+            return await self._run(self._slow_reader, self._database.read, query, *arguments)
 
     async def wipe(self) -> bool:
         """Remove the remains of former rows from SQLite's files. Returns False if the wipe must be tried again.

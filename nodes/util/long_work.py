@@ -6,7 +6,8 @@
 import asyncio
 import sys
 import time
-from collections.abc import AsyncIterator, Callable, Iterable
+from collections.abc import AsyncIterator, Callable, Generator, Iterable
+from contextlib import contextmanager
 from typing import TypeVar, TypeVarTuple
 
 from nodes.errors import NodeBusy
@@ -28,7 +29,21 @@ The loop has to ask after each system call, so Python's default of 5 ms adds up 
 _USUAL_SWITCH_S = sys.getswitchinterval()
 _PAUSE_S = 0.002
 _calculating: set[object] = set()
-"""A marker for each call of ``in_thread`` that is under way."""
+"""A marker for each open context of ``threads_give_way``."""
+
+
+@contextmanager
+def threads_give_way() -> Generator[None, None, None]:
+    """Make threads hand the interpreter's lock to the loop sooner, while the context waits for a thread's long work."""
+    marker = object()
+    _calculating.add(marker)
+    sys.setswitchinterval(_SWITCH_S)
+    try:
+        yield
+    finally:
+        _calculating.discard(marker)
+        if not _calculating:
+            sys.setswitchinterval(_USUAL_SWITCH_S)
 
 
 async def in_thread(function: Callable[[*Ts], T], *arguments: *Ts, is_long: bool = True) -> T:
@@ -38,15 +53,8 @@ async def in_thread(function: Callable[[*Ts], T], *arguments: *Ts, is_long: bool
     """
     if not is_long:
         return function(*arguments)
-    marker = object()
-    _calculating.add(marker)
-    sys.setswitchinterval(_SWITCH_S)
-    try:
+    with threads_give_way():
         return await asyncio.to_thread(function, *arguments)
-    finally:
-        _calculating.discard(marker)
-        if not _calculating:
-            sys.setswitchinterval(_USUAL_SWITCH_S)
 
 
 async def let_others_run() -> None:

@@ -79,4 +79,6 @@ async def test_a_large_node_writes_the_same_metrics_in_steps(client: Client, mon
     await metrics(client)  # so that the scrape itself is counted
     at_once = await metrics(client)
     monkeypatch.setattr("nodes.api.routes.health._POINTS_AT_ONCE", 0)
-    assert (await metrics(client)).keys() == at_once.keys()
+    in_steps = await metrics(client)
+    assert in_steps.keys() == at_once.keys()
+    assert in_steps["recarga_points status=AVAILABLE"] == 1

@@ -1,6 +1,5 @@
 """``/v1/sessions/{id}/readings`` and ``/signed-values``: a session's meter readings and signed values."""
 
-import asyncio
 from collections.abc import Awaitable, Callable
 from typing import Annotated, Any, Literal
 from urllib.parse import urlencode
@@ -27,6 +26,7 @@ from nodes.stations.queries import find_archived_readings
 from nodes.stations.schemas import ReadingsAnswer, SignedValuesAnswer
 from nodes.stations.signatures import checked, transparency_xml
 from nodes.store.queries import find_readings, find_session, find_signed_values
+from nodes.util.long_work import in_thread
 
 _Format = Annotated[
     Literal["json", "xml"],
@@ -87,7 +87,7 @@ def readings_router(handler: RequestHandler, gateway: StationGateway) -> APIRout
         if not values:
             return checked(session, (), ())
         station = gateway.registry.find(session.station_id or "")
-        return await asyncio.to_thread(checked, session, values, () if station is None else station.meter_keys)
+        return await in_thread(checked, session, values, () if station is None else station.meter_keys)
 
     @api.get("/{id}/readings", "getReadings", "Get a session's readings", DRIVERS, ReadingsAnswer, "unknown-session")
     async def get_readings(session_id: SessionPath, http: HttpRequest, driver_id: WhoseQuery = None) -> Response:

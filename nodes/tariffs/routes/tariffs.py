@@ -3,7 +3,6 @@
 ``/v1/company``: the company's name, address and tax number.
 """
 
-import asyncio
 import json
 from collections import Counter
 from collections.abc import Awaitable, Callable, Iterable
@@ -44,6 +43,7 @@ from nodes.tariffs.schemas import (
     TariffBody,
     TariffList,
 )
+from nodes.util.long_work import in_thread
 from nodes.util.names import named
 
 NAME_PATTERN = rf"^(?:{NODE_ID_PATTERN[1:-1]}\.)?{SLUG_PATTERN[1:-1]}$"
@@ -106,7 +106,7 @@ def tariffs_router(handler: RequestHandler, tariffs: TariffCatalog) -> APIRouter
             more = {"tariff": write_tariff(entry.tariff), "warnings": warnings, "time_zone": time_zone}
             return ok(described(entry.tariff) | more | {"examples": typical_charges(entry.tariff, now_ms, time_zone)})
 
-        return await handler.answer(http, lambda: asyncio.to_thread(answer))
+        return await handler.answer(http, lambda: in_thread(answer))
 
     @api.get("/{name}", "getTariff", "Get a tariff, or one of its versions", ANY_TOKEN, TariffAnswer, "unknown-tariff")
     async def get_tariff(http: HttpRequest, name: _VersionPath, form: _Form = "2.3.0") -> Response:
@@ -202,9 +202,7 @@ async def _put(
 ) -> Answer:
     known = node.actor.tariffs.current(own)
     now_ms = node.clock.now_ms()
-    entry, warnings = await asyncio.to_thread(
-        _read, own, body, None if known is None else known.tariff.currency, now_ms
-    )
+    entry, warnings = await in_thread(_read, own, body, None if known is None else known.tariff.currency, now_ms)
     present = node.actor.tariffs.current(own)
     check_version(seen_version, None if present is None else present.version)
     assert entry.tariff is not None
@@ -258,7 +256,7 @@ class _View:
         return name in self._names
 
     async def json(self, version: TariffVersion) -> dict[str, Any]:
-        public = await asyncio.to_thread(_public, version, self._form)
+        public = await in_thread(_public, version, self._form)
         if not self._is_operator:
             return public
         return public | {

@@ -9,6 +9,7 @@ import pytest
 from nodes.ocpp.connection import Connection, Disconnected, NotSent, TryLater
 from nodes.ocpp.frames import LARGE_BYTES
 from nodes.ocpp.schemas import CallFailed, ErrorCode, Version
+from tests.support.waiting import until
 
 HEARTBEAT = '[2,"1","Heartbeat",{}]'
 NOW = {"currentTime": "2026-12-18T10:00:00Z"}
@@ -247,7 +248,7 @@ async def test_a_large_message_is_read_like_a_small_message(value: bytes) -> Non
         wire = Wire()
         connection = Connection(Version.V1_6, wire, heartbeat, lambda: "n", answer)
         await connection.receive_any_size(b'[2,"7","Heartbeat",{"a":%b}%b]' % (value, b" " * padding))
-        await turns()
+        await until(lambda: wire.sent)
         return payloads, wire.sent[0][:3]
 
     assert await outcome(LARGE_BYTES) == await outcome(0)
@@ -259,5 +260,5 @@ async def test_other_work_goes_on_while_a_large_message_is_parsed() -> None:
     await asyncio.sleep(0)
     assert not receiving.done()
     await receiving
-    await turns()
+    await until(lambda: wire.sent)
     assert wire.sent == [[3, "1", NOW]]

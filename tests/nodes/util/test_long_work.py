@@ -5,6 +5,7 @@ import threading
 import pytest
 
 from nodes.errors import NodeBusy
+from nodes.store.sql_store import SqlStore
 from nodes.util.long_work import Calculations, in_thread, paced
 
 
@@ -33,6 +34,14 @@ async def test_calculations_run_beside_the_loop_and_too_many_are_refused():
     may_end.set()
     assert await asyncio.gather(*waiting) == [True] * 8
     assert await calculations.run(int, "7") == 7
+
+
+async def test_the_thread_of_a_slow_query_gives_way_sooner(tmp_path):
+    store = SqlStore(tmp_path, "server1", answer_retention_s=60)
+    store.open(0, ())
+    interval_s = await store.read_long(lambda _connection: sys.getswitchinterval())
+    await store.close()
+    assert interval_s < sys.getswitchinterval()
 
 
 async def test_only_long_work_leaves_the_loop_and_its_thread_gives_way_sooner():
