@@ -7,6 +7,7 @@ import openpyxl
 import pytest
 
 from nodes.drivers import queries
+from tests.nodes.drivers.companies import companies
 from tests.nodes.running import ok, running_node
 
 HEADER = "Employee ID;Name;E-mail;Card"
@@ -50,6 +51,15 @@ async def test_a_preview_reads_the_own_drivers_once_however_many_pages_they_fill
     plan = await preview(client, HEADER, f"1;{names[-1]};;", "2;zoe;;")
     assert [driver["is_new"] for driver in plan["drivers"]] == [False, True]
     assert known_names.call_count == 1
+
+
+async def test_a_preview_knows_the_drivers_of_other_nodes(tmp_path):
+    async with companies(tmp_path, ["server1", "server2"]) as net:
+        await net.invite("ana", net.operator(at="server2"))
+        url = f"{net.nodes['server1'].url}/v1/driver-imports/preview"
+        async with net.session.post(url, data=b"name,card\nana,\nzoe,", headers=net.operator().headers) as response:
+            plan = await response.json()
+    assert [driver["is_new"] for driver in plan["drivers"]] == [False, True]
 
 
 async def test_a_later_file_finds_a_namesake_by_number_even_with_leading_zeros(client):
