@@ -8,6 +8,9 @@ from nodes.cluster.gossip.replication_responses import PointsHash
 from nodes.ports import JournalEvent
 from nodes.responses.answer import Witness
 
+_CHANGED_MAX = 2_000
+"""Maximum number of versions that wait for the hash, so that a ping after a change of all points stays short."""
+
 
 class PointsSummary:
     """The number of this node's points, and a fingerprint of the points' durable versions."""
@@ -29,6 +32,8 @@ class PointsSummary:
         for journal_event in events:
             if self._node_actor.point(journal_event.point_id) is not None:
                 self._changed[journal_event.point_id] = journal_event.epoch, journal_event.point_seq
+        if len(self._changed) > _CHANGED_MAX:
+            self._update_hash()
 
     def read(self) -> tuple[int, int, str | None]:
         """Return the number of points, the journal's durable ``ver``, and the fingerprint.
@@ -36,7 +41,10 @@ class PointsSummary:
         The fingerprint may be a moment ahead of gossip. A peer that hears the gossip catches up before asking for a
         repair.
         """
+        self._update_hash()
+        return len(self._node_actor.actors), self._node_actor.journal.durable_ver, self._hash.text
+
+    def _update_hash(self) -> None:
         for point_id, version in self._changed.items():
             self._hash.set(point_id, version)
         self._changed.clear()
-        return len(self._node_actor.actors), self._node_actor.journal.durable_ver, self._hash.text
