@@ -33,6 +33,8 @@ THEIRS = frozenset({"b1", "b2"})
         ("/v1/points?limit=nan", 1_000, False),
         ("/v1/points?limit=1&q=nowhere", 20_000, False),
         ("/v1/snapshot?limit=1000", 0, False),
+        ("/v1/snapshot?%6cimit=1000", 0, False),
+        ("/v1/points?q=nowhere", 20_000, False),
         ("/v1/cards?limit=1", 0, False),
         ("/v1/driver-notices?for=server2", 0, False),
         ("/openapi.json", 0, False),
