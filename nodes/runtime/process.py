@@ -62,11 +62,11 @@ async def republish_new_points(node: Node) -> None:
             node.publisher.on_time(point_id)
 
 
-_GC_THRESHOLDS = (3_000, 30, 600)
+_GC_THRESHOLDS = (3_000, 10, 1_800)
 """Thresholds of the garbage collector.
 
 The young generation is collected often, so that each pause is under a millisecond, but not so often that the objects of
-the requests in flight alone trigger a collection. The middle generation is collected before its pause exceeds about 25 ms.
+the requests in flight alone trigger a collection. The middle generation is collected before its pause exceeds about 10 ms.
 The oldest is collected seldom, because the many cached responses are never garbage.
 """
 _FOLLOWER_ASKS_S = 0.1
@@ -157,8 +157,6 @@ async def running(  # noqa: PLR0915 - the steps of a start, in their order
 
         server = await stack.enter_async_context(contextlib.AsyncExitStack())  # it stops after the node
         stack.push_async_callback(node.stop)
-        if settings.trusts_clock and node.clock.is_in_doubt():
-            node.clock.believe("the node was started with --trust-clock")
         app = _application(settings, node, authenticator, traces)
         await _ask_peers(
             node, settings, authenticator, stack, is_current=standby is not None and standby.follows_serving
