@@ -168,7 +168,7 @@ _GROUPS = {
     "For operators: run a charging company": (
         "station card driver tariff group price bills partner location statement site alerts"
     ),
-    "For administrators: run servers": "node web broker backup restore check keys token invite access dev-ca",
+    "For administrators: run servers": "compose node web broker backup restore check keys token invite access dev-ca",
 }
 GROUP_OF = {name: group for group, names in _GROUPS.items() for name in names.split()}
 """The heading of every subcommand, in the order of ``--help``."""

@@ -9,6 +9,7 @@ import pytest
 
 from sim.audit.history import Pairing
 from sim.fleet.target import NoAnswerError
+from sim.runs.final_reads import read_final_points
 from sim.runs.local_run import LocalRun
 from sim.runs.run_folder import RunFolder
 from sim.scenario.faults import Fault
@@ -73,7 +74,7 @@ async def test_the_audit_can_read_the_history_when_a_last_read_got_no_answer(tmp
     run = LocalRun(loaded, RunFolder(tmp_path / "run"), "test", lambda _: None)
     replies: list[Exception] = [NoAnswerError("timeout")]
     city = ScriptedCity(lambda _, __: replies.pop() if replies else None)
-    await run._final_reads(city.client)
+    await read_final_points(city.client, run._points())
     pairing = Pairing(tmp_path / "history.jsonl")
     for line in city.lines:
         pairing.take(line)
