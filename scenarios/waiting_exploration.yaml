@@ -48,6 +48,12 @@ fleet:
       lead_s: {uniform: [0, 300]}
       stay_s: {uniform: [120, 400]}
       cancel_share: 0.3
+    - name: planner # books early and changes the time, which may need another point
+      share: 2
+      asks_for: site
+      lead_s: {uniform: [900, 1200]}
+      stay_s: {uniform: [120, 400]}
+      move_share: 1
     - name: rival
       share: 3
       insists_share: 0.7

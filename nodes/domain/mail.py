@@ -148,7 +148,7 @@ def _kind_of_end(booking: Reservation | WaitingEntry) -> MailKind | None:
     """Return the kind of mail about a booking's end, which follows from the end's reason and author."""
     if booking.status is EntryStatus.EXPIRED:
         return MailKind.EXPIRED
-    is_quiet = booking.reason is None or booking.reason in QUIET_REASONS
+    is_quiet = booking.reason in (None, *QUIET_REASONS)
     if isinstance(booking, Reservation) and booking.status is ReservationStatus.FULFILLED:
         is_imposed = not is_quiet or booking.operator_seq is not None
         return MailKind.INTERRUPTED if is_imposed and (booking.released_ms or 0) < booking.end_ms else None

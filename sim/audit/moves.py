@@ -59,7 +59,7 @@ def _over_limits(database: Database, findings: Findings) -> Iterator[tuple[Event
         if row is None:
             continue
         others = held[row.driver_id]
-        before = others.pop(row.id, None)
+        before = others.pop(row.id, None) or others.pop(event.data.get("replaces") or "", None)
         if event.type in _BOOKED:
             findings.checked += 1
             counted = _counted(event, following, list(others.values()))

@@ -126,7 +126,11 @@ def _check_kept(
             message = f"key {kept.key}: {different}"
             findings.violated("kept-differs", decision.point, message, operations=[decision], rows=[kept])
     first = request.attempts[0]
-    log = audit_input.logs.get(first.point or "")
+    point_id = first.point or ""
+    if first.f == "move":  # a move to another point is answered by that point
+        made = (row.point_id for row in database.reservations.values() if row.idempotency_key == kept.key)
+        point_id = next(made, point_id)
+    log = audit_input.logs.get(point_id)
     if kept.witness is None or log is None or not database.owns(log.point_id):
         return
     why = log.state_exists(kept.witness)
@@ -288,19 +292,20 @@ def _check_made(audit_input: AuditInput, request: Request, made: list[Reservatio
 def _not_as_asked(audit_input: AuditInput, request: Request, row: ReservationRow) -> str | None:
     """Return how the effect under a key differs from the request."""
     first = request.attempts[0]
-    if first.f not in ("reserve", "start"):
-        return f"{first.f} was requested"
     log = audit_input.logs.get(row.point_id)
+    events = [] if log is None else log.about.get(row.id, [])
+    is_moved_here = first.f == "move" and any(event.data.get("replaces") == first.subject for event in events)
+    if first.f not in ("reserve", "start") and not is_moved_here:
+        return f"{first.f} was requested"
     if (site_id := first.asked.get("site_id")) is not None:
         if log is not None and all(event.data.get("spec", {}).get("site_id") != site_id for event in log.about[""]):
             return f"it is on {row.point_id}, which is no point of {site_id}"
-    elif row.point_id != first.point:
+    elif row.point_id != first.point and not is_moved_here:
         return f"it is on {row.point_id}, requested was {first.point}"
     driver_id = first.asked.get("driver_id")
     end_ms = first.asked.get("end_ms")
     if driver_id not in (None, row.driver_id):
         return f"its driver is {row.driver_id}, requested was {driver_id}"
-    events = [] if log is None else log.about.get(row.id, [])
     made_end_ms = next((event.data["end_ms"] for event in events if event.type == "reservation.reserved"), end_ms)
     return None if end_ms in (None, made_end_ms) else f"its end_ms is {made_end_ms}, requested was {end_ms}"
 

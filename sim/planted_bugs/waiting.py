@@ -51,7 +51,7 @@ def line_served_later(original: Callable[..., None], actor: PointActor, events: 
     journal = actor._context.journal
     if journal.is_durable(actor.segment) or not actor.point.line.entries:
         return original(actor, events, now_ms)
-    actor.duties.are_pending = False
+    original(actor, (event for event in events if event.type != "reservation.reserved"), now_ms)
     return _after_commit(journal, actor.reprice)
 
 
@@ -146,6 +146,6 @@ def relocation_in_two_commits(original: Callable[..., None], entries: Entries, *
     scenario=(*_LINE, "operator_acts_per_hour"),
     settings={"virtual": {"operator_acts_per_hour": 60, "hoarding_per_hour": 240}},
 )
-def repair_ignores_limits(_original: Callable[..., object], *_arguments: object) -> Iterable[Event]:
+def repair_ignores_limits(_original: Callable[..., object], _duties: SiteDuties, _now_ms: int) -> Iterable[Event]:
     """A driver who has replaced a broken point keeps both reservations after the repair. Reported as ``over-site-limit``."""
     return ()

@@ -53,7 +53,7 @@ class Occupancy:
         for (point_id, use), periods in Counter((period.point_id, use) for use, period in self._current).items():
             if use is Use.WAITING:
                 counts[self._place_of[point_id]][use] += periods
-            elif periods > 1 and self._is_exact and use is not Use.OUT_OF_SERVICE:
+            elif periods > 1 and self._is_exact and use is Use.RESERVED:  # a station's late report may overlap a charge
                 first_uses[point_id] = Use.DOUBLE_BOOKED
             else:
                 first_uses[point_id] = min(use, first_uses.get(point_id, use))

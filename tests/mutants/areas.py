@@ -70,6 +70,7 @@ PROTECTED = {
         "nodes/ocpi/token*.py",
         "nodes/waiting/choice.py",
         "nodes/waiting/entries.py",
+        "nodes/waiting/moves.py",
     ],
     "what other nodes say": [
         "nodes/cells",

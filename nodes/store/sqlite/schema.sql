@@ -500,6 +500,7 @@ CREATE TABLE reservation (
   is_any_point BOOLEAN,
   asked_connector VARCHAR,
   replaces VARCHAR,
+  operator_seq BIGINT,
   PRIMARY KEY (id)
 );
 

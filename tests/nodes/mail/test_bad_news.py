@@ -314,3 +314,16 @@ def test_a_refused_content_is_given_up_only_if_other_mails_get_through(tmp_path,
         assert len(mailer.letters) == (2 if is_of_all_mails else 1)
 
     in_garage(tmp_path, story)
+
+
+def test_a_driver_is_told_why_a_repair_has_cancelled_a_reservation(tmp_path, mailer):
+    async def story(garage):
+        garage.define(name="Works", limit_w=100_000, max_parallel_reservations=1)
+        await garage.ask(FIRST, Reserve("ana", **window()))
+        await garage.ask(FIRST, ReportFault("burnt"))
+        await any_point(garage)
+        await garage.ask(FIRST, ClearFault())
+        await asyncio.sleep(5)
+        assert "reached the site's limit" in mailer.letters[-1].text
+
+    in_garage(tmp_path, story)

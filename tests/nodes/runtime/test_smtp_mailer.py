@@ -75,6 +75,7 @@ async def test_a_5xx_about_the_recipient_or_the_content_is_final(step, code, is_
         ("553 5.7.1 <bays@works.example>: Sender address rejected: not owned by user", False),
         ("550 5.1.0 <bays@works.example>: Sender address rejected: User unknown", False),
         ("554 Relay access denied", False),
+        ("550 5.5.0 Requested action not taken: mailbox unavailable", True),
         ("550 5.1.1 <sender@works.example>: Recipient address rejected: User unknown in virtual table", True),
         ("550 5.1.1 <ana@works.example>: Recipient address rejected: User unknown in relay recipient table", True),
     ],

@@ -3,7 +3,8 @@
 import asyncio
 
 from nodes.domain.commands import ClearFault, MoveReservation, ReportFault, StartReservation, Stop
-from tests.nodes.stations.virtual_site import POINT, SECOND
+from nodes.requests.request import Request
+from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.waiting.yard import DAY, HOUR, hours, in_yard, with_station
 
 
@@ -137,3 +138,24 @@ async def test_the_limit_holds_when_the_replacement_fails_too(yard):
     await yard.send(POINT, ClearFault())
     await yard.send(SECOND, ClearFault())
     assert points_of(yard, "ana") == points_of(yard, "bia") == [POINT]
+
+
+@in_yard
+async def test_a_move_needs_no_key_and_stays_at_its_point_with_if_match_or_without_a_site(yard):
+    _, longer = await hemmed_in(yard)
+    ask = yard.node.dispatcher.ask
+    assert (await ask(Request(POINT, longer, if_match=yard.node.actor.actors[POINT].witness))).status == 409
+    assert (await ask(Request(POINT, longer))).json()["point_id"] == SECOND
+    alone = await yard.reserve("caio", ELSEWHERE)
+    assert (await yard.send(ELSEWHERE, MoveReservation(alone["id"], end_ms=longer.end_ms)))["id"] == alone["id"]
+
+
+@in_yard
+async def test_a_point_without_a_site_books_an_entry_when_its_horizon_reaches_the_window(yard):
+    taken = await yard.reserve("ana", ELSEWHERE)
+    await yard.wait("bia", point_id=ELSEWHERE)
+    await yard.change(ELSEWHERE, terms=(("horizon_s", 3_600),))
+    await yard.cancel(taken["id"])
+    assert points_of(yard, "bia") == []
+    await asyncio.sleep((DAY["start_ms"] - yard.node.clock.now_ms()) / 1000 - 60)
+    assert points_of(yard, "bia") == [ELSEWHERE]

@@ -227,3 +227,20 @@ def test_a_manager_imports_namesakes_after_a_preview(url: str, user: BrowserUser
     names = ["Jo <b>Li</b> (7)", "Jo <b>Li</b> (8)"]
     assert [card["driver_id"] for card in done(f"{url}/v1/cards")["items"]] == names
     assert [group["drivers"] for group in done(f"{url}/v1/groups")["items"]] == [names]
+
+
+def test_the_manager_sees_a_displaced_driver_and_cancels_all_her_bookings(user: BrowserUser, park: CarPark) -> None:
+    park.book("leaver", 1)
+    park.book("colleague", 1)
+    park.book("leaver", 2)
+    park.break_bay(0)
+    page = user.open(park.url, "/ui/#/operator", width=390, zone="UTC")
+    page.get_by_text("A driver can't use Bay 1").first.wait_for()
+    page.goto(f"{park.url}/ui/#/operator/drivers/leaver")
+    page.get_by_text("In line for Staff").wait_for()
+    assert_accessible(page)
+    press(page, "Cancel all bookings")
+    page.get_by_role("dialog").get_by_role("button", name="Cancel all bookings").click()
+    page.get_by_text("No reservations.").wait_for()
+    assert park.reservations("leaver") == done(f"{park.url}/v1/waiting?driver_id=leaver")["items"] == []
+    assert len(park.reservations("colleague")) == 1

@@ -72,7 +72,12 @@ def test_a_run_without_nodes_refuses_a_line(tmp_path):
 @pytest.mark.long
 @pytest.mark.system
 @pytest.mark.parametrize(
-    ("name", "check"), [("newest-served-first", "passed-over"), ("cleared-fault-serves-nobody", "left-waiting")]
+    ("name", "check"),
+    [
+        ("newest-served-first", "passed-over"),
+        ("cleared-fault-serves-nobody", "left-waiting"),
+        ("repair-ignores-limits", "over-site-limit"),
+    ],
 )
 def test_a_planted_bug_is_found(name, check):
     data = find(name).provoked_in(load_scenario(SCENARIO, _SHORT).resolved)

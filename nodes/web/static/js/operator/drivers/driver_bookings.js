@@ -14,7 +14,7 @@ const MOST = 500;
 
 const isWaiting = ({ status }) => status === "WAITING";
 const pointOf = ({ point_id, site_id }) =>
-  point_id ? points.get(point_id) : [...points.values()].find((point) => point.site_id === site_id);
+  point_id ? points.get(point_id) : points.all().find((point) => point.site_id === site_id);
 
 function placeOf(booking) {
   const name = booking.point_id ? nameOfPoint(booking.point_id) : (pointOf(booking)?.site_name ?? booking.site_id);
