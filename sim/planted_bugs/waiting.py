@@ -146,6 +146,6 @@ def relocation_in_two_commits(original: Callable[..., None], entries: Entries, *
     scenario=(*_LINE, "operator_acts_per_hour"),
     settings={"virtual": {"operator_acts_per_hour": 60, "hoarding_per_hour": 240}},
 )
-def repair_ignores_limits(_original: Callable[..., object], _duties: SiteDuties, _now_ms: int) -> Iterable[Event]:
+def repair_ignores_limits(_original: Callable[..., object], _duties: SiteDuties, now_ms: int) -> Iterable[Event]:
     """A driver who has replaced a broken point keeps both reservations after the repair. Reported as ``over-site-limit``."""
     return ()

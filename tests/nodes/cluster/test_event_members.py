@@ -24,6 +24,7 @@ HIDDEN = {
     "replaces",
     "to_site_id",
     "to_point_id",
+    "by_operator",
     "driver_id",
     "id_tag",
     "trip_id",

@@ -6,12 +6,12 @@ import pytest
 
 from nodes.domain.apply import apply
 from nodes.domain.commands import MoveReservation
-from nodes.domain.point import StationState
+from nodes.domain.point import Point, StationState
 from nodes.domain.refusals import CannotRelocate
 from nodes.domain.reservation import ReservationStatus
 from nodes.domain.waiting.relocation import rest_of_charge, stranded_at, take_over
 from nodes.domain.waiting.site_limits import beyond_limits
-from tests.nodes.domain.examples import at, new_point
+from tests.nodes.domain.examples import at, spec
 from tests.nodes.domain.waiting.two_bays import held, two_bays
 
 
@@ -83,4 +83,4 @@ def test_a_failed_points_own_reservations_count_for_its_limits():
     later = held(point, 1_500, 1_560)
     point.maintenance = True
     assert next(beyond_limits(point)) is later
-    assert list(beyond_limits(new_point())) == []
+    assert list(beyond_limits(Point("server1.alone", spec(), epoch=1))) == []
