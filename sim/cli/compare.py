@@ -47,7 +47,7 @@ def compare(
         if json:
             _say(found, page)
         else:
-            _print(found)
+            _print(found, fail_on_regression=fail_on_regression)
             if page is not None:
                 typer.echo(f"page: {page}", err=True)  # standard output has the result only, for programs
         raise typer.Exit(int(_exit_code(found) if fail_on_regression else ExitCode.PASS))
@@ -93,6 +93,7 @@ def _say(found: "Comparison", page: Path | None) -> None:
             half_width=change.difference.half_width,
             paired=change.paired,
             verdict=change.verdict,
+            agreement=change.agreement,
         )
     say(
         event="result",
@@ -110,15 +111,20 @@ def _say(found: "Comparison", page: Path | None) -> None:
         without_nodes=found.without_nodes,
         notes=found.notes,
         warnings=found.warnings,
+        modes=found.modes,
+        disagreements=[[change.cell, change.measure.name] for change in found.disagreements],
         page=page,
     )
 
 
-def _print(found: "Comparison") -> None:
+def _print(found: "Comparison", *, fail_on_regression: bool) -> None:
     from sim.experiments.comparison import SAME
+    from sim.experiments.comparison_page import agreement_words
     from sim.report.wording import count
 
-    if any(change.verdict != SAME for change in found.changes):
+    if found.spans_worlds:
+        console().print(_table(found.changes, found.modes))
+    elif any(change.verdict != SAME for change in found.changes):
         console().print(_table([change for change in found.changes if change.verdict != SAME]))
     for words, labels in (("before", found.only_before), ("after", found.only_after)):
         if labels:
@@ -136,6 +142,10 @@ def _print(found: "Comparison") -> None:
     for warning in found.warnings:
         console().print(f"WARNING: {warning}", markup=False)
     _print_verdicts(found)
+    if found.spans_worlds:
+        console().print(agreement_words(found))
+        if not fail_on_regression:  # regressions between two worlds matter only as the reason for an exit code
+            return
     if found.has_regressed:
         console().print(f"regressions: {len(found.regressions) + len(found.newly_broken)}")
     else:
@@ -157,14 +167,14 @@ def _print_verdicts(found: "Comparison") -> None:
         console().print(line, markup=False)
 
 
-def _table(changes: "list[Change]") -> "Table":
+def _table(changes: "list[Change]", columns: tuple[str, str] = ("before", "after")) -> "Table":
     from rich.table import Table
 
     from sim.experiments.comparison_page import result_words
     from sim.experiments.figures import format_difference, format_value
     from sim.experiments.summary import interval_of
 
-    table = Table("", "figure", "before", "after", "difference", "", box=None)
+    table = Table("", "figure", *columns, "difference", "", box=None)
     for change in changes:
         measure = change.measure
         values = (format_value(measure, change.before), format_value(measure, change.after))

@@ -15,13 +15,15 @@ from typing import Any
 from nodes.documents import DocumentError
 from sim.audit import audit
 from sim.errors import ExperimentError, MeasureError, ReportError
+from sim.experiments.agreement import DIFFERS, agreement_of, are_different_worlds
 from sim.experiments.grid import yaml_text
 from sim.experiments.measuring import MEASURES, REVENUE, UNDECIDED, UNDECIDED_MAX, Measure, measure, records_of
-from sim.experiments.model import CellRow, RunRow
+from sim.experiments.model import CellRow, RunRow, SweepReport
 from sim.experiments.page import JSON_FILE, read_sweep
 from sim.experiments.replication import read_result
 from sim.experiments.schedule import pooled_percentile
 from sim.experiments.summary import label_of
+from sim.measure.run_metadata import VIRTUAL
 from sim.report.build import report_of
 from sim.report.run_files import read_run_files
 from sim.runs.run_folder import RunFolder
@@ -54,6 +56,9 @@ class Side:
     folder: Path | None = None
     """The sweep's folder; None for a single run."""
     has_nodes: bool = True
+    mode: str = VIRTUAL
+    vehicles: int = 0
+    """Number of vehicles of a single run; 0 for a sweep."""
 
     def percentile(self, what: Measure, seeds: Sequence[int]) -> float | None:
         """Return a percentile over the pooled values of the replications with these seeds.
@@ -107,7 +112,7 @@ def sides(folder: Path) -> dict[str, Side]:
     """Return the settings in a folder by name; a run has a single setting. Raises ``ExperimentError``."""
     if is_sweep(folder):
         report = read_sweep(folder)
-        return {_key(cell): _cell_side(cell, folder, has_nodes=report.has_nodes) for cell in report.cells}
+        return {_key(cell): _cell_side(cell, folder, report) for cell in report.cells}
     if not RunFolder(folder).history.exists():
         raise ExperimentError(f"{folder}: holds neither a run (history.jsonl) nor a sweep ({JSON_FILE})")
     try:
@@ -118,16 +123,17 @@ def sides(folder: Path) -> dict[str, Side]:
         raise ExperimentError(str(error.problems[0])) from error
 
 
-def _cell_side(cell: CellRow, folder: Path, *, has_nodes: bool) -> Side:
+def _cell_side(cell: CellRow, folder: Path, report: SweepReport) -> Side:
     pooled = {name: estimate.value for name, estimate in cell.estimates.items()}
-    return Side(cell.label, cell.runs, pooled, folder=folder, has_nodes=has_nodes)
+    return Side(cell.label, cell.runs, pooled, folder=folder, has_nodes=report.has_nodes, mode=report.mode)
 
 
 def _run_side(folder: Path) -> Side:
     files = read_run_files(folder)
     begin = files.recording.begin
     report = report_of(files, audit(folder).to_json(), optimum=False)
-    measured = measure(records_of(files))
+    records = records_of(files)
+    measured = measure(records)
     run = RunRow(
         seed=begin.seed,
         verdict=report.verdict,
@@ -143,7 +149,14 @@ def _run_side(folder: Path) -> Side:
     )
     resolved = load_scenario(RunFolder(folder).scenario).resolved
     played = {name: value for name, value in resolved.items() if name not in _IGNORED_KEYS}
-    return Side(begin.name, [run], scenario=dict(_flat("", played)), has_nodes=begin.has_nodes)
+    return Side(
+        begin.name,
+        [run],
+        scenario=dict(_flat("", played)),
+        has_nodes=begin.has_nodes,
+        mode=begin.mode,
+        vehicles=len(records.vehicles),
+    )
 
 
 def _flat(path: str, value: Any) -> Iterator[tuple[str, str]]:
@@ -187,6 +200,8 @@ class Change:
     """``better``, ``same`` (up to 0.1 %), ``worse``, or ``unclear``: the difference may be chance, or is within the
     tolerance.
     """
+    agreement: str | None = None
+    """``agrees``, ``differs`` or ``depends`` (on the machine), if one side is simulated and the other side is real."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -220,6 +235,18 @@ class Comparison:
     """Figures that were not compared, with the reason."""
     warnings: list[str] = field(default_factory=list)
     """Warnings about limits that changed the figures of a side, per side and key."""
+    modes: tuple[str, str] = (VIRTUAL, VIRTUAL)
+    """The modes of the runs before and after."""
+
+    @property
+    def spans_worlds(self) -> bool:
+        """Whether one side is simulated and the other side is real."""
+        return are_different_worlds(*self.modes)
+
+    @property
+    def disagreements(self) -> list[Change]:
+        """Figures that should agree between a simulated and a real side, but differ."""
+        return [change for change in self.changes if change.agreement == DIFFERS]
 
     @property
     def regressions(self) -> list[Change]:
@@ -278,6 +305,7 @@ def compare(before: Path, after: Path, tolerance: float) -> Comparison:
             *_warnings("before", [cell for cell, _ in matched]),
             *_warnings("after", [cell for _, cell in matched]),
         ],
+        modes=(one[common[0]].mode, other[common[0]].mode),
     )
 
 
@@ -389,7 +417,10 @@ def _change(before: Side, after: Side, what: Measure, tolerance: float, confiden
     verdict = _verdict(found, what.better, tolerance * abs(first), _NEGLIGIBLE * abs(first))
     if verdict in _FLATTERED.get(what.name, {}).get(_more_undecided(before, after), ()):
         verdict = UNCLEAR
-    return Change(before.label, what, first, second, found, paired, verdict)
+    agreement = None
+    if are_different_worlds(before.mode, after.mode):
+        agreement = agreement_of(what, first, found, min(before.vehicles, after.vehicles), tolerance)
+    return Change(before.label, what, first, second, found, paired, verdict, agreement)
 
 
 def _values(runs: Sequence[RunRow], name: str) -> dict[int, float]:

@@ -8,6 +8,7 @@ from pathlib import Path
 from markupsafe import Markup
 
 from sim.errors import ExperimentError
+from sim.experiments.agreement import DIFFERS, WORDS
 from sim.experiments.comparison import BETTER, SAME, UNCLEAR, WORSE, Change, Comparison, is_sweep
 from sim.experiments.figures import format_difference, format_value
 from sim.experiments.measuring import REVENUE, SHARE
@@ -90,6 +91,7 @@ def _context(found: Comparison, sides: Sequence[Side], tolerance: float) -> Mapp
         "reasons": _reasons(found),
         "headlines": [by_name[name] for name in _main_figures(found, _HEADLINES_MAX) if name in by_name],
         "by_setting": _by_setting(found, settings) if len(settings) > 1 else [],
+        "css_of": _css,
         "result": result_words,
         "changed": [change for change in changes if change.verdict != SAME],
         "shown": max(_SHOWN, sum(change.verdict == WORSE for change in changes)),
@@ -141,6 +143,10 @@ def difference_words(change: Change) -> str:
 
 def _verdict(found: Comparison) -> tuple[str, str]:
     """Return the word at the top, and its CSS class."""
+    if found.spans_worlds and not found.newly_broken:
+        if found.proves_nothing:
+            return "INVALID", "invalid"
+        return ("DIFFERENT", "fail") if found.disagreements else ("AGREE", "pass")
     if found.has_regressed:
         return "WORSE", "fail"
     if found.proves_nothing:
@@ -153,6 +159,8 @@ def _verdict(found: Comparison) -> tuple[str, str]:
 
 def _reasons(found: Comparison) -> list[Reason]:
     reasons = [Reason("fail", f"{name} fails, and did not before: {why}") for name, why in found.newly_broken.items()]
+    if found.spans_worlds:
+        reasons.append(Reason("fail" if found.disagreements else "pass", sentence(agreement_words(found))))
     for words, mark in ((WORSE, "fail"), (BETTER, "pass"), ("higher", "no-data"), ("lower", "no-data")):
         titles = list(dict.fromkeys(change.measure.title for change in found.changes if result_words(change) == words))
         if titles:
@@ -168,13 +176,32 @@ def _reasons(found: Comparison) -> list[Reason]:
     return reasons or [Reason("pass", "All figures are the same.")]
 
 
+def agreement_words(found: Comparison) -> str:
+    """Return a sentence that says whether a simulated and a real side agree."""
+    modes = f"the modes {found.modes[0]} (before) and {found.modes[1]} (after)"
+    titles = list(dict.fromkeys(change.measure.title for change in found.disagreements))
+    return f"{modes} differ beyond chance in: {listed(titles)}" if titles else f"{modes} agree where they should"
+
+
 def result_words(change: Change) -> str:
-    """Return the result; for figures of which neither direction is better, the direction."""
+    """Return the result; for figures of which neither direction is better, the direction.
+
+    Between a simulated and a real side, the result says whether the figure should agree, and whether it does.
+    """
+    if change.agreement is not None:
+        return WORDS[change.agreement]
     found = change.difference
     is_clear = found.half_width is None or found.low > 0 or found.high < 0
     if change.measure.better == 0 and change.verdict == UNCLEAR and is_clear:
         return "higher" if found.value > 0 else "lower"
     return change.verdict
+
+
+def _css(change: Change) -> str:
+    """Return the CSS class of a result. Between two worlds, only a disagreement is marked."""
+    if change.agreement is None:
+        return change.verdict
+    return WORSE if change.agreement == DIFFERS else UNCLEAR
 
 
 def _relative(change: Change) -> float | None:
@@ -201,9 +228,9 @@ def _chart(change: Change, x: Scale, tolerance: float) -> Markup:
     parts = [
         element("rect", x=x(-band), y=0.0, width=x(band) - x(-band), height=float(_HEIGHT), class_="tolerance"),
         line(x(0), 0, x(0), _HEIGHT, "axis"),
-        line(min(x(0), value), middle, max(x(0), value), middle, f"stem {change.verdict}"),
-        line(low, middle, high, middle, f"whisker {change.verdict}"),
-        element("circle", cx=value, cy=middle, r=4.0, class_=f"change {change.verdict}"),
+        line(min(x(0), value), middle, max(x(0), value), middle, f"stem {_css(change)}"),
+        line(low, middle, high, middle, f"whisker {_css(change)}"),
+        element("circle", cx=value, cy=middle, r=4.0, class_=f"change {_css(change)}"),
     ]
     label = f"{change.measure.title}: {difference_words(change)}"
     return element("svg", *parts, viewBox=f"0 0 {_WIDTH} {_HEIGHT}", class_="change-bar", role="img", aria_label=label)
