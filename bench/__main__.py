@@ -28,6 +28,7 @@ BENCHMARKS = {
     "generator": "requests per CPU second of the load generator, beside Locust and k6 (1 min)",
     "station_load": "memory and CPU time of 5,000 simulated stations in one process (1 min)",
     "virtual": "speed of virtual time, compared with real time and with runs without nodes, --mode model (6 min)",
+    "cpu": "CPU time that a calibrated profile gives each kind of request, beside that of real nodes (3 min)",
     "prediction": "capacity that virtual time predicts after a calibration, beside that of real processes (7 min)",
     "network": "CPU time per request of 3 to 200 nodes in virtual time, and capacity of up to 50 (25 min)",
     "million": "start, memory and searches of a node among a million points, beside one in a network of three (3 min)",

@@ -12,7 +12,7 @@ import time
 from collections import defaultdict
 from collections.abc import Callable
 from contextlib import AsyncExitStack, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from pathlib import Path
 from statistics import quantiles
 from tempfile import TemporaryDirectory, TemporaryFile
@@ -22,7 +22,7 @@ import aiomqtt
 import orjson
 from prometheus_client.parser import text_string_to_metric_families
 
-from nodes.cluster.gossip.topics import subscriptions
+from nodes.cluster.gossip.topics import is_watched, subscriptions
 from sim.calibration.fit import Observation, fit_costs, misfit, scaled_to
 from sim.calibration.loads import LOCKING, PEER, CalibrationError, Load, Loads, calibration_city
 from sim.calibration.processes import asleep_s, child_pids, process_cpu_s, wakes
@@ -43,6 +43,8 @@ _QUARTILES_IN_SIGMAS = 1.349
 """Distance between the quartiles of a normal distribution, in standard deviations."""
 _Totals = list[defaultdict[str, float]]
 """Totals of work and CPU time, with an entry for each pair of a load and a node."""
+_TotalsByLoad = dict[tuple[str, str], defaultdict[str, float]]
+"""The same totals, by the load's name and the node's id."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,19 +54,27 @@ class Calibration:
     profile: CpuProfile
     misfit: float
     """Error of the fitted costs on the loads that repeat a single step, as a share of the event loops' CPU time."""
+    totals: _TotalsByLoad = field(default_factory=dict)
+    """The work and the CPU time of all loads, including the checks."""
 
 
-def calibrate(folder: Path, seconds: float, on_progress: Callable[[float], None] = lambda _: None) -> Calibration:
+def calibrate(
+    folder: Path,
+    seconds: float,
+    on_progress: Callable[[float], None] = lambda _: None,
+    checks: Callable[[Loads], list[Load]] = lambda _: [],
+) -> Calibration:
     """Measure this machine, and the disk of ``folder``, with ``seconds`` of load.
 
-    ``on_progress`` gets the completed share. Raises ``LaboratoryError`` or ``OSError``.
+    ``on_progress`` gets the completed share. ``checks`` returns further loads, which take turns with the calibration's
+    loads but are left out of the fit. Raises ``LaboratoryError`` or ``OSError``.
     """
     if sys.platform != "linux":
         raise CalibrationError("calibrating needs Linux, to read the CPU time of the nodes' processes")
     with TemporaryDirectory(prefix=".recarga-calibration-", dir=folder) as name:
         fsync_ms = _measure_fsync(Path(name))
         try:
-            alike, mixes = asyncio.run(_observe(Path(name), seconds, on_progress))
+            alike, mixes, totals = asyncio.run(_observe(Path(name), seconds, on_progress, checks))
         except (NotSentError, NoAnswerError, TimeoutError, aiohttp.ClientError, aiomqtt.MqttError) as error:
             raise CalibrationError(f"a node or the broker has stopped answering ({error}); try again") from error
     loop_s = fit_costs(_times(alike, "loop_s"), list(LoopCosts.model_fields))
@@ -76,15 +86,17 @@ def calibrate(folder: Path, seconds: float, on_progress: Callable[[float], None]
         writer_us=WriterCosts(**_in_us(scaled_to(_times(mixes, "writer_s"), writer_s))),
         fsync_ms=fsync_ms,
     )
-    return Calibration(profile, misfit(_times(alike, "loop_s"), loop_s))
+    return Calibration(profile, misfit(_times(alike, "loop_s"), loop_s), totals)
 
 
 def _times(totals: _Totals, process: str) -> list[Observation]:
     return [(work, work[process]) for work in totals]
 
 
-async def _observe(folder: Path, seconds: float, on_progress: Callable[[float], None]) -> tuple[_Totals, _Totals]:
-    """Return each node's work and CPU time under each load that repeats a single step, and under each mix."""
+async def _observe(
+    folder: Path, seconds: float, on_progress: Callable[[float], None], checks: Callable[[Loads], list[Load]]
+) -> tuple[_Totals, _Totals, _TotalsByLoad]:
+    """Return each node's work and CPU time under each load that repeats a single step, under each mix, and by load."""
     city = calibration_city()
     async with AsyncExitStack() as stack:
         broker_port, urls, pids = await _start_processes(city, folder, stack)
@@ -97,7 +109,8 @@ async def _observe(folder: Path, seconds: float, on_progress: Callable[[float], 
         stack.callback(asyncio.create_task(_count_gossip(gossip, loads, list(urls))).cancel)
         await loads.prepare(session, urls[PEER])
         meter = _Meter(session, urls, pids, loads)
-        all_loads = loads.all()
+        fitted = loads.all()
+        all_loads = fitted + checks(loads)
         for load in all_loads:  # the first requests of a kind import and compile
             await _play(load, 0)
         turns = all_loads * max(1, round(seconds / _TURN_S / len(all_loads)))
@@ -105,8 +118,9 @@ async def _observe(folder: Path, seconds: float, on_progress: Callable[[float], 
             on_progress(number / len(turns))
             await meter.measure(load, seconds / len(turns))
     return (
-        [meter.totals[load.name, node_id] for load in all_loads if not load.is_mix for node_id in urls],
-        [meter.totals[load.name, node_id] for load in all_loads if load.is_mix for node_id in urls],
+        [meter.totals[load.name, node_id] for load in fitted if not load.is_mix for node_id in urls],
+        [meter.totals[load.name, node_id] for load in fitted if load.is_mix for node_id in urls],
+        meter.totals,
     )
 
 
@@ -135,13 +149,16 @@ async def _start_processes(
 
 
 async def _count_gossip(client: aiomqtt.Client, loads: Loads, node_ids: list[str]) -> None:
-    """Count the broker's messages as work of the nodes. Every node receives all messages, including its own."""
+    """Count the broker's messages as work of the nodes.
+
+    Every node receives all messages, including its own, except for the topics that only readers of the event stream need.
+    """
     async for message in client.messages:
         topic = message.topic.value
         size_kb = len(message.payload) / 1_000
         for node_id in node_ids:
             work = loads.work[node_id]
-            work["gossip_received"] += 1
+            work["gossip_received"] += not is_watched(topic)
             if is_own(topic, node_id):
                 work["gossip_sent"] += 1
                 work["gossip_sent_kb"] += size_kb
@@ -155,7 +172,7 @@ class _Meter:
     def __init__(
         self, session: aiohttp.ClientSession, urls: dict[str, str], pids: dict[str, int], loads: Loads
     ) -> None:
-        self.totals: dict[tuple[str, str], defaultdict[str, float]] = defaultdict(lambda: defaultdict(float))
+        self.totals: _TotalsByLoad = defaultdict(lambda: defaultdict(float))
         self._session = session
         self._urls = urls
         self._pids = pids

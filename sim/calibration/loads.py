@@ -86,9 +86,7 @@ class Loads:
         """Amount of work done so far, by node and kind."""
         self._area = city.area
         self._target = target
-        self._points = {
-            node: [f"{node}.{point['id']}" for point in file["points"]] for node, file in city.files.items()
-        }
+        self.points = {node: [f"{node}.{point['id']}" for point in file["points"]] for node, file in city.files.items()}
         self._first_ms = time.time_ns() // 1_000_000 + _DAY_MS
         self._windows: defaultdict[str, int] = defaultdict(int)
         """How many windows of each point were asked for."""
@@ -98,12 +96,12 @@ class Loads:
 
     async def prepare(self, session: aiohttp.ClientSession, peer_url: str) -> None:
         """Make the reservations that later requests will conflict with, and let stations begin to charge."""
-        for point_id in self._points[MAIN][:_CLIENTS]:
+        for point_id in self.points[MAIN][:_CLIENTS]:
             await self._reserve(MAIN, point_id)
-        for number, point_id in enumerate(self._points[LOCKING]):
+        for number, point_id in enumerate(self.points[LOCKING]):
             for _ in range(1 if number < _FEW_CLIENTS else _ROWS):
                 await self._reserve(LOCKING, point_id)
-        for number, point_id in enumerate(self._points[PEER][_FEW_CLIENTS:]):
+        for number, point_id in enumerate(self.points[PEER][_FEW_CLIENTS:]):
             station = {"connectors": {"1": point_id}}
             card = {"driver_id": f"card-{number}"}
             for path, body in ((f"stations/S{number}", station), (f"cards/C{number}", card)):
@@ -119,7 +117,7 @@ class Loads:
 
         The loads with a single client reveal the costs of a wake and a batch, which many clients would share.
         """
-        hot = self._points[MAIN][-4:]
+        hot = self.points[MAIN][-4:]
         everywhere_m = 4 * self._area.radius_m
         alike = [
             Load("reads, one client", 1, partial(self._read, MAIN)),
@@ -151,7 +149,7 @@ class Loads:
         await self._rng.choice(steps)(client)
 
     def _any_point(self) -> str:
-        return self._rng.choice(self._points[MAIN])
+        return self._rng.choice(self.points[MAIN])
 
     def _next_window(self, point_id: str) -> tuple[int, int]:
         start_ms = self._first_ms + self._windows[point_id] * _WINDOW_MS
@@ -159,15 +157,15 @@ class Loads:
         return start_ms, start_ms + _WINDOW_MS
 
     async def _read(self, node_id: str, client: int) -> None:
-        await self._ask(node_id, "read", self._points[MAIN][client], ReadPoint(), 200)
+        await self.ask(node_id, "read", self.points[MAIN][client], ReadPoint(), 200)
 
     async def _reserve(self, node_id: str, point_id: str) -> Answer:
         action = Reserve(f"driver-{next(self._serial)}", *self._next_window(point_id))
-        return await self._ask(node_id, "reserve", point_id, action, 201)
+        return await self.ask(node_id, "reserve", point_id, action, 201)
 
     async def _refuse(self, node_id: str, client: int, owner: str = MAIN) -> None:
         taken = Reserve("late", self._first_ms, self._first_ms + _WINDOW_MS)
-        await self._ask(node_id, "reserve", self._points[owner][client], taken, 409)
+        await self.ask(node_id, "reserve", self.points[owner][client], taken, 409)
 
     async def _query(self, first: int, rows: int, client: int) -> None:
         await self._refuse(LOCKING, first + client, LOCKING)
@@ -176,13 +174,13 @@ class Loads:
 
     async def _cancel(self, point_id: str) -> None:
         reserved = await self._reserve(MAIN, point_id)
-        await self._ask(MAIN, "change", point_id, Cancel(_id_of(reserved)), 200)
+        await self.ask(MAIN, "change", point_id, Cancel(_id_of(reserved)), 200)
 
     async def _charge(self, client: int) -> None:
-        point_id = self._points[MAIN][_CLIENTS + client]
-        session_id = _id_of(await self._ask(MAIN, "change", point_id, PlugIn(f"walk-in-{client}", duration_s=600), 201))
-        await self._ask(MAIN, "change", point_id, Meter(session_id, 0), 200)
-        await self._ask(MAIN, "change", point_id, Stop(session_id, 0), 200)
+        point_id = self.points[MAIN][_CLIENTS + client]
+        session_id = _id_of(await self.ask(MAIN, "change", point_id, PlugIn(f"walk-in-{client}", duration_s=600), 201))
+        await self.ask(MAIN, "change", point_id, Meter(session_id, 1), 200)
+        await self.ask(MAIN, "change", point_id, Stop(session_id, 1), 200)
 
     async def _search(self, radius_m: float, limit: int, points: int) -> None:
         """Search from a new place each time, because a node caches the points around places already searched."""
@@ -194,21 +192,29 @@ class Loads:
 
     async def _plan_trip(self, stops: int, at_peer: int = 0) -> None:
         """Plan a trip with ``stops`` stops at the coordinator, and ``at_peer`` stops at another node."""
-        points = self._rng.sample(self._points[MAIN], stops)
-        points += self._rng.sample(self._points[PEER][:_FEW_CLIENTS], at_peer)
+        points = self._rng.sample(self.points[MAIN], stops)
+        points += self._rng.sample(self.points[PEER][:_FEW_CLIENTS], at_peer)
         slot = max(self._windows[point_id] for point_id in points)
         wishes = []
         for number, point_id in enumerate(points):
             self._windows[point_id] = slot + number
             wishes.append(StopWish(*self._next_window(point_id), (point_id,)))
-        await self._ask(MAIN, "trip", MAIN, PlanTrip(f"driver-{next(self._serial)}", tuple(wishes)), 201)
+        await self.ask(MAIN, "trip", MAIN, PlanTrip(f"driver-{next(self._serial)}", tuple(wishes)), 201)
         self.work[MAIN]["trip_stop"] += len(points)
         self.work[MAIN]["forward"] += 2 * at_peer  # to prepare, and to commit
         self.work[PEER]["stop_call"] += 2 * at_peer
 
     async def _report_meter(self, client: int) -> None:
+        """Send a reading with the measurands that a simulated station sends by default."""
         socket, transaction_id = self._stations[client]
-        sampled = [{"value": str(next(self._serial)), "measurand": "Energy.Active.Import.Register", "unit": "Wh"}]
+        sampled = [
+            {"value": str(value), "context": "Sample.Periodic", "measurand": measurand, "unit": unit}
+            for measurand, value, unit in (
+                ("Energy.Active.Import.Register", next(self._serial), "Wh"),
+                ("Power.Active.Import", 11_000, "W"),
+                ("SoC", 50, "Percent"),
+            )
+        ]
         values = [{"timestamp": _now(), "sampledValue": sampled}]
         await self._call(
             socket, "MeterValues", {"connectorId": 1, "transactionId": transaction_id, "meterValue": values}
@@ -222,7 +228,8 @@ class Loads:
         self.work[PEER]["ocpp"] += 1
         return orjson.loads(message.data)[2]
 
-    async def _ask(self, node_id: str, kind: str, point_id: str, action: Action, status: int) -> Answer:
+    async def ask(self, node_id: str, kind: str, point_id: str, action: Action, status: int) -> Answer:
+        """Send a request, and count it as work of ``kind``. Raises ``CalibrationError`` unless it gets ``status``."""
         key = None if kind == "read" else f"key-{next(self._serial)}"
         answer = await self._target.ask(node_id, Request(point_id, action, key, is_timed=True), _TIMEOUT_MS)
         self._count(node_id, kind, answer, status)
