@@ -7,12 +7,15 @@
 ``http``       sends and records an adapter's requests to one target
 ``mqtt``       an adapter's requests over a broker
 ``hiding``     keeps passwords and tokens out of the record
+``windows``    what a server books: free windows, slots or nights
 ``record``     points, calls and races: certain and possible holders of places
 ``servers``    calls the adapter, and records the outcome of each call
 ``processes``  starts and kills the servers that a scenario has commands for
 ``supply``     finds points with a free place
 ``trial``      finds out the servers' abilities, before any load
 ``races``      plays probes, crowds, handovers and churn
+``sequences``  plays seeded sequences of requests against a reference model
+``holding``    finds out whether acknowledged bookings still hold
 ``routes``     chooses stops that a server takes as a trip
 ``trips``      plays the races that have trips
 ``recount``    counts a point's taken places by booking the free places
@@ -22,7 +25,8 @@
 ``checks``     finds violations in the record
 ``gaps``       finds tests that were asked for, but not decided
 ``advice``     the usual cause and the remedy of each violation
-``evidence``   a violation as a diagram and as ``curl`` lines
+``evidence``   a violation as a diagram
+``commands``   a violation as ``curl`` lines
 ``report``     ``report.json``, ``report.html`` and ``history.jsonl``
 ``capacity``   plays races at rising rates
 =============  ==============================================================

@@ -1,15 +1,18 @@
 """Adapters: the few functions that know a server's routes (``docs/guides/write_an_adapter.md``)."""
 
 import ast
+import re
 import runpy
 import traceback
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
+from datetime import timedelta
 from inspect import iscoroutinefunction, isfunction, signature
 from pathlib import Path
 from typing import Any
 
 from sim.errors import TargetError
+from sim.outside.windows import DAY, FREE_WINDOWS, NIGHTS, Calendar
 
 Function = Callable[..., Awaitable[Any]]
 _PARAMETERS = {
@@ -20,7 +23,9 @@ _PARAMETERS = {
     "taken": ("http",),
     "cancel": ("http", "point", "reservation"),
     "trip": ("http", "points", "driver"),
+    "move": ("http", "point", "reservation", "start", "end"),
 }
+_USE_OF_END_DATE = re.compile(r"\bend(\.date\(\)|\.strftime\(.[-%Ymd/.]+.\)|:[-%Ymd/.]+})")
 
 
 class Driver(str):
@@ -47,6 +52,10 @@ class Adapter:
     cancel: Function | None = None
     trip: Function | None = None
     """Books several points, all or none. The result is like the result of ``reserve``."""
+    move: Function | None = None
+    """Gives a reservation another window. Returns False after a refusal, and else None or the reservation's new value."""
+    calendar: Calendar = FREE_WINDOWS
+    """What the server books, if ``reserve`` takes a window."""
     calls_login_itself: bool = False
     """Whether the adapter's ``login`` is a private helper, which the run doesn't call."""
     is_route: Callable[[Any, Any], Any] | None = None
@@ -88,14 +97,19 @@ def load_adapter(file: str) -> Adapter:
     has_own_login = isfunction(functions.get("login")) and _is_called(file, "login")
     if has_own_login or not isfunction(functions.get("login")):
         functions.pop("login", None)
+    if not isfunction(functions.get("move")) or _is_called(file, "move"):
+        functions.pop("move", None)
     if "create" not in functions and "points" not in functions:
         raise TargetError(f"{file}: expected {_heading('create')}, or {_heading('points')} for existing points")
     for name in {*functions, "reserve"}:
         if not _fits(name, functions.get(name)):
             raise TargetError(f"{file}: expected a function {_heading(name)}")
+    if "move" in functions and not takes_window(functions["reserve"]):
+        raise TargetError(f"{file}: move changes a booking's window, so reserve needs the parameters start and end")
     return Adapter(
         file,
         **functions,
+        calendar=_calendar(file, found.get("BOOKS")),
         calls_login_itself=has_own_login,
         is_route=None if "create" in functions else _route_test(file, found.get("is_route")),
         refusals=_refusals(file, found.get("REFUSALS")),
@@ -131,10 +145,32 @@ def _refusals(file: str, statuses: Any) -> frozenset[int]:
     raise TargetError(f"{file}: expected REFUSALS to be a list of statuses, such as [503]")
 
 
+def _calendar(file: str, books: Any) -> Calendar:
+    """Return the calendar that the adapter's ``BOOKS`` declares. Unrelated data with the same name is ignored."""
+    if isinstance(books, timedelta) and timedelta(minutes=1) <= books <= DAY:
+        return Calendar(books, has_slots=True)
+    if books in ("windows", "nights"):
+        return NIGHTS if books == "nights" else FREE_WINDOWS
+    if books is None or _is_called(file, "BOOKS"):
+        return _implied_calendar(file)
+    slot = "a slot's length from a minute to a day, such as timedelta(minutes=30)"
+    raise TargetError(f'{file}: expected BOOKS to be "windows", "nights", or {slot}')
+
+
+def _implied_calendar(file: str) -> Calendar:
+    """Return hourly slots if ``reserve`` never reads ``end``, nights if it reads only the date, and else free windows."""
+    for function in _syntax_nodes(file):
+        if isinstance(function, ast.AsyncFunctionDef) and function.name == "reserve":
+            uses = sum(isinstance(node, ast.Name) and node.id == "end" for node in ast.walk(function))
+            if uses == len(_USE_OF_END_DATE.findall(ast.unparse(function))):
+                return NIGHTS if uses else Calendar(has_slots=True)
+    return FREE_WINDOWS
+
+
 def _fits(name: str, function: Any) -> bool:
     if not iscoroutinefunction(function):
         return False
-    window = ("start", "end") if takes_window(function) else ()
+    window = ("start", "end") if takes_window(function) and name != "move" else ()
     try:
         signature(function).bind(*_PARAMETERS[name], *window)
     except TypeError:

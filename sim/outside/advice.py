@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from sim.outside.checks import Check
+from sim.outside.checks import Check, Violation
 
 
 class Advice(NamedTuple):
@@ -15,7 +15,8 @@ class Advice(NamedTuple):
 ADVICE = {
     Check.CHECKED: Advice(
         "The server stores a booking without looking for one that conflicts with it, or its comparison misses a case.",
-        "Refuse a booking of a full point with status 409. Two time windows conflict if each begins before the other ends.",
+        "Refuse a booking of a full point with status 409. Two time windows conflict if each begins before the other ends. "
+        "Compare instants, not texts or dates, with all bookings that aren't over, and also when a booking is moved.",
     ),
     Check.ONE_WINNER: Advice(
         "The server checks that the point is free, and stores the booking in a second step. Another request passes the check "
@@ -26,6 +27,17 @@ ADVICE = {
     Check.RELEASED_ONCE: Advice(
         "A timer, a clean-up or a repeated message frees the point again, without looking at who holds the point by then.",
         "Free a place only if the cancelled reservation still holds it: compare the reservation's id in the same step.",
+    ),
+    Check.REPEATED: Advice(
+        "The server frees a place for each request, without looking at whether the reservation still holds that place.",
+        "Free a place only in the step that changes a reservation from active to cancelled. Let a repeated booking leave "
+        "the first booking as it is.",
+    ),
+    Check.KEPT: Advice(
+        "Each request loads and saves the bookings of all points, such as one file, but locks only its own point. Or two "
+        "bookings get the same id, such as the time of day.",
+        "Hold one lock from loading the shared data to saving it, or store each booking as a row of a database, and "
+        "let the database choose its id.",
     ),
     Check.NO_HANG: Advice(
         "Two requests take the same locks in different orders, or an exception leaves a lock held or ends the process.",
@@ -63,7 +75,21 @@ ADVICE = {
         "Free the place in the transaction that ends the reservation. Check that the adapter's cancel names the right one.",
     ),
     Check.NO_CRASH: Advice(
-        "The database rejects the second booking or is locked, and the server doesn't catch that exception.",
-        "Catch the exception, which the server's log shows, roll back, and respond with status 409.",
+        "The request that loses raises an exception, and the server doesn't catch it, or turns it into status 500.",
+        "Catch the exception, which the server's log should show, undo what the request has changed, and respond with status 409.",
     ),
 }
+
+_REMEDY_WITHOUT_UNIQUE_KEY = (
+    "Make check and write one step: lock the point's row before the check (SELECT … FOR UPDATE, or BEGIN IMMEDIATE in SQLite), "
+    "or hold one lock around both if there is only one process. For one place, PostgreSQL also has exclusion constraints on "
+    "time ranges. Let only the point's owner decide."
+)
+
+
+def advice_for(violation: Violation) -> Advice:
+    """Return the advice for a violation. A unique constraint doesn't keep time windows from overlapping."""
+    advice = ADVICE[violation.check]
+    if violation.check is Check.ONE_WINNER and violation.calls[-1].window is not None:
+        return advice._replace(remedy=_REMEDY_WITHOUT_UNIQUE_KEY)
+    return advice

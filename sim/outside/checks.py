@@ -7,7 +7,7 @@ from http import HTTPStatus
 
 from sim.measure.columns import Outcome
 from sim.outside.mqtt import METHOD
-from sim.outside.record import Call, Kind, Point, Race, Reading, Window
+from sim.outside.record import Call, Kind, Point, Race, Reading
 from sim.wording import count
 
 
@@ -17,6 +17,8 @@ class Check(StrEnum):
     CHECKED = "a taken point is refused when nobody else is asking"
     ONE_WINNER = "at most one driver wins a point"
     RELEASED_ONCE = "a cancellation doesn't free the next driver's place"
+    REPEATED = "a repeated booking or cancellation frees no further place"
+    KEPT = "bookings of different points don't overwrite each other"
     NO_HANG = "the server keeps answering"
     DURABLE = "an acknowledged booking survives a crash"
     WHOLE_TRIPS = "a trip gets all of its points or none"
@@ -30,11 +32,12 @@ class Check(StrEnum):
     @property
     def unit(self) -> str:
         """The kind of attempt that tests this promise, as counted in reports."""
-        if self in (Check.CHECKED, Check.RELEASED_ONCE):
+        if self in (Check.CHECKED, Check.RELEASED_ONCE, Check.REPEATED):
             return "probe"
         return "kill" if self in _OF_CRASHES else "race"
 
 
+_NO_RACE = "Nothing else was under way, so this is no race."
 _OF_CRASHES = (Check.DURABLE, Check.WHOLE_AFTER_CRASH)
 
 
@@ -48,19 +51,25 @@ class Violation:
     calls: list[Call]
     """The smallest set of calls that shows the violation."""
 
+    @property
+    def points(self) -> list[Point]:
+        """The points of the calls."""
+        return list(dict.fromkeys(point for call in self.calls for point in call.points))
+
 
 def violations_of(races: Sequence[Race]) -> list[Violation]:
     """Return the violations, sorted by gravity and then by the number of bookings, fewest first."""
     found: list[Violation] = []
     for race in races:
         found += _of_grants(race)
-        found += _FINDERS[race.kind](race)
+        if race.kind in _FINDERS:
+            found += _FINDERS[race.kind](race)
 
     # If a server has no check at all, its crowds show nothing more.
     unchecked = {violation.calls[-1].function for violation in found if violation.check is Check.CHECKED}
 
     def is_implied(violation: Violation) -> bool:
-        return violation.check is Check.ONE_WINNER and violation.calls[-1].function in unchecked
+        return violation.check in (Check.ONE_WINNER, Check.KEPT) and violation.calls[-1].function in unchecked
 
     def rank(violation: Violation) -> tuple[int, int]:
         gravity = list(Check).index(violation.check)
@@ -78,14 +87,13 @@ def _of_grants(race: Race) -> Iterator[Violation]:
     last = holders[-1]
     point = next(point for point in last.points if all(point in call.points for call in holders))
     taken = "that was already taken" if point.places == 1 else f"whose {_places(point)} were all taken"
-    if race.kind is Kind.PROBE:
+    if race.kind is Kind.SEQUENCE:
+        yield _of_sequence(race, taken)
+    elif race.kind is Kind.SPREAD:
+        yield _of_lost_booking(race, holders, taken)
+    elif race.kind is Kind.PROBE:
         what = "a trip with a stop" if last.function == "trip" else "a point"
-        when = "" if last.window is Window.EQUAL else f", for an {last.window.name.lower()} window"
-        if holders[0].window not in (Window.EQUAL, last.window):
-            when = f", for {last.window.words} beside one for {holders[0].window.words}"
-        summary = (
-            f"No check: a driver was granted {what} {taken}{when}. Nothing else was under way, so this is no race."
-        )
+        summary = f"No check: a driver was granted {what} {taken}. {_NO_RACE}"
         yield Violation(Check.CHECKED, summary, race, holders)
     elif race.kind is Kind.HANDOVER and (handover := _handover_before(race, last)):
         won, cancellation = handover
@@ -105,6 +113,48 @@ def _of_grants(race: Race) -> Iterator[Violation]:
         yield Violation(
             Check.ONE_WINNER, f"Double booking: {drivers} drivers were granted {same}{when}.", race, holders
         )
+
+
+def _of_sequence(race: Race, taken: str) -> Violation:
+    """Return the violation of a sequence, named after the last request that was no ordinary booking."""
+    last = race.steps[-1]
+    held = next(call.window for call in race.excess if call is not last)
+    granted = f"a driver was granted a point {taken}"
+    if held is not None and last.window is not None:
+        begun = ", which had begun" if race.began_at else ""
+        granted += f", for {last.window.words} beside a booking for {held.words}{begun}"
+    change = next((call for call in reversed(race.steps) if call.booking is not None), last)
+    if change.is_repeated:
+        check = Check.REPEATED
+        cause = f"After a repeated {'cancellation' if change.function == 'cancel' else 'booking'},"
+    elif change.function == "cancel":
+        check = Check.RELEASED_ONCE
+        cause = "After the cancellation of another booking,"
+    else:
+        check = Check.CHECKED
+        cause = "When a booking was moved," if change.function == "move" else "No check:"
+    return Violation(check, f"{cause} {granted}. {_NO_RACE}", race, race.steps)
+
+
+def _of_lost_booking(race: Race, holders: list[Call], taken: str) -> Violation:
+    """Return the violation of a crowd over different points, with the other booking that was nearest in time."""
+    others = [call for call in race.overlapping() if call.is_accepted and call not in holders]
+    cancelled = [call for call in others if call.given_up_s < holders[-1].sent_s]
+    calls = sorted(cancelled or others, key=lambda call: abs(call.done_s - holders[0].done_s))[:1]
+    before = "drivers had booked different points together"
+    if cancelled:
+        before += ", and some had cancelled"
+        calls += calls[0].cancellations.values()
+    summary = f"Lost booking: after {before}, a point {taken} was granted again."
+    return Violation(Check.KEPT, summary, race, [*calls, *holders])
+
+
+def _of_spread(race: Race) -> Iterator[Violation]:
+    """Yield the bookings that only the owner's list has lost."""
+    for reading in race.in_the_end:
+        if reading.shows_too_few and not race.overbookings():
+            summary = f"A point was granted together with other points, and then listed {_too_free(reading.point)}."
+            yield Violation(Check.LISTED, summary, race, [*reading.holders, reading.call])
 
 
 def _handover_before(race: Race, grant: Call) -> tuple[Call, Call] | None:
@@ -197,7 +247,7 @@ def _of_cancellations(race: Race) -> Iterator[Violation]:
 def _of_crash(race: Race) -> Iterator[Violation]:
     if race.restart_error:
         summary = f"No restart: after kill -9 during bookings, {race.restart_error}."
-        yield Violation(Check.DURABLE, summary, race, (race.winners or race.attempts)[:1])
+        yield Violation(Check.DURABLE, summary, race, (race.winners or race.held_before or race.attempts)[:1])
     for reading in race.in_the_end:
         is_missing = reading.call.is_accepted and reading.shown is None and reading.holders
         if is_missing or reading.shows_too_few:
@@ -247,6 +297,7 @@ def _of_hang(race: Race) -> Iterator[Violation]:
 _FINDERS = {
     Kind.PROBE: _of_lists,
     Kind.CROWD: _of_crowd,
+    Kind.SPREAD: _of_spread,
     Kind.HANDOVER: _of_cancellations,
     Kind.CHURN: _of_cancellations,
     Kind.CRASH: _of_crash,
@@ -273,6 +324,8 @@ def tested_by(race: Race) -> list[Check]:
     """Return the promises that a race could have broken."""
     if race.kind is Kind.CRASH:
         return _tested_by_crash(race)
+    if race.kind is Kind.SPREAD:
+        return [Check.KEPT] if sum(call.is_accepted for call in race.overlapping()) > 1 else []
     is_race = is_decided(race) and bool(race.overlapping())
     is_contested = is_race and (bool(race.winners) or race.was_free)
     listed = [reading for reading in race.in_the_end if reading.shown is not None]
@@ -283,7 +336,8 @@ def tested_by(race: Race) -> list[Check]:
         reading.holders and reading.call.target != reading.holders[-1].target for reading in listed
     )
     tested = {
-        Check.CHECKED: race.kind is Kind.PROBE and any(map(_is_turned_away, race.attempts)),
+        Check.REPEATED: any(call.is_repeated and call.outcome is not Outcome.UNKNOWN for call in race.steps),
+        Check.CHECKED: race.kind in (Kind.PROBE, Kind.SEQUENCE) and any(map(_is_turned_away, race.attempts)),
         Check.ONE_WINNER: is_contested,
         Check.RELEASED_ONCE: race.kind is Kind.HANDOVER and _is_kept_after_handover(race),
         Check.NO_HANG: is_race and not any(call.is_unanswered for call in race.attempts),
@@ -325,7 +379,7 @@ def _tested_by_crash(race: Race) -> list[Check]:
     interrupted = [call for call in race.attempts if call.sent_s < killed_s < call.done_s]
     has_counts = any(reading.shown is not None for reading in (*race.in_the_end, *race.recounts))
     tested = {
-        Check.DURABLE: any(call.done_s <= killed_s for call in race.winners),
+        Check.DURABLE: any(call.done_s <= killed_s for call in (*race.winners, *race.held_before)),
         Check.WHOLE_AFTER_CRASH: has_counts and any(call.function == "trip" for call in interrupted),
     }
     return [check for check, is_tested in tested.items() if is_tested]

@@ -6,8 +6,8 @@ import time
 from itertools import cycle, islice
 
 from sim.errors import TargetError
-from sim.outside.checks import half_trips
 from sim.outside.containers import ContainerServer
+from sim.outside.holding import check_holding
 from sim.outside.processes import Process
 from sim.outside.races import Racer
 from sim.outside.record import Call, Kind, Point, Race, Reading, letter
@@ -22,19 +22,24 @@ _POINTS_MIN = 5
 """Minimum number of an owner's free points that a kill may use, even if later kills then get none: enough for two
 trips and a reservation.
 """
-_POLL_S = 0.5
+_EARLIER_POINTS_MAX = 8
+"""Maximum number of points with earlier bookings that a kill checks. Only the newest count: bookings may expire."""
 
 
 async def play_crash(
     victim: Process | ContainerServer, racer: Racer, trips: TripRacer, bench: Bench, kills_left: int
 ) -> Race | None:
-    """Play one kill with a share of the free points. Return None if there are too few free points."""
-    lists_tell = bench.servers.adapter.has_lists and not bench.servers.hides_full_points
+    """Play one kill with a share of the free points, and the run's earlier bookings. Return None if there are neither."""
+    lists_tell = bench.servers.lists_tell
     spare = [] if lists_tell else (await _free_points(victim.url, 1, bench))[:1]
     calls = await _planned(victim.url, trips, bench, spare, kills_left)
-    if not calls:
+    before = Race(Kind.PROBE, victim.url)
+    earlier = await check_holding(before, _earlier_points(victim.url, calls, bench), bench, within_s=0)
+    earlier = [point for point in earlier if all(seen.is_right for seen in before.in_the_end if seen.point is point)]
+    if not calls and not earlier:
         return None
     race = racer.begin(Kind.CRASH, victim.url, [point for call in calls for point in call.points])
+    race.held_before = [call for point in earlier for call in point.holders()]
     await bench.servers.sign_in(len(calls))
     await _book_and_kill(race, calls, victim, bench)
     await victim.wait_until_gone()
@@ -45,12 +50,25 @@ async def play_crash(
         return race
     bench.servers.on_restart(victim.url)
     bench.supply.on_restart(victim.url)
+    points = list(dict.fromkeys([*(point for call in race.attempts for point in call.points), *earlier]))
     if lists_tell:
-        await _watch_lists(race, bench)
+        await check_holding(race, points, bench, bench.servers.settings.sync_s)
+        race.is_finished = all(reading.call.is_accepted for reading in race.in_the_end)
     else:
-        await _book_again(race, spare, bench)
+        await _book_again(race, points, spare, before, bench)
     await racer.release(race.winners)
     return race
+
+
+def _earlier_points(owner: str, planned: list[Call], bench: Bench) -> list[Point]:
+    """Return the points with the run's newest bookings at a server.
+
+    Drivers who will book again are left out, because a new booking may replace a driver's earlier booking.
+    """
+    booking_again = {call.driver for call in planned if bench.servers.adapter.login}
+    held = (point for point in bench.servers.points if point.owner == owner and point.holders())
+    points = [point for point in held if booking_again.isdisjoint(call.driver for call in point.holders())]
+    return sorted(points, key=lambda point: point.holders()[-1].done_s)[-_EARLIER_POINTS_MAX:]
 
 
 async def _free_points(owner: str, count: int, bench: Bench) -> list[Point]:
@@ -119,36 +137,28 @@ async def _book_and_kill(race: Race, calls: list[Call], victim: Process | Contai
     kill()
 
 
-async def _watch_lists(race: Race, bench: Bench) -> None:
-    """Read the owners' lists until all bookings are shown correctly, or ``sync_s`` have passed."""
-    points = list(dict.fromkeys(point for call in race.attempts for point in call.points))
-    owners = list(dict.fromkeys(point.owner for point in points))
-    until_s = time.perf_counter() + bench.servers.settings.sync_s
-    while True:
-        is_last = time.perf_counter() >= until_s
-        lists = await together(bench.servers.read_list(owner, points) for owner in owners)
-        race.in_the_end = [Reading.of(lists[owners.index(point.owner)], point) for point in points]
-        is_settled = all(reading.is_right for reading in race.in_the_end) and not any(half_trips(race))
-        if is_last or is_settled:
-            race.is_finished = all(call.is_accepted for call in lists)
-            return
-        await asyncio.sleep(_POLL_S)
-
-
-async def _book_again(race: Race, spare: list[Point], bench: Bench) -> None:
+async def _book_again(race: Race, points: list[Point], spare: list[Point], before: Race, bench: Bench) -> None:
     """Recount the stops of unconfirmed trips, and try to overbook the points that were won.
 
-    A refusal proves something only if a point that stayed free is still granted, and nobody else holds a place.
+    A refusal proves something only if nobody else holds a place, and the server still knows its points: a point that
+    stayed free is granted, or else the full points are refused with the same statuses as ``before`` the kill.
     """
-    won = [point for call in race.winners for point in call.points]
+    won = [point for point in points if point.holders()]
     for point in won:
         point.is_doubtful |= not bench.supply.was_free(point)
     await asyncio.sleep(bench.servers.settings.sync_s)
     unconfirmed = [call for call in race.attempts if call.function == "trip" and not call.is_accepted]
     race.recounts += await recount_stops(unconfirmed, bench)
-    for point in won:
-        race.attempts += await bench.overfill(point, point.owner)
+    sent = len(race.attempts)
+    await check_holding(race, won, bench, within_s=0)
+    refusals = _refusals(race.attempts[sent:])
+    refuses_alike = bool(refusals) and refusals == _refusals(before.attempts)
     controls = [await bench.servers.book(Call("reserve", point.owner, [point], "A")) for point in spare]
     can_tell = not all(point.is_doubtful for point in won)
-    race.is_finished = can_tell and any(call.is_accepted for call in controls)
+    knows_points = any(call.is_accepted for call in controls) if spare else refuses_alike
+    race.is_finished = (can_tell and knows_points) or bool(race.overbookings())
     await bench.servers.release(controls)
+
+
+def _refusals(calls: list[Call]) -> set[int]:
+    return {call.last.status for call in calls if call.is_refused}

@@ -4,15 +4,16 @@ import asyncio
 import random
 import time
 from collections.abc import Sequence
-from dataclasses import replace
 from http import HTTPStatus
 from itertools import cycle, islice
 from math import inf
 
-from sim.outside.record import CONFLICTING, Call, Kind, Point, Race, Reading, Window, letter
+from sim.outside.holding import check_holding
+from sim.outside.record import Call, Kind, Point, Race, Reading, letter
 from sim.outside.recount import recount_stops
 from sim.outside.servers import together
 from sim.outside.trial import Bench
+from sim.outside.windows import VARIANTS
 
 _CHURN_POINTS = 3
 _CHURN_CALLS_MAX = 3_000
@@ -44,32 +45,15 @@ class Racer:
 
     # One request at a time
 
-    async def probe(self, owner: str, held: Window = Window.EQUAL) -> None:
-        """Fill a point for a window, and try to book the point in each kind of window, and again after the
-        cancellation.
-        """
+    async def probe(self, owner: str) -> None:
+        """Fill a point, and try to book the point once more, and again after the cancellation."""
         points = [self._bench.tried[owner]] if self._supply.is_scarce else await self._supply.take(owner)
         if not points:
             return
         race = self.begin(Kind.PROBE, owner, points)
-        (point,) = points
-        race.attempts += await self._bench.overfill(point, owner, held)
-        is_full = len(point.holders()) == point.room
-        if self._adapter.has_windows and is_full:
-            other_windows = [window for window in CONFLICTING if window is not held]
-            for number, window in enumerate(other_windows, point.room + 1):
-                race.attempts.append(await self._servers.book(Call("reserve", owner, points, letter(number), window)))
-            if held is Window.EQUAL:
-                await self._probe_touching(point)
+        race.attempts += await self._bench.overfill(points[0], owner)
         await self._cancel_all(race, rebooks=True)
         race.is_finished = True
-
-    async def _probe_touching(self, point: Point) -> None:
-        later = replace(point, bookings=[])
-        call = await self._servers.book(Call("reserve", point.owner, [later], letter(point.room + 3), Window.TOUCHING))
-        if call.is_refused:
-            self._bench.warnings.append(f"a window that begins when another ends was refused: {call.last}")
-        await self._servers.release([call])
 
     # Crowds
 
@@ -85,10 +69,28 @@ class Racer:
         (point,) = points
         size += point.room - len(point.holders()) - 1
         race = self.begin(Kind.CROWD, owner, points, list(islice(cycle(through), size)))
-        windows = cycle(CONFLICTING)
-        calls = [Call("reserve", target, points, window=next(windows)) for target in race.through]
+        variants = cycle(VARIANTS)
+        calls = [Call("reserve", target, points, variant=next(variants)) for target in race.through]
         await self.play_crowd(race, calls)
         return race
+
+    async def spread(self, owner: str, size: int) -> None:
+        """Let up to ``size`` drivers book different points at the same moment, and check that all bookings hold."""
+        points = await self._supply.take(owner, size)
+        if len(points) < 2:
+            return
+        race = self.begin(Kind.SPREAD, owner, points)
+        if await self.are_listed(race):
+            calls = [Call("reserve", owner, [point], letter(number)) for number, point in enumerate(points)]
+            await self._release_crowd(race, calls)
+            sync_s = self._servers.settings.sync_s
+            holding = await check_holding(race, points, self._bench, sync_s)
+            if self._adapter.cancel is not None and len(holding) == len(points):
+                # Bookings that were made together may have got the same id.
+                await self.release(calls[1::2])
+                await check_holding(race, points[::2], self._bench, sync_s)
+            await self.release(race.winners)
+        race.is_finished = True
 
     async def play_crowd(self, race: Race, calls: list[Call]) -> None:
         """Send the calls of a race at the same moment, and check the resulting state of the points."""
@@ -112,10 +114,13 @@ class Racer:
     def _has_place(self, point: Point) -> bool:
         """Whether a point certainly has a free place.
 
-        Without lists, a cancellation may take ``sync_s`` to have effect.
+        Without lists, a cancellation may take ``sync_s`` to have effect, also the cancellation of a sequence.
         """
         lag_s = 0 if self._adapter.has_lists else self._servers.settings.sync_s
-        return point.most_holders(time.perf_counter() - lag_s) < point.room
+        since_s = time.perf_counter() - lag_s
+        copies = (race.points[0] for race in self.races if race.kind is Kind.SEQUENCE and race.points[0].id == point.id)
+        is_being_freed = any(copy.most_holders(since_s) > copy.most_holders() for copy in copies)
+        return point.most_holders(since_s) < point.room and not is_being_freed
 
     async def _was_due(self, refused: Call) -> bool:
         """Whether a driver of a wholly refused crowd should have won.
@@ -125,7 +130,9 @@ class Racer:
         is_known_free = refused.points[0].creation is not None or self._adapter.has_lists
         if is_known_free and self._adapter.login is None:
             return True
-        call = await self._servers.book(Call("reserve", refused.target, refused.points, refused.driver, refused.window))
+        call = await self._servers.book(
+            Call("reserve", refused.target, refused.points, refused.driver, refused.variant)
+        )
         await self._servers.release([call])
         if call.is_refused:
             self._bench.warnings.append(f"a point was refused to a crowd, and to one driver alone: {call.last.answer}")
@@ -224,9 +231,9 @@ class Racer:
     async def _rebook(self, point: Point) -> Call:
         """Book a point that should be free, again and again within ``sync_s``. Returns the last try."""
         until_s = time.perf_counter() + self._servers.settings.sync_s
-        window = next((call.window for call in reversed(point.bookings) if call.is_accepted), Window.EQUAL)
+        variant = next((call.variant for call in reversed(point.bookings) if call.is_accepted), 0)
         while True:
-            call = await self._servers.book(Call("reserve", point.owner, [point], letter(point.room + 1), window))
+            call = await self._servers.book(Call("reserve", point.owner, [point], letter(point.room + 1), variant))
             if not call.is_refused or call.sent_s >= until_s:
                 await self._servers.release([call])
                 return call
@@ -310,7 +317,7 @@ class Racer:
         """Reserve and cancel until the time is over, or the server is too busy for a decision."""
         rng = random.Random(driver)  # noqa: S311 - no secret
         while time.perf_counter() < until_s and len(race.attempts) < _CHURN_CALLS_MAX:
-            call = Call("reserve", rng.choice(race.through), [rng.choice(race.points)], driver, rng.choice(CONFLICTING))
+            call = Call("reserve", rng.choice(race.through), [rng.choice(race.points)], driver, rng.choice(VARIANTS))
             race.attempts.append(call)
             await self._servers.book(call)
             if call.is_accepted:

@@ -7,33 +7,15 @@ contradicts these bounds, so a call without a decision never causes a violation.
 
 from collections.abc import Iterator
 from dataclasses import dataclass, field
-from datetime import date
-from enum import Enum, StrEnum, auto
+from datetime import date, datetime
+from enum import StrEnum, auto
 from math import inf
 from typing import Any
+from urllib.parse import unquote_plus
 
 from sim.measure.columns import Outcome
 from sim.outside.http import Exchange
-
-
-class Window(Enum):
-    """The start and end hour of a booking: whole hours, for servers with hourly slots.
-
-    All windows but ``TOUCHING`` have an hour in common.
-    """
-
-    EQUAL = (10, 12)
-    OVERLAPPING = (11, 13)
-    ENCLOSING = (9, 13)
-    TOUCHING = (12, 14)
-
-    @property
-    def words(self) -> str:
-        """The hours as written in reports: ``10:00 to 12:00``."""
-        return " to ".join(f"{hour}:00" for hour in self.value)
-
-
-CONFLICTING = (Window.EQUAL, Window.OVERLAPPING, Window.ENCLOSING)
+from sim.outside.windows import Window
 
 
 @dataclass(slots=True, eq=False)
@@ -104,7 +86,9 @@ class Call:
     points: list[Point] = field(default_factory=list)
     driver: str = ""
     """The driver's letter in the report."""
-    window: Window = Window.EQUAL
+    variant: int = 0
+    """Which of the day's conflicting windows a booking asks for, unless ``window`` is given."""
+    window: Window | None = None
     name: str = ""
     """The driver's name at the server."""
     exchanges: list[Exchange] = field(default_factory=list)
@@ -119,6 +103,25 @@ class Call:
     bookings.
     """
     cancellations: dict[Point, "Call"] = field(default_factory=dict)
+    booking: "Call | None" = None
+    """The booking that this call cancels, moves or repeats."""
+    is_repeated: bool = False
+
+    def follow_up(self, function: str, window: Window | None = None, *, is_repeated: bool = False) -> "Call":
+        """Return a call with which this booking's driver cancels, moves or repeats the booking."""
+        call = Call(function, self.target, self.points, self.driver, window=window, name=self.name, booking=self)
+        call.is_repeated = is_repeated
+        return call
+
+    @property
+    def sent_text(self) -> str:
+        """The paths and bodies of the call's requests, without URL encoding."""
+        parts = []
+        for exchange in self.exchanges:
+            is_form = "urlencoded" in exchange.sent_headers.get("Content-Type", "")
+            body = exchange.body or ""
+            parts += [unquote_plus(exchange.path), unquote_plus(body) if is_form else body]
+        return " ".join(parts)
 
     @property
     def last(self) -> Exchange:
@@ -226,7 +229,11 @@ class Kind(StrEnum):
 
     PROBE = auto()
     """Requests are sent one at a time."""
+    SEQUENCE = auto()
+    """Drawn requests are sent one at a time, and compared with a model."""
     CROWD = auto()
+    SPREAD = auto()
+    """Each driver of a crowd books another point."""
     HANDOVER = auto()
     """A driver gets a point while a cancellation is under way, and a third driver then asks for the same point."""
     CHURN = auto()
@@ -257,6 +264,14 @@ class Race:
     after_cancelling: list[Reading] = field(default_factory=list)
     rebookings: list[Call] = field(default_factory=list)
     """The last attempt to book, within ``sync_s``, each point that was certainly free after a cancellation."""
+    steps: list[Call] = field(default_factory=list)
+    """All calls of a sequence, in their order."""
+    excess: list[Call] = field(default_factory=list)
+    """The grants of a sequence that, by the model, hold more places than the point has."""
+    began_at: datetime | None = None
+    """The time at which a sequence began, if its windows lie around that time."""
+    held_before: list[Call] = field(default_factory=list)
+    """The bookings of earlier races that are checked after a kill."""
     killed_s: float | None = None
     """The time at which the owner was killed."""
     restart_error: str = ""
@@ -275,17 +290,19 @@ class Race:
 
     def overbookings(self) -> list[list[Call]]:
         """Return the holders after each of the race's grants that exceeded a point's places."""
+        if self.kind is Kind.SEQUENCE:
+            return [self.excess] if self.excess else []
         winners = set(self.winners)
         points = dict.fromkeys(point for call in self.winners for point in call.points)
         return [holders for point in points for holders in point.overbookings() if holders[-1] in winners]
 
     def overlapping(self) -> set[Call]:
-        """Return the attempts that overlapped in time with another attempt for the same point."""
+        """Return the attempts that overlapped in time with another attempt of their crowd, or for the same point."""
         by_point: dict[Point, list[Call]] = {}
         for call in self.attempts:
             if not call.exchanges:
                 continue
-            points = self.points[:1] if self.kind is Kind.CROWD else call.points
+            points = self.points[:1] if self.kind in (Kind.CROWD, Kind.SPREAD) else call.points
             for point in points:
                 by_point.setdefault(point, []).append(call)
 

@@ -15,9 +15,10 @@ from sim.errors import ReportError
 from sim.experiments.page import page_environment, style_of_pages
 from sim.files import replace_file
 from sim.measure.run_metadata import FAIL, INVALID, NO_DATA, PASS
-from sim.outside.advice import ADVICE
+from sim.outside.advice import advice_for
 from sim.outside.checks import Check, is_decided, tested_by, violations_of, warnings_of
-from sim.outside.evidence import curl_lines, diagram_of
+from sim.outside.commands import curl_lines
+from sim.outside.evidence import diagram_of
 from sim.outside.record import Kind, Race
 from sim.outside.servers import Servers
 from sim.outside.trial import Bench
@@ -30,7 +31,6 @@ from sim.wording import count
 
 _NOT_FROM_OUTSIDE = (
     "that a reservation survives a power cut",
-    "that a repeated request takes effect only once",
     "what happens while servers, their broker or their database can't reach each other",
     "that the database holds what the responses say",
 )
@@ -104,7 +104,9 @@ def build_report(name: str, command: str, bench: Bench, races: Sequence[Race], g
         tried = broken | {race for race in races if check in tested[race]}
         if own:
             verdict = FAIL
-            examples.append(Example(diagram_of(own[0]), curl_lines(own[0], servers.settings.sync_s), *ADVICE[check]))
+            examples.append(
+                Example(diagram_of(own[0]), curl_lines(own[0], servers.settings.sync_s), *advice_for(own[0]))
+            )
         else:
             verdict = PASS if tried else NO_DATA
         checks.append(CheckResult(check, verdict, len(tried), len(broken), check.unit))

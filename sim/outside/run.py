@@ -1,4 +1,4 @@
-"""Plays a scenario's probes, handovers, crowds, churn and trips within about a minute, and then the crashes."""
+"""Plays a scenario's probes, handovers, sequences, crowds, churn and trips within about a minute, and then the crashes."""
 
 import asyncio
 import time
@@ -14,8 +14,9 @@ from sim.outside.gaps import Phase, gaps_of
 from sim.outside.hangs import check_alone, stall_after
 from sim.outside.http import NoDecision
 from sim.outside.races import Racer
-from sim.outside.record import CONFLICTING, Call, Kind, Race, Window
+from sim.outside.record import Call, Kind, Race
 from sim.outside.report import RaceReport, build_report, write_history
+from sim.outside.sequences.playing import Sequencer
 from sim.outside.servers import together
 from sim.outside.trial import Bench, tried_servers
 from sim.outside.trips import POINTS_PER_RACE, TripRacer
@@ -29,6 +30,11 @@ The rest of a minute is left for the last crowd and the report.
 """
 _TRIPS_SHARE = 0.4
 """The share of the races' time that trips get, if the adapter has trips."""
+_SEQUENCES_SHARE = 0.25
+"""The time in which sequences may begin, as a share of the races' time."""
+_SPREADS_S = 2.0
+_CROWDS_PER_SPREAD = 16
+"""Number of crowds at one point for each crowd over different points."""
 _SHRINK_S = 6.0
 _RELEASE_S = 4.0
 _SHRINK_TRIES = 8
@@ -48,7 +54,7 @@ async def run_races(
         run = _Run(bench, scenario.time.duration_s)
         try:
             if not bench.failure:
-                await run.play()
+                await run.play(scenario.seed)
         except NoDecision as error:
             bench.failure = f"a sign-in got no decision from {error}"
         finally:
@@ -92,7 +98,7 @@ class _Run:
     def _is_over(self) -> bool:
         return self._is_overbooked or self._stall is not None
 
-    async def play(self) -> None:
+    async def play(self, seed: int) -> None:
         bench = self._bench
         places = max(point.places for point in bench.tried.values())
         await self._servers.sign_in(self._settings.crowd + places + 1)
@@ -100,10 +106,13 @@ class _Run:
             await self._probes()
         if Phase.CHURN in self._phases:
             await self._handovers()
+        await self._sequences(seed)
         if Phase.TRIPS in self._phases and bench.supply.is_scarce:
             self._trip_racer.keep_routes()
         self._set_points_aside(self._phases)
-        await self._crowds()
+        # The crowds use up the points that can run out.
+        for play_crowds in (self._spreads, self._crowds) if bench.supply.runs_out else (self._crowds, self._spreads):
+            await play_crowds()
         if bench.supply.is_scarce and self._stall is None:  # now that the races have had all points
             await self._probes()
         for phase, play_phase in zip(Phase, (self._churn, self._trips, self._crashes), strict=True):
@@ -166,9 +175,34 @@ class _Run:
         return _SIDE_BY_SIDE if are_apart and not self._servers.chooses_points else 1
 
     async def _probes(self) -> None:
-        windows = CONFLICTING if self._adapter.has_windows else [Window.EQUAL]
-        steps = (partial(self.racer.probe, owner, window) for owner in self._bench.owners for window in windows)
-        await self._play(steps, _RACES_UNTIL_S)
+        await self._play((partial(self.racer.probe, owner) for owner in self._bench.owners), _RACES_UNTIL_S)
+
+    async def _sequences(self, seed: int) -> None:
+        untested = self._bench.untested
+        if self._bench.supply.is_scarce:
+            untested.append("sequences of requests: without create or cancel, the races need all points")
+        elif self._servers.chooses_points:
+            untested.append("sequences of requests: the server chooses the points")
+        elif not self._is_over:
+            sequencer = Sequencer(self.racer, self._bench, seed)
+            await self._play(sequencer.sequences(), self._races_s * _SEQUENCES_SHARE)
+            untested += sequencer.untested()
+
+    async def _spreads(self) -> None:
+        if self._is_over:
+            return
+        await self._play(self._spread_crowds(), _SPREADS_S)
+        if not any(race.kind is Kind.SPREAD for race in self.racer.races):
+            self._bench.untested.append("crowds over different points: there are too few free points")
+
+    def _spread_crowds(self) -> Iterator[Step]:
+        """Yield crowds over different points. Where points run out, each owner has one small crowd, if any."""
+        supply = self._bench.supply
+        rounds = 1 if supply.runs_out else 1 + self._settings.points // _CROWDS_PER_SPREAD
+        size = 2 if supply.runs_out else self._settings.crowd
+        for owner in self._bench.owners * rounds:
+            if supply.has_spare(owner, size + 1):
+                yield partial(self.racer.spread, owner, size)
 
     async def _handovers(self) -> None:
         if not self._is_over:

@@ -6,8 +6,6 @@ import time
 from collections.abc import Coroutine, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from datetime import datetime
-from datetime import time as time_of_day
 from http import HTTPStatus
 from itertools import count
 from typing import Any, TypeVar
@@ -67,6 +65,11 @@ def _says_no(call: Call) -> bool:
     return call.function != "create" and (call.result is False or (call.result is None and is_booking))
 
 
+def _failed_exchanges(call: Call) -> str:
+    """Return a line for each refused request of a call, and for the last request, which often only shows the effect."""
+    return "\n".join(str(exchange) for exchange in call.exchanges if exchange.is_refusal or exchange is call.last)
+
+
 class Servers:
     """The targets, reached through an adapter."""
 
@@ -106,6 +109,17 @@ class Servers:
         """Allows one sign-in at a time: many servers lose a user when two register at once."""
         self._held: dict[str, list[Call]] = {}
         """The granted bookings, by driver's name."""
+        self._moved: dict[Call, Call] = {}
+        """The last move that has given each booking a new id."""
+
+    @property
+    def lists_tell(self) -> bool:
+        """Whether the lists show if a booking was lost. A list without the full points also lacks the lost points."""
+        return self.adapter.has_lists and not self.hides_full_points
+
+    def has_carried_window(self, call: Call) -> bool:
+        """Whether a call has certainly asked for its window, if it has one."""
+        return call.window is None or self.adapter.calendar.is_carried(call.window, call.sent_text)
 
     def new_name(self) -> str:
         """Return a name that no point or driver has."""
@@ -147,7 +161,9 @@ class Servers:
         driver.
         """
         first = call.points[0]
-        if self.adapter.login is not None:
+        if call.booking is not None:
+            call.name = call.booking.name
+        elif self.adapter.login is not None:
             call.name = f"{self.prefix}-{call.driver}"
         elif first.creation is not None and len(first.bookings) < self.settings.crowd:
             call.name = f"{first.name}-{call.driver}{len(first.bookings)}"
@@ -156,7 +172,8 @@ class Servers:
         ids = [point.id for point in call.points]
         arguments = [ids if call.function == "trip" else ids[0], self._driver(call.name)]
         if first.day is not None and takes_window(getattr(self.adapter, call.function)):
-            arguments += [datetime.combine(first.day, time_of_day(hour)).astimezone() for hour in call.window.value]
+            call.window = call.window or self.adapter.calendar.race_window(first.day, call.variant)
+            arguments += [call.window.start, call.window.end]
         for point in call.points:
             point.bookings.append(call)
         await self._call(call, *arguments, timeout_s=timeout_s)
@@ -197,9 +214,19 @@ class Servers:
             booking.given_up_s = min(booking.given_up_s, time.perf_counter())
         for point in won.points:
             target = won.target if won.function == "reserve" else point.owner
-            call = won.cancellations[point] = Call("cancel", target, [point], won.driver, name=won.name)
-            await self._call(call, point.id, won.result)
+            call = won.cancellations[point] = Call("cancel", target, [point], won.driver, name=won.name, booking=won)
+            await self.change(call)
         return list(won.cancellations.values())
+
+    async def change(self, call: Call) -> Call:
+        """Send the cancellation or the move of a booking. A move may give the booking a new id."""
+        won = call.booking
+        assert won is not None
+        times = [] if call.window is None else [call.window.start, call.window.end]
+        await self._call(call, call.points[0].id, self._moved.get(won, won).result, *times)
+        if call.function == "move" and call.is_accepted and not isinstance(call.result, bool | None):
+            self._moved[won] = call
+        return call
 
     def can_cancel(self, won: Call) -> bool:
         """Whether a booking is still to be cancelled. Trips stay, unless the points are needed again."""
@@ -275,7 +302,8 @@ class Servers:
                 for exchange in call.exchanges:  # their secrets may have any name
                     exchange.body = exchange.body and HIDDEN
                 if call.is_refused:
-                    raise TargetError(f"{call.last}\nthe sign-in has failed; check login in {self.adapter.file}")
+                    advice = f"the sign-in has failed; check login in {self.adapter.file}"
+                    raise TargetError(f"{_failed_exchanges(call)}\n{advice}")
                 if not call.is_accepted:
                     raise NoDecision(call.last)
                 for exchange in call.exchanges:
@@ -345,7 +373,7 @@ class Servers:
         is_lost = isinstance(failure, OSError | EOFError) and not isinstance(failure, FileNotFoundError)
         if failure is not None and not is_lost:
             raise self._error(call, failure) from failure
-        needs_no_server = call.function in ("points", "login") or (call.function == "trip" and _says_no(call))
+        needs_no_server = call.function in ("create", "points", "login") or (call.function == "trip" and _says_no(call))
         if http.was_used or not (self.adapter.has_imports or needs_no_server):
             raise TargetError(f"{self.adapter.file}: {call.function} sent no request; is an await missing?")
         exchange = Exchange(
@@ -375,7 +403,7 @@ class Servers:
         if self.settings.adapter is None:
             is_page = call.exchanges and call.last.text.lstrip().startswith("<")
             return self._error(call, ValueError()) if is_page else TargetError(str(error))
-        more = f"\nafter {call.last}" if call.exchanges else ""
+        more = f"\nafter {_failed_exchanges(call)}" if call.exchanges else ""
         if "coroutine" in str(error):
             more += "\nis an await missing?"
         elif isinstance(error, TypeError) and "Http.request()" in str(error):

@@ -2,7 +2,7 @@
 points.
 """
 
-from collections import defaultdict
+from collections import Counter, defaultdict
 from collections.abc import Collection
 from dataclasses import replace
 from datetime import date, datetime, timedelta
@@ -21,6 +21,8 @@ EXISTING_MAX = 500
 _FIRST_DAY = 2
 _LAST_DAY = 90
 _SATURDAY = 5
+_DISTANT_WEEKS = 14
+"""Number of weeks from the first day to a day well after the last day."""
 _OFFERED_MAX = 100
 """Maximum number of an owner's points among which the stops of trips are chosen.
 
@@ -49,15 +51,21 @@ class Supply:
         self._offered: dict[str, list[Point]] = {}
         self._set_aside: dict[str, int] = {}
         """Number of free points that are kept for later phases, by owner."""
+        self._distant_uses: Counter[Any] = Counter()
+
+    @property
+    def runs_out(self) -> bool:
+        """Whether points can be neither created nor freed."""
+        return self._adapter.create is None and self._adapter.cancel is None
 
     @property
     def is_scarce(self) -> bool:
         """Whether each point can be used only once."""
-        return self._adapter.create is None and self._adapter.cancel is None and not self._adapter.has_windows
+        return self.runs_out and not self._adapter.has_windows
 
     def free_count(self, owner: str) -> float:
         """Return how many more points an owner can hand out: infinite if points can be created or cancelled."""
-        if self._adapter.create is not None or self._adapter.cancel is not None:
+        if not self.runs_out:
             return inf
         return len(self._free(owner)) + len(self._days_left(owner)) * len(self._offered[owner])
 
@@ -143,8 +151,9 @@ class Supply:
     def _days_left(self, owner: str) -> list[date]:
         """Return the days on which an owner's points can still be offered. Without time windows, there are none."""
         days = (self._first_day + timedelta(later) for later in range(_LAST_DAY - _FIRST_DAY + 1))
+        weekdays = self._adapter.calendar.weekdays
         last_used = self._days.get(owner, date.min)
-        return [day for day in days if self._adapter.has_windows and day.weekday() < _SATURDAY and day > last_used]
+        return [day for day in days if self._adapter.has_windows and day.weekday() in weekdays and day > last_used]
 
     def add_day(self, owners: Collection[str]) -> bool:
         """Offer the existing points of some owners on a further, common day. Return False if no such day is left."""
@@ -155,6 +164,12 @@ class Supply:
             self._days[owner] = days[0]
             self._add(owner, [replace(point, day=days[0], bookings=[]) for point in self._offered[owner]])
         return True
+
+    def distant_day(self, point: Point) -> date:
+        """Return a weekday after those of the races, and two weeks after the point's previous such day."""
+        weeks = _DISTANT_WEEKS + 2 * self._distant_uses[point.id]
+        self._distant_uses[point.id] += 1
+        return self._first_day + timedelta(weeks=weeks)
 
     async def take(self, owner: str, count: int = 1) -> list[Point]:
         """Return ``count`` free points, or as many as there are."""
@@ -192,15 +207,14 @@ class Supply:
         return point.creation is not None or point.was_filled or not self.held_by_others()
 
     def held_by_others(self) -> list[Point]:
-        """Return the existing points that have refused a driver without ever being filled by the run.
+        """Return the existing points that have refused a driver although the run can't have filled them.
 
         Places of these points were taken before the run, and no list has said so. A trip's refusal may have other
         causes.
         """
         existing = (point for point in self._servers.points if point.creation is None and not self._adapter.has_lists)
         without_trips = (point for point in existing if all(call.function != "trip" for call in point.bookings))
-        refusing = (point for point in without_trips if any(call.is_refused for call in point.bookings))
-        return [point for point in refusing if not point.was_filled]
+        return [point for point in without_trips if not point.was_filled and _has_refused_with_room(point)]
 
     async def _create_some(self, owner: str, count: int) -> list[Point]:
         points = []
@@ -231,6 +245,12 @@ class Supply:
         if point.creation is None:
             self.existing[point.owner] = [other for other in self.existing[point.owner] if other is not point]
 
+    def retire(self, point: Point) -> None:
+        """Use a point no more, and offer a further day if the point was its owner's last."""
+        self.drop(point)
+        if not self.existing.get(point.owner):
+            self.add_day([point.owner])
+
     def share(self, owner: str, other: str) -> None:
         """Record that the same id means the same point at two servers.
 
@@ -251,6 +271,12 @@ class Supply:
         again.
         """
         self._created_ids[target].clear()
+
+
+def _has_refused_with_room(point: Point) -> bool:
+    """Whether a point has refused a driver whom the run's own bookings, even those under way, don't explain."""
+    refused = (call for call in point.bookings if call.is_refused)
+    return any(point.is_doubtful or point.most_holders(call.sent_s, call.done_s) < point.room for call in refused)
 
 
 def _is_listed_free(listed: Call, point: Point) -> bool:

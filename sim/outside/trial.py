@@ -1,7 +1,7 @@
 """The trial before any load: reserves one point for each pair of owner and asked server, and so checks the adapter."""
 
 import asyncio
-from collections.abc import AsyncIterator, Coroutine, Iterable
+from collections.abc import AsyncIterator, Collection, Coroutine, Iterable
 from contextlib import AsyncExitStack, asynccontextmanager
 from dataclasses import dataclass, field
 from itertools import permutations
@@ -16,7 +16,7 @@ from sim.outside.adapter import load_adapter
 from sim.outside.containers import ContainerServer, container_servers
 from sim.outside.http import NoDecision, open_session
 from sim.outside.processes import Process
-from sim.outside.record import Call, Point, Window, letter
+from sim.outside.record import Call, Point, letter
 from sim.outside.seed import ADVICE, Seed
 from sim.outside.servers import Servers, together
 from sim.outside.supply import PLACES_MAX, Supply
@@ -78,16 +78,17 @@ class Bench:
         await servers.release(calls)
         return calls[-1].is_refused or calls[-1].is_crashed
 
-    async def overfill(self, point: Point, target: str, window: Window = Window.EQUAL) -> list[Call]:
+    async def overfill(self, point: Point, target: str, busy: Collection[str] = ()) -> list[Call]:
         """Reserve a point's free places one after the other, and then an extra place.
 
-        Stops at the first failed booking.
+        Stops at the first failed booking. The drivers in ``busy`` don't take part.
         """
         calls: list[Call] = []
         holders = {call.driver for call in point.holders()}
-        drivers = [driver for driver in map(letter, range(point.room + 1)) if driver not in holders]
+        excluded = {*holders, *busy}
+        drivers = [driver for driver in map(letter, range(point.room + 1 + len(excluded))) if driver not in excluded]
         for driver in drivers[: max(1, point.room + 1 - len(holders))]:
-            calls.append(await self.servers.book(Call("reserve", target, [point], driver, window)))
+            calls.append(await self.servers.book(Call("reserve", target, [point], driver)))
             if not calls[-1].is_accepted:
                 break
         return calls

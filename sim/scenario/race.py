@@ -26,7 +26,7 @@ class StartedServer(ScenarioModel):
 
 class RaceSettings(ScenarioModel):
     """Races against any reservation server, which `--target` or `servers` names (docs/tutorials/test_your_server.md). Of the other
-    keys only `name`, `time.duration_s` and, for `recarga capacity`, `slo` count. Without kills, a run takes about a minute at most.
+    keys only `name`, `seed`, `time.duration_s` and, for `recarga capacity`, `slo` count. Without kills, a run takes about a minute at most.
     """
 
     adapter: _Text | None = None

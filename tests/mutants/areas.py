@@ -87,7 +87,9 @@ PROTECTED = {
         "sim/outside/record.py",
         "sim/outside/recount.py",
         "sim/outside/report.py",
+        "sim/outside/sequences/model.py",
         "sim/outside/supply.py",
+        "sim/outside/windows.py",
     ],
 }
 """The source that the command takes without a path, by what it protects."""

@@ -2,6 +2,7 @@
 
 import asyncio
 import json
+import re
 from pathlib import Path
 from threading import Event, Thread
 
@@ -58,14 +59,14 @@ def test_each_kind_of_server_passes_unless_it_has_a_race(parts: str, places: dic
     [
         ("points reserve cancel", "no-check", "a point that was already taken"),
         ("points reserve", "no-check", "a point that was already taken"),
-        ("points windows", "only-equal-windows", "for an overlapping window"),
-        ("points windows", "misses-windows-within", "for 10:00 to 12:00 beside one for 9:00 to 13:00"),
+        ("points windows", "only-equal-windows", r":00 beside a booking for .* 11:00 to 14:00"),
+        ("points windows", "misses-windows-within", r"12:00 to 13:00 beside a booking for .* 11:00 to 14:00"),
     ],
 )
 def test_a_server_without_a_check_is_not_said_to_have_a_race(parts: str, fault: str, words: str) -> None:
     assert run(parts, Bays(dict(THREE), fault=fault)).code == 1
     assert with_verdict("FAIL") == [Check.CHECKED]
-    assert words in report()["sentence"]
+    assert re.search(words, report()["sentence"])
 
 
 @pytest.mark.parametrize(
@@ -172,6 +173,22 @@ def test_create_that_repeats_an_id_is_a_wrong_adapter() -> None:
     Path("bays.py").write_text(Path("bays.py").read_text() + create)
     said = race(Bays(dict(THREE)), scenario="bays.yaml")
     assert said.code == 2 and "write points(http)" in said.err
+
+
+def test_create_may_return_a_name_without_a_request() -> None:
+    write_scenario("reserve")
+    create = "NAMES = iter(range(99))\nasync def create(http, name):\n    return next(NAMES)\n"
+    Path("bays.py").write_text(PARTS["reserve"] + create)
+    said = race(Bays({str(number): 1 for number in range(99)}), scenario="bays.yaml")
+    assert said.code == 0, said
+
+
+def test_a_failed_sign_in_also_shows_the_refusal_before_it() -> None:
+    write_scenario("points reserve")
+    login = "async def login(http, driver):\n    await http.post('/sign-up')\n    await http.post('/sign-in')\n"
+    Path("bays.py").write_text(Path("bays.py").read_text() + login)
+    said = race(Bays(dict(THREE)), scenario="bays.yaml")
+    assert said.code == 2 and "/sign-up: 404" in said.err and "/sign-in: 404" in said.err
 
 
 def test_a_used_folder_is_a_wrong_option() -> None:

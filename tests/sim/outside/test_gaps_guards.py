@@ -5,6 +5,7 @@ import pytest
 from sim.outside.gaps import Phase, gaps_of
 from sim.outside.record import Kind
 from sim.outside.report import build_report
+from tests.sim.outside.halls import Halls, Shape
 from tests.sim.outside.records import bench_of, bench_with, booking, point, race, returning
 
 
@@ -39,6 +40,13 @@ def test_the_advice_for_bookings_that_never_overlap_fits_the_protocol(speaks_htt
     bench.servers.speaks_http = speaks_http
     (gap,) = gaps_of(bench, [crowd(200, 409, apart_s=2)], [])
     assert advice in gap
+
+
+def test_a_kill_that_has_checked_no_booking_is_a_gap():
+    bench = bench_of(create=returning())
+    bench.processes.append(Halls(Shape()))
+    (gap,) = gaps_of(bench, [], [Phase.CRASHES])
+    assert gap.startswith("No booking was checked after a kill.")
 
 
 async def test_a_point_with_unknown_holders_is_the_only_gap():

@@ -87,10 +87,9 @@ def test_a_port_that_is_still_blocked_after_a_kill_is_waited_for():
     assert Path("tried").exists()
 
 
-def test_a_run_whose_kill_finds_no_seat_does_not_pass():
+def test_a_kill_that_finds_no_free_seat_checks_the_earlier_bookings():
     said = run("forgets", 2)
-    assert said.code == 3, said
-    assert "No booking was checked after a kill" in report()["sentence"]
+    assert (said.code, with_verdict("FAIL")) == (1, [Check.DURABLE]), said
 
 
 def test_half_a_trip_after_a_crash_is_found_without_a_list(monkeypatch):

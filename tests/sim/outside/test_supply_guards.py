@@ -75,6 +75,15 @@ async def test_points_that_a_list_lacks_or_shows_as_full_are_dropped():
     assert bench.supply.existing[OWNER] == [free]
 
 
+@pytest.mark.parametrize(("is_doubtful", "is_held"), [(False, False), (True, True)])
+async def test_a_booking_that_may_hold_the_last_place_explains_a_refusal(is_doubtful, is_held):
+    bench, bay = await bench_with({"p1": 2})
+    bay.is_doubtful = is_doubtful
+    for status in (200, 0, 409):
+        booking(status, bay)
+    assert bool(bench.supply.held_by_others()) is is_held
+
+
 async def test_after_an_unexplained_refusal_only_created_or_filled_points_were_certainly_free():
     bench, filled, unused, refusing = await bench_with(["p1", "p2", "p3"])
     booking(200, filled)

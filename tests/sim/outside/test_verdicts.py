@@ -115,6 +115,7 @@ def test_a_double_booking_of_windows_shows_them():
     run("points windows", bays(fault="race"))
     first, second = report()["violations"][0]["diagram"]["windows"]
     assert first["start"] < second["end"] and second["start"] < first["end"]
+    assert "unique" not in report()["violations"][0]["remedy"]
     assert 'class="overlap"' in Path("out/report.html").read_text()
 
 

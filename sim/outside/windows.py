@@ -1,0 +1,99 @@
+"""Time windows: what a server books, and whether a request has carried a window unchanged."""
+
+import re
+from contextlib import suppress
+from dataclasses import dataclass
+from datetime import UTC, date, datetime, time, timedelta
+
+HOUR = timedelta(hours=1)
+DAY = timedelta(days=1)
+_RACE_HOURS = ((0, 2), (1, 3), (-1, 3))
+"""Start and end of the races' free windows, in hours after the usual start. All have an hour in common."""
+VARIANTS = range(len(_RACE_HOURS))
+_ISO_TIME = re.compile(r"\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:\.\d+)?)?(?:Z|[+-]\d\d:?\d\d)?")
+_UNIX_TIME = re.compile(r"\b\d{10}(?:000|\.0)?\b")
+
+
+@dataclass(frozen=True, slots=True)
+class Window:
+    """The time of a booking, without the moment ``end``. Both times are aware."""
+
+    start: datetime
+    end: datetime
+
+    @property
+    def is_local(self) -> bool:
+        """Whether the window is written with this machine's UTC offset."""
+        return self.start.utcoffset() == self.start.astimezone().utcoffset()
+
+    @property
+    def is_within_a_day(self) -> bool:
+        """Whether start and end have the same date."""
+        return self.start.date() == self.end.date()
+
+    @property
+    def words(self) -> str:
+        """The window as written in reports: ``Mar 04 10:00 to 12:00``."""
+        last_day = "" if self.is_within_a_day else f"{self.end:%b %d} "
+        offset = "" if self.is_local else f" {self.start:%Z}"
+        return f"{self.start:%b %d %H:%M} to {last_day}{self.end:%H:%M}{offset}"
+
+
+@dataclass(frozen=True, slots=True)
+class Calendar:
+    """What a server books: free windows, slots or nights. All phases get their windows from the adapter's calendar."""
+
+    unit: timedelta = HOUR
+    """The distance between the usual starts of bookings."""
+    has_slots: bool = False
+    """Whether each booking lasts exactly one unit."""
+
+    @property
+    def weekdays(self) -> range:
+        """The weekdays of races. Stays are a day apart, because some servers count the day of departure as taken."""
+        return range(0, 5, 2 if self == NIGHTS else 1)
+
+    def usual_start(self, day: date) -> datetime:
+        """Return a day's local time at which most servers are open."""
+        return datetime.combine(day, time(12 if self == NIGHTS else 10))
+
+    def window(self, start: datetime, end: datetime) -> Window:
+        """Return the window that the server would book for two local times."""
+        if self.has_slots:
+            end = start + self.unit
+        return Window(start.astimezone(), end.astimezone())
+
+    def race_window(self, day: date, variant: int) -> Window:
+        """Return a window that conflicts with the day's other variants, and with no window of another day."""
+        first, last = _RACE_HOURS[variant] if self == FREE_WINDOWS else (0, 1)
+        start = self.usual_start(day)
+        return self.window(start + first * self.unit, start + last * self.unit)
+
+    def is_carried(self, window: Window, request: str) -> bool:
+        """Whether a request has certainly asked for a window.
+
+        An adapter may drop the offset, the minutes or the end's date, so that the server books another time. Every
+        adapter can send its own slots or nights, or whole hours of one day. Other windows must show in the request.
+        """
+        moments = [window.start, window.end]
+        sent = times_in(request).values()
+        if not window.is_local:
+            return {moment.isoformat() for moment in moments} <= {moment.isoformat() for moment in sent}
+        if self != FREE_WINDOWS or set(moments) <= set(sent):
+            return True
+        has_minutes = all(moment.minute == 0 or f"{moment:%H:%M}" in request for moment in moments)
+        return window.is_within_a_day and has_minutes
+
+
+FREE_WINDOWS = Calendar()
+NIGHTS = Calendar(DAY)
+
+
+def times_in(request: str) -> dict[str, datetime]:
+    """Return a request's ISO 8601 times and Unix times, by their text. A time without an offset counts as local."""
+    times = {text: datetime.fromtimestamp(int(text[:10]), UTC) for text in _UNIX_TIME.findall(request)}
+    for text in _ISO_TIME.findall(request):
+        with suppress(ValueError):
+            moment = datetime.fromisoformat(text)
+            times[text] = moment if moment.tzinfo else moment.astimezone()
+    return times
