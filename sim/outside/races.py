@@ -88,7 +88,9 @@ class Racer:
             if self._adapter.cancel is not None and len(holding) == len(points):
                 # Bookings that were made together may have got the same id.
                 await self.release(calls[1::2])
-                await check_holding(race, points[::2], self._bench, sync_s)
+                # A cancellation that names only the point may rightly free the point's other days.
+                freed_ids = {point.id for point in points[1::2]}
+                await check_holding(race, [point for point in points if point.id not in freed_ids], self._bench, sync_s)
             await self.release(race.winners)
         race.is_finished = True
 

@@ -184,7 +184,9 @@ class _Playback:
             if call.is_refused:
                 self.refused.append(step)
             self.race.excess = [self._grants[driver] for driver in self._model.excess()]
-            if self.race.excess or call.is_unanswered:
+            # After a refused first window, further bookings would only block the coming hours for the next sequence.
+            is_pointless = self._kind.is_now and not self._won
+            if self.race.excess or call.is_unanswered or is_pointless:
                 break
         await self._release()
         self.race.is_finished = True

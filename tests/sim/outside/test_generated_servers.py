@@ -76,6 +76,7 @@ async def test_a_right_server_with_few_points_of_several_places_passes_the_churn
         (Shape("nights", is_declared=False), "lists"),
         (Shape(cancels_by="driver"), "lists"),
         (Shape(cancels_by="point"), "repeated cancellations"),
+        (Shape(cancels_by="point", fixed_points=1), "repeated cancellations"),
         (Shape("places", cancels_by="point"), "repeated cancellations"),
         (Shape(cancels_by="reused-id"), "repeated cancellations"),
         (Shape(places=2, cancels_by="reused-id"), "repeated cancellations"),
