@@ -105,7 +105,8 @@ def window_of(span: Span, kind: WindowKind, calendar: Calendar, origin: datetime
     window = calendar.window(origin + span.start * unit, origin + span.end * unit)
     if span.offset_h is None:
         return window
-    zone = timezone(span.offset_h * HOUR)
+    offset = span.offset_h * HOUR
+    zone = timezone(-offset if offset == window.start.utcoffset() else offset)  # never this machine's own offset
     return Window(window.start.astimezone(zone), window.end.astimezone(zone))
 
 

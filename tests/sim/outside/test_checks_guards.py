@@ -29,6 +29,17 @@ def test_a_double_booking_is_reported_unless_the_server_has_no_check_at_all():
     assert broken(contest(200, 200), contest(200, 200, kind=Kind.PROBE, apart_s=2)) == [Check.CHECKED]
 
 
+@pytest.mark.parametrize(
+    ("is_listed", "status", "expected"), [(True, 409, []), (False, 409, [Check.LISTED]), (False, 200, [Check.KEPT])]
+)
+def test_a_crowd_over_different_points_has_lost_a_booking_if_its_place_is_granted_again(is_listed, status, expected):
+    bay = point()
+    spread = race(Kind.SPREAD, booking(200, bay), booking(200, point("p2")), booking(status, bay, sent_s=200))
+    spread.in_the_end = [reading(bay, is_listed)]
+    assert broken(spread) == expected
+    assert checks.tested_by(spread) == [Check.KEPT]
+
+
 def test_refusing_everybody_is_unfair_only_if_the_owner_was_asked_for_a_free_point():
     assert broken(contest(409, 409, was_free=True)) == [Check.FAIR_REFUSAL]
     assert broken(contest(409, 409)) == []
