@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from sim.outside.windows import DAY, FREE_WINDOWS, HOUR, NIGHTS, Calendar, Window
 
-_LEAD = timedelta(seconds=2)
+_LEAD = timedelta(seconds=1.5)
 """Longest time until a window begins that is booked just before its start."""
 _OFFSETS_H = (-8, -4, 5.5, 9)
 _FREE_STEPS = 4
@@ -87,7 +87,7 @@ class Step:
 def origin_of(kind: WindowKind, calendar: Calendar, day: date, now: datetime) -> datetime:
     """Return the local time at which a span of a kind begins if its ``start`` is 0."""
     if kind is WindowKind.BEGINNING:
-        return now.replace(microsecond=0) + _LEAD
+        return (now + _LEAD).replace(microsecond=0)
     if kind is WindowKind.BEGUN:
         today = calendar.usual_start(now.date())
         return today - DAY if calendar == NIGHTS else now - (now - today) % calendar.unit
