@@ -73,6 +73,10 @@ class Fleet:
         if replay is not None and replay.site is None and self.city.prices:
             warnings += idle_warnings(self._sessions, replay)
         add_power_sites(self.city, scenario, self.end_s, locate)
+        for site in self.city.power_sites:
+            if timetable := timetables.get(site.name):
+                site.returns = timetable.first_week()
+                site.timetable_s = timetable.partial_span_s()
         duration_s = scenario.time.duration_s
         count = len(self._sessions) or count_vehicles(scenario.fleet, duration_s, self._randomness)
         self._visitors: list[SiteVisitors] = visitors_of(scenario, self.city.sites, self._randomness, count)

@@ -36,10 +36,10 @@ def timetables_of(scenario: Scenario) -> dict[str, "Timetable"]:
     """Return the timetables of the scenario's sites, by site name. Raises ``DocumentError``."""
     found = {}
     for site in scenario.network.sites:
-        if site.duties is not None:
+        if site.own_vehicles is not None and site.own_vehicles.duties is not None:
             from sim.fleet.timetable import Timetable  # other runs don't wait for the readers of tables
 
-            found[site.name] = Timetable(site.duties, scenario.time, _classes_at(site, scenario))
+            found[site.name] = Timetable(site.own_vehicles.duties, scenario.time, _classes_at(site, scenario))
     return found
 
 

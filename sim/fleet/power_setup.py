@@ -176,6 +176,8 @@ def _read_prices(
     currency = scenario.network.currency or "BRL"
     prices = run_prices(power, scenario.time, end_s, currency)
     site.prices = [(site.start_s + from_s, price) for from_s, price in prices.steps]
+    if prices.hours:
+        site.file_hours["prices"] = prices.hours
     if prices.until_s < end_s:
         site.ends_s["prices"] = prices.until_s
     if prices.currency in (None, currency):
@@ -196,6 +198,8 @@ def _read_curves(site: PowerSite, power: Power, time: Time, end_s: float) -> Ite
 
             curve = run_curve(power, key, time, end_s)
             site.curves[key] = curve.steps
+            if curve.hours:
+                site.file_hours[key] = curve.hours
             if curve.until_s < end_s:
                 site.ends_s[key] = curve.until_s
             yield from curve.warnings

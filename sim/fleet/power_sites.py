@@ -56,6 +56,12 @@ class PowerSite:
     """The building's load less the solar power."""
     connection: list[Step] = field(default_factory=list)
     """Steps of the maximum power that the grid may give, by the limit and its schedule."""
+    file_hours: dict[str, Json] = field(default_factory=dict)
+    """``RunSeries.hours`` of each data file, by key."""
+    returns: list[Step] = field(default_factory=list)
+    """The times at which a timetable's vehicles return in the first week, each with the energy of the duties."""
+    timetable_s: tuple[float, float] | None = None
+    """Begin and end of a timetable whose dates cover only a part of the run."""
 
     @property
     def connection_shares(self) -> list[float]:
@@ -96,6 +102,9 @@ class PowerSite:
                 "prices": [(from_s - self.start_s, price) for from_s, price in self.prices],
                 "demand_charge_per_kw": None if self.power is None else self.power.demand_charge_per_kw,
                 "ends_s": self.ends_s,
+                "file_hours": self.file_hours,
+                "returns": self.returns,
+                "timetable_s": self.timetable_s,
                 "curves": dict(self.curves),
                 "connection": self.connection,
                 "rated_w": None if self.wiring is None else self.wiring.rows[0].rated_w,

@@ -4,17 +4,21 @@ from bisect import bisect_left, bisect_right
 from datetime import UTC, date, datetime, timedelta, tzinfo
 from itertools import pairwise
 from math import inf
+from statistics import fmean
 from typing import NamedTuple
 
 from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.reading import Series, read_series
 from nodes.sites.prices import prices_of
+from sim.power_log import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Time
 from sim.scenario.week import Step
 from sim.wording import count, duration, numeral
 
 _DAY_S = 86_400
+_WEEK_S = 7 * _DAY_S
+_YEAR_S = 365 * _DAY_S
 _YEAR_DAYS = 364
 """Number of whole days from which a file counts as a year: the file's time zone may cut off one day."""
 
@@ -27,6 +31,8 @@ class RunSeries(NamedTuple):
     """Where the file ends. The last value holds from then on."""
     warnings: tuple[str, ...] = ()
     currency: str | None = None
+    hours: Json | None = None
+    """Hourly means that show whether the run is typical: the file's ``values`` from ``from_s`` on, and those ``in_run``."""
 
 
 def run_prices(power: Power, time: Time, end_s: float, currency: str) -> RunSeries:
@@ -36,10 +42,16 @@ def run_prices(power: Power, time: Time, end_s: float, currency: str) -> RunSeri
     series = read_series(power.prices, time.zone, PRICE, currency)
     prices = prices_of(series)
     start_s = time.start.timestamp()
-    if series.typical_days or "prices" in power.repeats:
-        return RunSeries(_repeated(series, prices.until_s, time, end_s), inf, prices.notes, prices.currency)
-    prices.check_covers(start_s, start_s + time.duration_s)
-    return RunSeries(_within(prices.steps, start_s, end_s), prices.until_s - start_s, prices.notes, prices.currency)
+    until_s = inf
+    repeats = bool(series.typical_days) or "prices" in power.repeats
+    if repeats:
+        steps = _repeated(series, prices.until_s, time, end_s)
+    else:
+        prices.check_covers(start_s, start_s + time.duration_s)
+        steps = _within(prices.steps, start_s, end_s)
+        until_s = prices.until_s - start_s
+    hours = _hours(series, prices.until_s, time, steps, repeats=repeats)
+    return RunSeries(steps, until_s, prices.notes, prices.currency, hours)
 
 
 def run_curve(power: Power, key: str, time: Time, end_s: float) -> RunSeries:
@@ -66,10 +78,34 @@ def run_curve(power: Power, key: str, time: Time, end_s: float) -> RunSeries:
     notes += _about_gaps(series, time, (start_s, start_s + time.duration_s) if covers else (-inf, inf))
     warnings = tuple(f"{series.table.path}: {note}" for note in notes)
     if repeats:
-        return RunSeries(_repeated(series, until_s, time, end_s, is_solar=key == "solar"), inf, warnings)
-    return RunSeries(
-        _within([(entry.from_s, entry.value) for entry in entries], start_s, end_s), until_s - start_s, warnings
-    )
+        steps = _repeated(series, until_s, time, end_s, is_solar=key == "solar")
+    else:
+        steps = _within([(entry.from_s, entry.value) for entry in entries], start_s, end_s)
+    hours = _hours(series, until_s, time, steps, repeats=bool(repeats))
+    return RunSeries(steps, inf if repeats else until_s - start_s, warnings, hours=hours)
+
+
+def _hours(series: Series, until_s: float, time: Time, in_run: list[Step], *, repeats: bool) -> Json | None:
+    """Return ``RunSeries.hours`` for up to a year of a file that ends at ``until_s``; None if the run is a year."""
+    if time.duration_s >= _YEAR_S:
+        return None
+    start_s = time.start.timestamp()
+    steps = [(entry.from_s - start_s, entry.value) for entry in series.entries]
+    from_s = max(steps[0][0], min(0, until_s - start_s - _YEAR_S))
+    length_s = min(_YEAR_S, until_s - start_s - from_s)
+    if repeats and (length_s < _WEEK_S or until_s == inf):
+        from_s = 0
+        length_s = _WEEK_S
+        steps = _repeated(series, until_s, time, _WEEK_S)
+    values = _hourly_means(steps, from_s, length_s)
+    return {"from_s": from_s, "values": values, "in_run": _hourly_means(in_run, 0, time.duration_s)}
+
+
+def _hourly_means(steps: list[Step], from_s: float, length_s: float) -> list[float]:
+    """Return the mean of each whole hour, from the values at its quarters."""
+    times_s = [at_s - from_s for at_s, _ in steps]
+    quarters = [steps[bisect_right(times_s, at_s, 1) - 1][1] for at_s in range(0, int(length_s), 900)]
+    return [round(fmean(quarters[at : at + 4]), 5) for at in range(0, len(quarters) - 3, 4)]
 
 
 def _check_watts(series: Series) -> None:

@@ -1,18 +1,22 @@
 """The timetable of a site's own vehicles: a row for each duty (docs/guides/charge_a_fleet_by_timetable.md)."""
 
 import re
+from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
 from datetime import date, datetime, timedelta
-from itertools import pairwise
+from itertools import chain, pairwise
 from typing import NamedTuple
 
 from nodes.documents.problems import found, suggestion
 from nodes.documents.table_cells import DecimalMark, date_order, is_total, moment, number
 from nodes.documents.table_json import read_records
 from nodes.documents.tables import Row
+from nodes.series.columns import index_of
 from nodes.series.times import weekdays
+from nodes.series.units import stated_unit, words_of
 from sim.scenario.schema import Time
+from sim.scenario.sites import TimetableFile
 from sim.scenario.vehicle_class import VehicleClass
 from sim.wording import numeral
 
@@ -38,6 +42,9 @@ _NAMES = {
     "date": ("date", "service_date", "operating_day", "betriebstag", "datum", "data"),
     "class": ("class",),
 }
+_KEYS = {key: f"{key}_column" for key in _NAMES} | {"kwh": "energy_column", "km": "distance_column"}
+"""The member of ``TimetableFile`` that names each column."""
+_KM_PER_UNIT = {"m": 0.001, "km": 1.0, "mi": 1.609344}
 _CLASS_NAMES = ("vehicle_type", "vehicle_class", "bus_type", "type", "model", "fahrzeugtyp", "typ", "tipo", "modelo")
 """Names of a column that has the vehicles' classes, if its cells name a class of the scenario."""
 _DATE = re.compile(r"\d{4}([-/.])\d\d?\1\d\d?|\d\d?([-/.])\d\d?\2\d{2,4}|20\d\d[01]\d[0-3]\d")
@@ -85,16 +92,23 @@ def _are_dates(texts: Iterable[str]) -> bool:
 class Timetable:
     """The duties of a file around a run, by vehicle and time. Raises ``DocumentError``."""
 
-    def __init__(self, path: str, time: Time, classes: Sequence[VehicleClass]) -> None:
-        self._table = table = read_records(path)
+    def __init__(self, file: str | TimetableFile, time: Time, classes: Sequence[VehicleClass]) -> None:
+        file = TimetableFile(file=file) if isinstance(file, str) else file
+        self._table = table = read_records(file.file)
         self._time = time
         self._columns = {key: at for key, names in _NAMES.items() if (at := table.find(*names)) is not None}
+        named = {key: index_of(table, column) for key, member in _KEYS.items() if (column := getattr(file, member))}
+        self._columns = {key: at for key, at in self._columns.items() if at not in named.values()} | named
         needed = "vehicle", "out", "back", "kwh or km"
         if missing := [names for names in needed if self._columns.keys().isdisjoint(names.split(" or "))]:
             message = f"no column is named {'; '.join(missing)}. There are {', '.join(table.header)}"
-            raise table.error(table.header_line, None, message)
+            keys = ", ".join(" or ".join(_KEYS[key] for key in names.split(" or ")) for names in missing)
+            raise table.error(
+                table.header_line, None, f"{message}. Write duties: {{file: …}}, and set {keys} beside file"
+            )
+        self._factors = {"kwh": self._kwh_per_unit(file.energy_unit), "km": self._km_per_unit(file.distance_unit)}
         self._find_by_cells(classes)
-        self._order = date_order(table.column(self._columns.get("date", self._columns["out"])))
+        self._order = file.date_order or date_order(table.column(self._columns.get("date", self._columns["out"])))
         self._marks: dict[str, DecimalMark | None] = {
             key: table.decimal_mark(at) for key, at in self._columns.items() if key in ("kwh", "km")
         }
@@ -116,6 +130,29 @@ class Timetable:
             if total > _DUTIES_MAX:
                 raise table.error(row.line, None, f"expected at most {_DUTIES_MAX:,} duties in a run")
         self._check()
+
+    def _kwh_per_unit(self, given: str | None) -> float:
+        """Return the factor of the column of energy, by the given unit or else by the column's name."""
+        table = self._table
+        if (at := self._columns.get("kwh")) is None:
+            return 1
+        unit, doubt = stated_unit([given or table.header[at]], is_price=False)
+        if not given and at == table.find(*_NAMES["kwh"]):
+            return 1
+        if unit is None or doubt or not unit.is_energy:
+            raise table.error(table.header_line, at, "its unit is unclear; set energy_unit beside file: Wh, kWh or MWh")
+        return unit.factor / 1000
+
+    def _km_per_unit(self, given: str | None) -> float:
+        """Return the factor of the column of distances, by the given unit or else by the column's name."""
+        table = self._table
+        at = self._columns.get("km")
+        if at is None or (not given and at == table.find(*_NAMES["km"])):
+            return 1
+        units = _KM_PER_UNIT.keys() & words_of(given or table.header[at])
+        if len(units) != 1:
+            raise table.error(table.header_line, at, "its unit is unclear; set distance_unit beside file: m, km or mi")
+        return _KM_PER_UNIT[units.pop()]
 
     def _find_by_cells(self, classes: Sequence[VehicleClass]) -> None:
         """Find weekdays, dates and classes under other names. Without weekdays and dates, each duty would be daily."""
@@ -143,17 +180,37 @@ class Timetable:
         if unused:
             known = ", ".join(_NAMES)
             yield f"{table.path}: the timetable's columns {', '.join(unused)} are not used; Recarga reads {known}"
-        duties = [duty for of_vehicle in self.duties.values() for duty in of_vehicle]
-        before_s = min(duty.out_s for duty in duties)
-        after_s = self._time.duration_s - max(duty.back_s for duty in duties)
-        is_dated = "date" in self._columns or not _CLOCK.fullmatch(next(table.column(self._columns["out"])))
-        for part, idle_s in (("first", before_s), ("last", after_s)):
-            if is_dated and idle_s >= _IDLE_S:
-                yield (
-                    f"{table.path}: the timetable has no duties in the {part} {idle_s // 86_400:.0f} days of the run, so "
-                    "figures per year are too low; fit time.start and time.duration_s to its dates, or give weekdays in a "
-                    "column days, which repeat"
-                )
+        for part, idle_s in self._idle_parts():
+            yield (
+                f"{table.path}: the timetable has no duties in the {part} {idle_s // 86_400:.0f} days of the run; fit "
+                "time.start and time.duration_s to its dates, or give weekdays in a column days, which repeat"
+            )
+
+    def partial_span_s(self) -> tuple[float, float] | None:
+        """Return the first departure and the last return, if the timetable's dates cover only a part of the run."""
+        return self._span_s() if self._idle_parts() else None
+
+    def first_week(self) -> list[tuple[float, float]]:
+        """Return the times at which vehicles return in the seven days from the start, each with the duties' energy.
+
+        The energy only compares days with each other, so a kilometre counts as a kilowatt-hour.
+        """
+        energies_wh: dict[float, float] = defaultdict(float)
+        for duty in chain(*self.duties.values()):
+            if 0 <= duty.back_s < 7 * 86_400:
+                energies_wh[duty.back_s] += duty.energy_wh + 1000 * duty.km
+        return sorted(energies_wh.items())
+
+    def _span_s(self) -> tuple[float, float]:
+        duties = list(chain(*self.duties.values()))
+        return min(duty.out_s for duty in duties), max(duty.back_s for duty in duties)
+
+    def _idle_parts(self) -> list[tuple[str, float]]:
+        """Return the ends of the run, ``first`` or ``last``, that the timetable's dates leave empty, with their lengths."""
+        first_s, last_s = self._span_s()
+        is_dated = "date" in self._columns or not _CLOCK.fullmatch(next(self._table.column(self._columns["out"])))
+        parts = (("first", first_s), ("last", self._time.duration_s - last_s))
+        return [(part, idle_s) for part, idle_s in parts if is_dated and idle_s >= _IDLE_S]
 
     def _cell(self, row: Row, key: str) -> str:
         """Return a cell, and remember its column for an error."""
@@ -174,9 +231,10 @@ class Timetable:
             if self.classes.setdefault(vehicle, by_name[name.casefold()]) is not by_name[name.casefold()]:
                 raise ValueError(f"{found(vehicle)} has another class in an earlier row")
         key = "kwh" if self._cell(row, "kwh") or "km" not in self._columns else "km"
-        amount = number(self._cell(row, key), self._marks[key])
+        amount = self._factors[key] * number(self._cell(row, key), self._marks[key])
         if not 0 <= amount <= _AMOUNT_MAX:
-            raise ValueError(f"expected 0 to {_AMOUNT_MAX:,} {'kWh' if key == 'kwh' else key}, found {numeral(amount)}")
+            unit, unit_key = ("kWh", "energy_unit") if key == "kwh" else ("km", "distance_unit")
+            raise ValueError(f"expected 0 to {_AMOUNT_MAX:,} {unit}, found {numeral(amount)}; check {unit_key}")
         possible = [self.classes[vehicle]] if vehicle in self.classes else classes
         if key == "km" and (
             without := next((vehicle_class for vehicle_class in possible if vehicle_class.wh_per_km is None), None)

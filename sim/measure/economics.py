@@ -1,19 +1,19 @@
 """Profitability of sites: the revenue and the costs of a run, scaled to a year."""
 
-from collections import Counter
-from collections.abc import Sequence
+from bisect import bisect_right
+from collections import defaultdict
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from math import fsum, inf, log1p
-from operator import add, mul
+from operator import itemgetter
 
-from sim.measure.balance.figures import saving_per_year_minor
 from sim.measure.balance.meter import Bill, Meter
 from sim.measure.databases import NodeDatabase
 from sim.measure.power import site_logs
 from sim.measure.recording import Recording
 from sim.measure.revenue import KINDS, Sale, sales_of
 from sim.measure.site_log import SiteLog
-from sim.measure.year import YEAR_DAYS, year_factor
+from sim.measure.year import YEAR_DAYS, YEAR_S, Year, year_of
 from sim.power_log import Json
 from sim.scenario.economics import PAYBACK, PerCharger, amount_of
 from sim.scenario.schema import Scenario
@@ -34,7 +34,7 @@ class SiteEconomics:
     measured_s: float
     """The simulated time that stands for the year."""
     year_factor: float
-    """Factor that scales the revenue and the energy of the measured time to a year."""
+    """The energy sold in a year, divided by the energy sold in the measured time."""
     energy_per_day_wh: int
     """Energy sold per day."""
     revenue_per_year_minor: int
@@ -118,6 +118,8 @@ def sites_economics(
 ) -> list[SiteEconomics]:
     """Return the yearly figures of each site with ``economics``, from the charges begun after the warm-up
     (``from_s``).
+
+    The list is empty if the run gives no year for one of the sites, because sums would lack that site.
     """
     sites = [site for site in scenario.network.sites if site.economics is not None]
     until_s = arrivals_end_s(scenario, recording)
@@ -125,44 +127,51 @@ def sites_economics(
         return []
     logs = {log.name: log for log in site_logs(scenario, power)}
     sales = list(sales_of(databases))
-    return [_year_of(scenario, site, logs[site.name], sales, from_s, until_s) for site in sites if site.name in logs]
+    years = [(site, year_of(logs[site.name], from_s, until_s)) for site in sites if site.name in logs]
+    if any(year.gap for _, year in years):
+        return []
+    return [_economics_of(site, logs[site.name], sales, year) for site, year in years]
 
 
-def _year_of(
-    scenario: Scenario, site: Site, log: SiteLog, sales: Sequence[Sale], from_s: float, until_s: float
-) -> SiteEconomics:
+def _weighted_sales(log: SiteLog, sales: Sequence[Sale], year: Year) -> Iterator[tuple[float, Sale]]:
+    """Yield each sale of a site, after the number of times that a year has the sale's visit."""
+    by_point = defaultdict(list)
+    for visit in sorted(filter(year.weight_of, log.visits), key=itemgetter("unplugged_s")):
+        by_point[visit["point"]].append(visit)
+    for sale in sales:
+        at_s = (sale.from_ms - log.start_ms) / 1000
+        if sale.point_id in log.site["points"] and year.counts(at_s):
+            visits = by_point[sale.point_id]
+            at = bisect_right(visits, at_s + 1, key=itemgetter("unplugged_s"))  # a sale's time is rounded
+            yield year.weight_of(visits[at]) if at < len(visits) else year.weight_at(at_s), sale
+
+
+def _economics_of(site: Site, log: SiteLog, sales: Sequence[Sale], year: Year) -> SiteEconomics:
     economics = site.economics
     assert economics is not None
-    factor = year_factor(scenario, site, from_s, until_s)
     points: dict[str, int] = log.site["points"]
+    measured_s = year.until_s - year.from_s
 
-    # A charge counts whole, with its revenue and its energy. After a warm-up, those that came in it and plugged in later
-    # stand for those that still wait at the end.
-    first_s, last_s = (from_s, until_s) if from_s else (-inf, inf)
-    visits = [
-        visit for visit in log.visits if visit["plugged_s"] is not None and first_s <= visit["plugged_s"] < last_s
-    ]
-    segments = [segment for visit in visits for segment in visit["segments"] if segment[1] > segment[0]]
-    own = [
-        sale for sale in sales if sale.point_id in points and first_s <= (sale.from_ms - log.start_ms) / 1000 < last_s
-    ]
-    net_minor: Counter[str] = Counter()
-    for sale in own:
-        net_minor.update({kind: net for kind, (net, _) in sale.kinds.items()})
-    by_kind = {kind: round(factor * net_minor[kind]) for kind in KINDS}
+    own = list(_weighted_sales(log, sales, year))
+    by_kind = {
+        kind: round(fsum(weight * sale.kinds[kind][0] for weight, sale in own if kind in sale.kinds)) for kind in KINDS
+    }
     revenue = sum(by_kind.values())
-    sold_wh = fsum(segment[4] for segment in segments)
+    charges = [(year.weight_of(visit), fsum(segment[4] for segment in visit["segments"])) for visit in log.visits]
+    sold_wh = fsum(energy_wh for weight, energy_wh in charges if weight)
+    per_year_wh = fsum(weight * energy_wh for weight, energy_wh in charges)
+    factor = per_year_wh / sold_wh if sold_wh else YEAR_S / measured_s
 
-    meter = Meter(log, log.segments, from_s)
+    meter = Meter(log, log.segments, year.from_s)
     connection_w = _connection_w(site, points)
     before = meter.bill(meter.others_w)
-    metered_wh = fsum(map(mul, meter.chargers_w, meter.hours))
-    energy_factor = factor * (sold_wh / metered_wh if metered_wh else 1)
-
     battery = log.power.storage
-    bill = _bill_with_losses(meter, meter.grid_w, connection_w)
-    without_battery = _bill_with_losses(meter, list(map(add, meter.others_w, meter.chargers_w)), connection_w)
-    battery_saving = None if battery is None else saving_per_year_minor(meter, bill, without_battery)
+    bought_w, bill = _with_losses(meter, meter.grid_w, connection_w)
+    without_battery_w, without_battery = _with_losses(meter, meter.without_battery_w, connection_w)
+    battery_saving = None
+    if battery is not None and (bill.total_minor or without_battery.total_minor):
+        of_peak = meter.demand_charge_per_year_minor(without_battery) - meter.demand_charge_per_year_minor(bill)
+        battery_saving = round(year.battery_minor(meter, bought_w, without_battery_w) + of_peak)
     has_prices = bool(log.prices) or economics.energy_price_per_kwh is not None
 
     def minor(amount: float | None) -> int | None:
@@ -170,7 +179,7 @@ def _year_of(
 
     investment = economics.investment
     yearly = economics.yearly_costs
-    energy = round(energy_factor * (without_battery.for_energy_minor - before.for_energy_minor)) if has_prices else None
+    energy = round(year.vehicles_minor(meter, log.visits, without_battery_w)) if has_prices else None
     demand_minor = meter.demand_charge_per_year_minor(without_battery) - meter.demand_charge_per_year_minor(before)
     demand = None if log.demand_charge_per_kw is None else round(demand_minor)
     rate = economics.interest_rate or 0.0
@@ -193,17 +202,17 @@ def _year_of(
     invested = None if set(parts) == {None} else sum(part or 0 for part in parts)
     interest = None if invested is None or not rate else round(rate * invested)
     margin = contribution - standing
-    per_day_wh = sold_wh * factor / YEAR_DAYS
+    per_day_wh = per_year_wh / YEAR_DAYS
     years = inf if invested is None else years_to_pay_back(invested, margin, interest or 0)
     return SiteEconomics(
         site=site.name,
         currency=log.currency,
-        measured_s=until_s - from_s,
+        measured_s=measured_s,
         year_factor=round(factor, 6),
         energy_per_day_wh=round(per_day_wh),
         revenue_per_year_minor=revenue,
         revenue_by_kind_minor=by_kind,
-        tax_per_year_minor=round(factor * sum(sale.gross_minor - sale.net_minor for sale in own)),
+        tax_per_year_minor=round(fsum(weight * (sale.gross_minor - sale.net_minor) for weight, sale in own)),
         energy_cost_per_year_minor=energy,
         billed_peak_w=max(without_battery.peaks_w.values()),
         demand_charge_per_year_minor=demand,
@@ -225,18 +234,19 @@ def _year_of(
     )
 
 
-def _bill_with_losses(meter: Meter, grid_w: Sequence[float], connection_w: int) -> Bill:
-    """Return the bill if the chargers' losses are bought on top.
+def _with_losses(meter: Meter, grid_w: Sequence[float], connection_w: int) -> tuple[Sequence[float], Bill]:
+    """Return the grid power and the bill if the chargers' losses are bought on top.
 
     Losses slow no charge, so the peak is capped at the connection.
     """
     metered = meter.bill(grid_w)
     economics = meter.log.economics
     if economics is None or not economics.loss_share:
-        return metered
+        return grid_w, metered
     lost_per_sold = 1 / (1 - economics.loss_share) - 1
     bought_w = [grid + lost_per_sold * sold for grid, sold in zip(grid_w, meter.chargers_w, strict=True)]
-    return meter.bill(bought_w, max(connection_w, *metered.peaks_w.values()) if meter.log.power.has_limit else inf)
+    most_w = max(connection_w, *metered.peaks_w.values()) if meter.log.power.has_limit else inf
+    return bought_w, meter.bill(bought_w, most_w)
 
 
 def _connection_w(site: Site, points: dict[str, int]) -> int:

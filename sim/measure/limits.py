@@ -305,6 +305,9 @@ def judge_limit(
         note = f"there is no data for {', '.join(dict.fromkeys(missing))}"
         if comparison.needs_nodes and measured.recording.begin.mode == MODEL:
             note += " without nodes, so it doesn't count"
+        gap = next((site.why_no_year for site in measured.power if site.why_no_year), "")
+        if gap and any(name in OF_ECONOMICS or "_per_year_" in name for name in missing):
+            note += f". {gap.removesuffix('.')}"
     else:
         note = "it divides by 0"
     if comparison.payback is not None and left == inf:  # JSON has no infinity

@@ -13,8 +13,7 @@ from sim.measure.balance.battery import operate_battery
 from sim.measure.balance.figures import (
     Balance,
     balance_of,
-    bill_per_year_minor,
-    saving_per_year_minor,
+    bill_and_saving_per_year,
     uncontrolled_s,
     with_battery_optimum,
     with_days,
@@ -24,7 +23,7 @@ from sim.measure.load import energies_wh, levels, peaks_w
 from sim.measure.own_vehicles import OwnVehicles, own_vehicles
 from sim.measure.site_log import DAY_S, QUARTER_S, LoadProfile, SiteLog
 from sim.measure.vehicle_outcomes import ClassOutcomes
-from sim.measure.year import seasonal_inputs
+from sim.measure.year import seasonal_inputs, year_of
 from sim.power_log import Json, by_site
 from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
@@ -185,6 +184,8 @@ class SitePower:
 
     None if the site pays nothing, or the file is of an older version.
     """
+    why_no_year: str = ""
+    """Reason why the site's figures per year are None, with the run that would give them. Otherwise empty."""
 
 
 def has_sites(scenario: Scenario) -> bool:
@@ -276,10 +277,11 @@ def by_interest(sites: Iterable[SitePower]) -> list[SitePower]:
 def over_sites(name: str, sites: Sequence[SitePower]) -> float | None:
     """Return a figure of ``OF_POWER`` for several sites, as the sum or the worst value.
 
-    None if no site has the figure.
+    None if no site has the figure, or if a yearly sum would lack a site.
     """
     values = [float(value) for site in sites if (value := getattr(site, name)) is not None]
-    if not values:
+    lacks_a_year = "_per_year_" in name and any(site.why_no_year for site in sites)
+    if not values or lacks_a_year:
         return None
     if name == "optimum_share":
         is_known = all(site.optimum is None or site.optimum_share is not None for site in sites)
@@ -367,7 +369,9 @@ def _site_power(log: SiteLog, from_s: float, *, has_optimum: bool) -> SitePower:
 def _at_the_meter(site: SitePower, meter: Meter, *, is_compared: bool) -> SitePower:
     """Return the site's figures with the costs added, and the effects of building, solar power and battery."""
     log = meter.log
-    balance = balance_of(meter, is_compared=is_compared)
+    year = year_of(log, meter.edges[0])
+    balance = balance_of(meter, year, is_compared=is_compared)
+    bill_per_year, saving_per_year = bill_and_saving_per_year(year, meter, balance)
     bill = balance.bill
     before = balance.building_bill
     has_price = bool(log.prices or log.surcharge_per_kwh)
@@ -379,11 +383,12 @@ def _at_the_meter(site: SitePower, meter: Meter, *, is_compared: bool) -> SitePo
         site,
         energy_cost_minor=round(charged.for_energy_minor - before.for_energy_minor) if has_price else None,
         bill_minor=round(bill.total_minor - balance.building_overrun_minor) if pays else None,
-        bill_per_year_minor=bill_per_year_minor(meter, balance) if pays else None,
+        bill_per_year_minor=bill_per_year if pays else None,
         demand_charge_minor=round(charged.demand_charge_minor - before.demand_charge_minor)
         if has_demand_charge
         else None,
-        saving_per_year_minor=saving_per_year_minor(meter, bill, balance.uncontrolled_bill),
+        saving_per_year_minor=saving_per_year,
+        why_no_year=year.gap if pays or log.economics else "",
         seasonal=seasonal_inputs(log.scenario, log.power),
         balance=balance,
     )

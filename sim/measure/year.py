@@ -1,55 +1,287 @@
-"""Scaling of a run's figures to a year."""
+"""Turns a site's run into a year. Every yearly figure is a sum with the weights of a ``Year``.
 
-from collections.abc import Iterator
-from datetime import timedelta
-from math import fsum
+Weekdays with the same inputs are one kind of day. An hour of the run stands for the same hour of all days of its kind:
+by time for building, solar power and battery, and by the expected demand for vehicles. If an hour that matters has no
+such stand-in, or a file shows another season, the run gives no year.
+"""
 
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Sequence
+from datetime import datetime
+from itertools import pairwise
+from math import ceil, fsum, inf, nan
+from operator import mul
+from statistics import fmean
+
+from sim.measure.balance.meter import Meter
+from sim.measure.load import Segment, Steps, energies_wh, levels
+from sim.measure.site_log import DAY_S, SiteLog
+from sim.power_log import Json
 from sim.scenario.power import Power
 from sim.scenario.schema import Scenario
-from sim.scenario.sites import Site
-from sim.scenario.week import mean_arrivals
+from sim.scenario.week import steps_by_time
 
 YEAR_DAYS = 365
-YEAR_S = YEAR_DAYS * 86_400
-WEEK_S = 7 * 86_400
+YEAR_S = YEAR_DAYS * DAY_S
+WEEK_S = 7 * DAY_S
+_HOUR_S = 3_600
+_WEEK_H = 7 * 24
+_WEEKDAYS = ("Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday")
 _SEASONAL = {"prices": "prices", "load": "load", "solar": "sun"}
+_DAYS_DIFFERENCE_MAX = 0.05
+"""Share by which the hours of two weekdays of one kind may differ. Measured days are never exactly equal."""
+_SEASONS_DIFFERENCE_MAX = 0.1
+"""Share by which the run's mean day may differ from the mean day of a longer file."""
+_UTILISATION_MAX = 0.5
+"""Share of the chargers or of the power up to which twice the vehicles are taken to buy twice the energy."""
+_ALWAYS: Steps = [(0.0, 1.0)]
+
+_Week = list[float]
+"""A value for each hour of the week, from Monday 00:00. ``nan`` is an unknown value."""
 
 
-def expected_vehicles(
-    scenario: Scenario, site: Site | None, from_s: float, until_s: float
-) -> tuple[float, float] | None:
-    """Return the mean number of vehicles that come to a site from ``from_s`` to ``until_s``, and in a week.
+class Year:
+    """Weights that scale the time from ``from_s`` to ``until_s`` at a site to a year. Create it with ``year_of``."""
 
-    Returns None if the run is scaled by time alone: the span is whole weeks or at least a year, the site has a
-    timetable, or other vehicles come besides the site's own demand.
+    def __init__(self, log: SiteLog, from_s: float, until_s: float) -> None:
+        self._log = log
+        self.from_s = from_s
+        self.until_s = until_s
+        start = self._local(0)
+        self._start_in_week_s = start.weekday() * DAY_S + start.hour * _HOUR_S + start.minute * 60 + start.second
+        self._files: dict[str, Json] = log.site.get("file_hours", {})
+        self._file_weeks = {key: self._mean_week(file) for key, file in self._files.items()}
+        self._missing_hours: list[int] = []
+        length_s = until_s - from_s
+        self._mean_weight = YEAR_S / length_s
+        self._of_time = [self._mean_weight] * _WEEK_H
+        if WEEK_S < length_s < YEAR_S:
+            self._of_time = self._weights(_ALWAYS, range(7))
+        self._of_visitors = self._of_time
+        self._of_own_vehicles = self._of_time
+        if length_s < WEEK_S:
+            self._fill_week()
+        self.gap = next(self._gaps(), "")
+        """A sentence on what the run lacks, and which run would give a year. Empty if this run gives a year."""
+
+    def weight_at(self, at_s: float) -> float:
+        """Return how often a year has a moment of the run."""
+        return self._of_time[self._hour(at_s)]
+
+    def weight_of(self, visit: Json) -> float:
+        """Return how often a year has a vehicle's visit. A charge counts whole, also beyond the run's end."""
+        if visit["plugged_s"] is None or not self.counts(visit["plugged_s"]):
+            return 0.0
+        weights = self._of_own_vehicles if visit.get("own") else self._of_visitors
+        return weights[self._hour(visit["arrival_s"])]
+
+    def counts(self, plugged_s: float) -> bool:
+        """Whether a charge that begins at this time is part of the year.
+
+        After a warm-up, vehicles that came during the warm-up and plugged in later stand for those that still wait at
+        the end.
+        """
+        return not self.from_s or self.from_s <= plugged_s < self.until_s
+
+    def building_minor(self, meter: Meter) -> float:
+        """Return the yearly cost of energy for the building and solar power alone."""
+        costs = zip(meter.edges, meter.costs_minor(meter.others_w), strict=False)
+        return fsum(cost * self.weight_at(at_s) for at_s, cost in costs if at_s < self.until_s)
+
+    def vehicles_minor(self, meter: Meter, visits: Iterable[Json], grid_w: Sequence[float]) -> float:
+        """Return the yearly cost of energy that the visits add. ``grid_w`` is the site's power without a battery."""
+        by_weight: dict[float, list[Segment]] = defaultdict(list)
+        for visit in visits:
+            segments = (segment for segment in visit["segments"] if segment[1] > segment[0])
+            by_weight[round(self.weight_of(visit), 9)] += segments
+        # Vehicles that charge at the same time share the added cost by their energy.
+        charged_wh = map(mul, meter.chargers_w, meter.hours)
+        intervals = zip(meter.costs_minor(grid_w), meter.costs_minor(meter.others_w), charged_wh, strict=True)
+        per_wh = [(cost - before) / wh if wh else 0.0 for cost, before, wh in intervals]
+        return fsum(
+            weight * fsum(map(mul, per_wh, energies_wh(charges, meter.edges))) for weight, charges in by_weight.items()
+        )
+
+    def battery_minor(self, meter: Meter, grid_w: Sequence[float], without_w: Sequence[float]) -> float:
+        """Return the yearly cost of energy that the battery saves, from the site's power with and without the battery."""
+        if self._log.power.storage is None:
+            return 0.0
+        costs = zip(meter.edges, meter.costs_minor(without_w), meter.costs_minor(grid_w), strict=False)
+        saved = fsum((without - cost) * self.weight_at(at_s) for at_s, without, cost in costs)
+        return saved + meter.left_in_battery_minor(meter.bill(grid_w)) * self.weight_at(self.until_s - 1)
+
+    def _fill_week(self) -> None:
+        """Set the weights of a run that is shorter than a week."""
+        log = self._log
+        time = log.scenario.time
+        inputs = [week for key, week in self._file_weeks.items() if key != "solar"]  # the sun has no weekdays
+        outages = [kind.out_of_service for kind in log.described.charger_kinds] if log.described else []
+        for schedule in filter(None, (log.power.schedule, *outages)):
+            marked = {times: value + 1 for times, value in schedule.items()}  # 0 is for the times without an entry
+            inputs.append(self._by_hour(steps_by_time(marked, time.start, WEEK_S, time.zone)))
+        visitors, own = _demands(log, self.until_s + WEEK_S)
+        kinds = _kinds_of_days(inputs)
+        kinds_with_demand = _kinds_of_days([*inputs, self._by_hour(visitors), self._by_hour(own)])
+        if log.curves:
+            self._of_time = self._weights(_ALWAYS, kinds_with_demand if _battery_serves_vehicles(log) else kinds)
+        if not all(map(self._grows_in_proportion, (visitors, own))):
+            kinds = kinds_with_demand
+        self._of_visitors = self._weights(visitors, kinds)
+        self._of_own_vehicles = self._weights(own, kinds)
+
+    def _weights(self, demand: Steps, kinds: Sequence[int]) -> _Week:
+        """Return the year's demand divided by the run's demand, for each hour of each kind of day.
+
+        Hours with a demand for which the run has no stand-in are added to ``_missing_hours``.
+        """
+        in_week = self._by_hour(demand)
+        in_run = self._by_hour(demand, self.from_s, self.until_s)
+        # A vehicle may arrive just outside the hours in which it is expected, and then gets the mean weight.
+        mean = fsum(in_week) / (fsum(in_run) or inf)
+        weights = []
+        for hour in range(_WEEK_H):
+            alike = [24 * day + hour % 24 for day in range(7) if kinds[day] == kinds[hour // 24]]
+            played = fsum(in_run[other] for other in alike)
+            if in_week[hour] and not played:
+                self._missing_hours.append(hour)
+            per_week = fsum(in_week[other] for other in alike) / played if played else mean
+            weights.append(per_week * YEAR_DAYS / 7)
+        return weights
+
+    def _grows_in_proportion(self, demand: Steps) -> bool:
+        """Whether a day of the run can stand for a day with more or fewer vehicles.
+
+        Queues, a limit of power, spare solar power and a billed peak don't grow in proportion to the vehicles.
+        """
+        log = self._log
+        busiest_played = max(self._by_hour(demand, self.from_s, self.until_s))
+        if not busiest_played:
+            return True
+        growth = max(self._by_hour(demand)) / busiest_played
+        if "solar" in log.curves or (log.demand_charge_per_kw and growth > 1 + _DAYS_DIFFERENCE_MAX):
+            return False
+        plugged = [visit for visit in log.visits if visit["plugged_s"] is not None]
+        stays = [(visit["plugged_s"], visit["unplugged_s"]) for visit in plugged]
+        hours = list(pairwise(log.edges(self.from_s, self.until_s, _HOUR_S)))
+        busiest_s = max(fsum(max(0, min(end, left) - max(begin, came)) for came, left in stays) for begin, end in hours)
+        points_w = log.site["points"].values()
+        lowest_limit_w = min((limit_w for _, limit_w in log.limits), default=inf)
+        at_full_power = min(len(points_w), lowest_limit_w / max(points_w, default=1))
+        return bool(growth * busiest_s / _HOUR_S <= _UTILISATION_MAX * at_full_power)
+
+    def _gaps(self) -> Iterator[str]:
+        """Yield a sentence for each thing that the run lacks, beginning with those that need the longest run."""
+        for key, file in self._files.items():
+            length_s = len(file["values"]) * _HOUR_S
+            if length_s >= self.until_s + WEEK_S and self._is_other_season(key):
+                reason = f"the file of {key} has other seasons than the run"
+                yield self._sentence(reason, file["from_s"], length_s)
+        if dates_s := self._log.site.get("timetable_s"):
+            weeks = ceil((dates_s[1] - dates_s[0]) / WEEK_S)
+            yield self._sentence("the timetable covers only a part of the run", dates_s[0], weeks * WEEK_S)
+        if self._missing_hours:
+            day, hour = divmod(min(self._missing_hours), 24)
+            yield self._sentence(f"no part of the run is known to be like {_WEEKDAYS[day]} at {hour:02}:00", 0, WEEK_S)
+
+    def _sentence(self, reason: str, from_s: float, length_s: float) -> str:
+        files = ", with files that cover this time" if self._files else ""
+        return (
+            f"{self._log.name} has no figures per year, because {reason}: simulate time.start: "
+            f"{self._local(from_s):%Y-%m-%d %H:%M} and time.duration_s: {min(length_s, YEAR_S):.0f}{files}."
+        )
+
+    def _is_other_season(self, key: str) -> bool:
+        """Whether the run's mean day differs from the mean of the same weekdays in the whole file."""
+        played = [0.0] * 24
+        usual = [0.0] * 24
+        for hour, value in self._by_clock(0, self._files[key]["in_run"]):
+            played[hour % 24] += value
+            usual[hour % 24] += self._file_weeks[key][hour]
+        return not _are_alike(played, usual, _SEASONS_DIFFERENCE_MAX)
+
+    def _mean_week(self, file: Json) -> _Week:
+        by_hour = defaultdict(list)
+        for hour, value in self._by_clock(file["from_s"], file["values"]):
+            by_hour[hour].append(value)
+        return [fmean(by_hour[hour] or [nan]) for hour in range(_WEEK_H)]
+
+    def _by_clock(self, from_s: float, values: Iterable[float]) -> Iterator[tuple[int, float]]:
+        """Yield hourly values, each with its hour of the week by the site's clocks."""
+        for later, value in enumerate(values):
+            local = self._local(from_s + later * _HOUR_S)
+            yield 24 * local.weekday() + local.hour, value
+
+    def _by_hour(self, rates: Steps, from_s: float = 0.0, until_s: float = WEEK_S) -> _Week:
+        """Return the sum of rates per second in each hour of the week."""
+        edges = [from_s, *self._log.edges(from_s, until_s, _HOUR_S)[1:-1], until_s]
+        sums = [0.0] * _WEEK_H
+        for (begin_s, end_s), (_, mean, _) in zip(pairwise(edges), levels(rates, edges), strict=True):
+            sums[self._hour(begin_s)] += mean * (end_s - begin_s)
+        return sums
+
+    def _hour(self, at_s: float) -> int:
+        """Return the hour of the week, without changes of the clocks, so that seven days have each hour once."""
+        return int((self._start_in_week_s + at_s) // _HOUR_S) % _WEEK_H
+
+    def _local(self, at_s: float) -> datetime:
+        return datetime.fromtimestamp(self._log.start_ms / 1000 + at_s, self._log.scenario.time.zone)
+
+
+def year_of(log: SiteLog, from_s: float = 0.0, until_s: float | None = None) -> Year:
+    """Return a site's year. The warm-up before ``from_s`` is left out, unless the year needs its hours."""
+    until_s = until_s or log.scenario.time.duration_s
+    if 0 < from_s < until_s and not (year := Year(log, from_s, until_s)).gap:
+        return year
+    return Year(log, 0.0, until_s)
+
+
+def _demands(log: SiteLog, until_s: float) -> tuple[Steps, Steps]:
+    """Return the expected demand per second of a site's visitors, and of its own vehicles.
+
+    Vehicles of the whole fleet and recorded sessions have no weekly pattern in the scenario, and count by time.
     """
-    time = scenario.time
-    length_s = until_s - from_s
-    is_whole = length_s % WEEK_S == 0 or length_s >= YEAR_S
-    if site is None or site.duties or is_whole or scenario.fleet.mean_vehicles(time.duration_s):
-        return None
-    start = time.start + timedelta(seconds=from_s)
+    time = log.scenario.time
+    fleet = log.scenario.fleet
+    site = log.described
+    visitors = _ALWAYS
+    if site is not None and fleet.replay is None and not fleet.mean_vehicles(time.duration_s):
+        visitors = site.arrival_rates(time.start, until_s, time.zone)
+    returns = [(back_s, back_s, energy_wh) for back_s, energy_wh in log.site.get("returns", ())]
+    if site is not None and site.own_vehicles is not None:
+        returns += [
+            (begin_s, end_s, 1) for _, begin_s, end_s in site.own_vehicles.periods(time.start, until_s, time.zone)
+        ]
+    own = [(-inf, 0.0)]
+    for begin_s, end_s, amount in returns:
+        length_s = max(1, end_s - begin_s)
+        own += [(begin_s, amount / length_s), (begin_s + length_s, 0.0)]
+    return visitors, own
 
-    def within(duration_s: float) -> Iterator[float]:
-        yield mean_arrivals(site.arrival_rates(start, duration_s, time.zone), duration_s)
-        if (own := site.own_vehicles) is not None:
-            for _, begin_s, end_s in own.periods(start, duration_s, time.zone):
-                part = (min(end_s, duration_s) - max(begin_s, 0)) / (end_s - begin_s) if end_s > begin_s else 1
-                yield (own.count or 0) * part
 
-    in_time = fsum(within(length_s))
-    in_week = fsum(within(WEEK_S))
-    return (in_time, in_week) if in_time else None
+def _battery_serves_vehicles(log: SiteLog) -> bool:
+    """Whether a battery's saving depends on the vehicles: the building can't take all its power, and vehicles matter."""
+    battery = log.power.storage
+    if battery is None or log.others_range_w()[0] >= battery.max_power_w:
+        return False
+    ((_, building_w, _),) = levels(log.curves.get("load", [(0, 0)]), [0, log.end_s])
+    charged_wh = fsum(segment[4] for segment in log.segments)
+    return charged_wh >= _DAYS_DIFFERENCE_MAX * building_w * log.end_s / _HOUR_S
 
 
-def year_factor(scenario: Scenario, site: Site | None, from_s: float, until_s: float) -> float:
-    """Return the factor that scales figures of the time from ``from_s`` to ``until_s`` to a year.
+def _kinds_of_days(inputs: Sequence[_Week]) -> list[int]:
+    """Return, for each weekday, the first weekday with the same inputs."""
+    days = [[week[24 * day : 24 * (day + 1)] for week in inputs] for day in range(7)]
+    kinds: list[int] = []
+    for day in range(7):
+        alike = (kind for kind in kinds if all(map(_are_alike, days[day], days[kind])))
+        kinds.append(next(alike, day))
+    return kinds
 
-    A part of a week counts by its share of the week's vehicles: neither a Saturday nor a rush hour is typical.
-    """
-    expected = expected_vehicles(scenario, site, from_s, until_s)
-    weeks = (until_s - from_s) / WEEK_S if expected is None else expected[0] / expected[1]
-    return YEAR_DAYS / 7 / weeks
+
+def _are_alike(hours: Sequence[float], others: Sequence[float], share: float = _DAYS_DIFFERENCE_MAX) -> bool:
+    """Whether two days differ by at most a share, hour by hour. A day with an unknown hour is like no other."""
+    difference = fsum(abs(value - other) for value, other in zip(hours, others, strict=True))
+    return difference <= share * fsum(map(abs, others))
 
 
 def seasonal_inputs(scenario: Scenario, power: Power | None) -> list[str]:

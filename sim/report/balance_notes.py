@@ -4,8 +4,10 @@ ignore.
 
 from collections.abc import Iterator, Sequence
 
+from sim.measure.economics import arrivals_end_s
+from sim.measure.power import site_logs
 from sim.measure.site_log import SiteLog
-from sim.measure.year import WEEK_S, YEAR_S, seasonal_inputs
+from sim.measure.year import WEEK_S, YEAR_S, seasonal_inputs, year_of
 from sim.power_log import Json
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
@@ -27,6 +29,15 @@ def seasons_sentence(inputs: Sequence[str], duration_s: float) -> str:
         f"Figures per year take the {listed(inputs)} of these {duration(duration_s)} for all seasons, and may be far off. "
         f"Simulate the year with --set time.duration_s={YEAR_S}."
     )
+
+
+def year_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning for each site with costs whose run gives no figures per year."""
+    until_s = arrivals_end_s(files.scenario, files.recording)
+    for log in site_logs(files.scenario, files.power):
+        has_costs = log.prices or log.economics or log.demand_charge_per_kw is not None
+        if has_costs and (gap := year_of(log, until_s=until_s).gap):
+            yield Note(key="time.duration_s.year", text=gap)
 
 
 def timetable_notes(files: RunFiles) -> Iterator[Note]:
@@ -91,7 +102,7 @@ def balance_notes(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
             "power.feed_in_per_kwh", "Solar power that is fed in earns nothing, the default of power.feed_in_per_kwh."
         )
     inputs = list(dict.fromkeys(name for power in limited for name in seasonal_inputs(scenario, power)))
-    if inputs:
+    if inputs and not any(year_notes(files)):
         key = "power.solar" if sunny else "power.seasons"
         yield Note.assumption(key, seasons_sentence(inputs, scenario.time.duration_s))
     if has_nodes and any(power.scheduler == "cheapest" for power in sunny):

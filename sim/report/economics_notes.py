@@ -6,8 +6,8 @@ from collections.abc import Iterator
 
 from sim.measure.economics import arrivals_end_s
 from sim.measure.revenue import sales_of
-from sim.measure.year import WEEK_S, YEAR_DAYS, expected_vehicles, seasonal_inputs
-from sim.report.balance_notes import seasons_sentence
+from sim.measure.year import WEEK_S, YEAR_DAYS, seasonal_inputs
+from sim.report.balance_notes import seasons_sentence, year_notes
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
 from sim.report.wording import duration, listed
@@ -34,7 +34,8 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
     sites = [(at, site, site.economics) for at, site in enumerate(files.scenario.network.sites) if site.economics]
     if not sites or files.recording.begin.mode == "remote":
         return
-    texts = [list(_of_site(files, site, economics)) for _, site, economics in sites]
+    has_year = not any(year_notes(files))
+    texts = [list(_of_site(files, site, economics, has_year=has_year)) for _, site, economics in sites]
     for (number, site, _), own in zip(sites, texts, strict=True):
         for key, text, is_warning in own:
             is_common = all((key, text, is_warning) in known for known in texts)
@@ -52,9 +53,10 @@ def economics_notes(files: RunFiles) -> Iterator[Note]:
     yield Note.assumption(key, text)
 
 
-def _of_site(files: RunFiles, site: Site, economics: Economics) -> Iterator[_Text]:
+def _of_site(files: RunFiles, site: Site, economics: Economics, *, has_year: bool) -> Iterator[_Text]:
     power = site.power or Power()
-    yield from _scaling(files, site)
+    if has_year:
+        yield from _scaling(files, site)
     yield from _of_energy(economics, power)
     installed_w = sum(kind.count * kind.max_power_w for kind in site.charger_kinds)
     if economics.investment.per_kw and 0 < installed_w < (power.limit_w or 0):
@@ -77,15 +79,9 @@ def _scaling(files: RunFiles, site: Site) -> Iterator[_Text]:
     until_s = arrivals_end_s(scenario, files.recording)
     start = scenario.time.start.astimezone(scenario.time.zone)
     run = f"The run, {duration(until_s)} from {start:%A %H:%M},"
-    if (expected := expected_vehicles(scenario, site, 0, until_s)) is None:
-        text = f"{run} stands for a year of {YEAR_DAYS} days, in proportion to time."
-    else:
-        text = (
-            f"{run} has {percent(expected[0] / expected[1])} of the vehicles that the scenario expects in a week, and is "
-            f"scaled by that share to a year of {YEAR_DAYS} days."
-        )
+    text = f"{run} stands for a year of {YEAR_DAYS} days: each hour for the same hour of the weekdays that are alike."
     is_short = until_s < WEEK_S
-    advice = f" Other hours and days may have other queues, prices and peaks: set time.duration_s: {WEEK_S}."
+    advice = f" Other days may have other queues and peaks: set time.duration_s: {WEEK_S}."
     yield "year", text + advice * is_short, is_short
     if inputs := seasonal_inputs(scenario, site.power):
         yield "seasons", seasons_sentence(inputs, until_s), False

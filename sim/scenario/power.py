@@ -252,8 +252,8 @@ def with_files_in(section: Any, folder: Path) -> Any:
     Values of a wrong type are left unchanged.
     """
     own_vehicles = section.get("own_vehicles") if isinstance(section, dict) else None
-    if isinstance(own_vehicles, dict) and isinstance(name := own_vehicles.get("duties"), str) and name:
-        section = section | {"own_vehicles": own_vehicles | {"duties": str(folder / name)}}
+    if isinstance(own_vehicles, dict) and "duties" in own_vehicles:
+        section = section | {"own_vehicles": own_vehicles | {"duties": _series_in(own_vehicles["duties"], folder)}}
     if not isinstance(section, dict) or not isinstance(power := section.get("power"), dict):
         return section
     paths = {key: _series_in(power[key], folder) for key in FILE_KEYS if key in power}

@@ -8,10 +8,12 @@ from typing import Annotated, Any, Literal
 from pydantic import AfterValidator, BeforeValidator, Field, WithJsonSchema, model_validator
 
 from nodes.documents.problems import quoted
+from nodes.documents.table_cells import DateOrder
 from nodes.domain.fields import MAX_ADDRESS_CHARS, MAX_POWER_W, MAX_PRICE_MINOR
 from nodes.domain.point import Connector
 from nodes.point_search.places import Near
 from nodes.points.draft import connector_from, connector_hint
+from nodes.series.series_file import Column
 from sim.scenario.distribution import Distribution, within
 from sim.scenario.economics import Economics
 from sim.scenario.power import File, Power
@@ -144,6 +146,35 @@ class SiteLocation(ScenarioModel):
         return self
 
 
+class TimetableFile(ScenarioModel):
+    """Settings for reading a timetable. Omitted columns and units are recognised by the columns' names."""
+
+    file: File
+    """Path of the file, relative to the scenario file."""
+    vehicle_column: Column | None = None
+    """The column with the vehicle: the column's name, or its number from 1."""
+    out_column: Column | None = None
+    """The column with the time at which the vehicle leaves."""
+    back_column: Column | None = None
+    """The column with the time at which the vehicle returns."""
+    days_column: Column | None = None
+    """The column with the weekdays of a duty."""
+    date_column: Column | None = None
+    """The column with the date of a duty."""
+    energy_column: Column | None = None
+    """The column with the energy of a duty."""
+    distance_column: Column | None = None
+    """The column with the length of a duty."""
+    class_column: Column | None = None
+    """The column with the vehicle's class."""
+    energy_unit: Literal["Wh", "kWh", "MWh"] | None = None
+    """Unit of the duties' energy."""
+    distance_unit: Literal["m", "km", "mi"] | None = None
+    """Unit of the duties' length."""
+    date_order: DateOrder | None = None
+    """Whether the day or the month comes first in ``04/05/2026``."""
+
+
 class OwnVehicles(ScenarioModel):
     """A site's own vehicles, given by ``count`` and ``returns`` or by ``duties``.
 
@@ -158,7 +189,7 @@ class OwnVehicles(ScenarioModel):
 
     A vehicle that hasn't left by then skips the day's return.
     """
-    duties: File | None = None
+    duties: File | TimetableFile | None = None
     """Timetable file with the columns vehicle, out, back, and kwh or km, instead of ``count`` and ``returns``;
     relative to the scenario file (docs/guides/charge_a_fleet_by_timetable.md).
     """
@@ -279,7 +310,8 @@ class Site(ScenarioModel):
     @property
     def duties(self) -> str | None:
         """Path of the timetable of the site's own vehicles, or None if there is no timetable."""
-        return None if self.own_vehicles is None else self.own_vehicles.duties
+        duties = None if self.own_vehicles is None else self.own_vehicles.duties
+        return duties.file if isinstance(duties, TimetableFile) else duties
 
     @property
     def has_visitors(self) -> bool:

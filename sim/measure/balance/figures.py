@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from datetime import datetime, time, timedelta
 from itertools import pairwise
 from math import fsum
-from operator import add, mul
+from operator import mul
 
 from sim.battery import Battery
 from sim.measure.balance.battery import BatteryControl
@@ -14,7 +14,7 @@ from sim.measure.balance.meter import Bill, Meter
 from sim.measure.balance.storage import Storage
 from sim.measure.load import Segment, energies_wh, values_at
 from sim.measure.site_log import QUARTER_S, LoadProfile, SiteLog
-from sim.measure.year import YEAR_S, year_factor
+from sim.measure.year import Year
 from sim.power_log import Json
 
 
@@ -46,7 +46,7 @@ class BatteryUse:
     saving_per_year_minor: int | None = None
     """Yearly saving against the same charging without the battery.
 
-    None if the site pays nothing, or the file is of an older version.
+    None if the site pays nothing, the run gives no year, or the file is of an older version.
     """
     payback_years: float | None = None
     """The battery's price divided by the yearly saving.
@@ -90,7 +90,7 @@ class Balance:
         return self.bill if self.battery is None or self.battery.bill_without is None else self.battery.bill_without
 
 
-def balance_of(meter: Meter, *, is_compared: bool) -> Balance:
+def balance_of(meter: Meter, year: Year, *, is_compared: bool) -> Balance:
     """Return the balance at a site's meter. ``is_compared`` adds the bill for uncontrolled charging."""
     log = meter.log
     starts = meter.edges[:-1]
@@ -101,11 +101,10 @@ def balance_of(meter: Meter, *, is_compared: bool) -> Balance:
     bill = meter.bill(meter.grid_w)
     uncontrolled = battery = None
     if is_compared and log.limits:
-        segments = [segment for visit in log.visits for segment in uncontrolled_segments(visit)]
-        other = Meter(log, segments, starts[0], has_battery=False)
+        other, _ = _uncontrolled(log, starts[0])
         uncontrolled = other.bill(other.grid_w)
     if "battery" in log.curves:
-        battery = _battery_use(meter, bill)
+        battery = _battery_use(meter, bill, year)
     connection_w = round(log.rated_w) if log.site.get("rated_w") else None
     return Balance(
         building_wh=total_wh(values_at(log.curves.get("load", ()), starts)),
@@ -120,11 +119,16 @@ def balance_of(meter: Meter, *, is_compared: bool) -> Balance:
     )
 
 
-def _battery_use(meter: Meter, bill: Bill) -> BatteryUse:
+def _battery_use(meter: Meter, bill: Bill, year: Year) -> BatteryUse:
     battery = meter.log.power.storage
     assert battery is not None
-    bill_without = meter.bill(list(map(add, meter.others_w, meter.chargers_w)))
-    saving_minor = saving_per_year_minor(meter, bill, bill_without)
+    bill_without = meter.bill(meter.without_battery_w)
+    saving_minor = None
+    if not year.gap and (bill.total_minor or bill_without.total_minor):
+        whole = _meter_for(year, meter)
+        demand = whole.demand_charge_per_year_minor(whole.bill(whole.without_battery_w))
+        demand -= whole.demand_charge_per_year_minor(whole.bill(whole.grid_w))
+        saving_minor = round(year.battery_minor(whole, whole.grid_w, whole.without_battery_w) + demand)
     payback_years = None
     if battery.price_per_kwh is not None and saving_minor is not None and saving_minor > 0:
         payback_years = round(meter.log.minor(battery.price_per_kwh * battery.capacity_wh / 1000) / saving_minor, 2)
@@ -161,30 +165,36 @@ def _battery_of(visit: Json) -> Battery:
     return Battery(*visit.get("battery") or (1e9, 0.0, visit["max_w"], ((0.5, 1.0), (1.0, 0.1))))
 
 
-def saving_per_year_minor(meter: Meter, bill: Bill, other: Bill | None) -> int | None:
-    """Return the yearly saving of ``bill`` against ``other``, or None if the site pays nothing for power."""
-    log = meter.log
-    until_s = log.scenario.time.duration_s
-    if other is None or not (bill.total_minor or other.total_minor) or meter.edges[0] >= until_s:
-        return None
-    energy = other.for_energy_minor - bill.for_energy_minor + meter.left_in_battery_minor(bill)
-    demand = meter.demand_charge_per_year_minor(other) - meter.demand_charge_per_year_minor(bill)
-    return round(energy * year_factor(log.scenario, log.described, meter.edges[0], until_s) + demand)
+def _uncontrolled(log: SiteLog, from_s: float) -> tuple[Meter, list[Json]]:
+    """Return the meter and the visits of a site at which every vehicle charges at once, without limit and battery."""
+    visits = [visit | {"segments": list(uncontrolled_segments(visit))} for visit in log.visits]
+    segments = [segment for visit in visits for segment in visit["segments"]]
+    return Meter(log, segments, from_s, has_battery=False), visits
 
 
-def bill_per_year_minor(meter: Meter, balance: Balance) -> int | None:
-    """Return the site's bill for a year like the run; None if the warm-up has lasted for the whole run."""
-    log = meter.log
-    from_s = meter.edges[0]
-    until_s = log.scenario.time.duration_s
-    if from_s >= until_s:
-        return None
-    bill = balance.bill
-    of_building = balance.building_bill.for_energy_minor
-    added = bill.for_energy_minor - of_building - meter.left_in_battery_minor(bill)
-    building_per_year = (of_building - balance.building_overrun_minor) * YEAR_S / (until_s - from_s)
-    added_per_year = added * year_factor(log.scenario, log.described, from_s, until_s)
-    return round(building_per_year + added_per_year + meter.demand_charge_per_year_minor(bill))
+def _meter_for(year: Year, meter: Meter) -> Meter:
+    """Return the meter, or a meter that also counts the warm-up if the year needs those hours."""
+    return meter if meter.edges[0] == year.from_s else Meter(meter.log, meter.log.segments, year.from_s)
+
+
+def bill_and_saving_per_year(year: Year, meter: Meter, balance: Balance) -> tuple[int | None, int | None]:
+    """Return the site's yearly bill, and its saving against uncontrolled charging, in the minor unit.
+
+    Both are None if the run gives no year. The saving is also None if there are no bills to compare.
+    """
+    if year.gap:
+        return None, None
+    bill = _bill_per_year_minor(year, _meter_for(year, meter), meter.log.visits)
+    other = balance.uncontrolled_bill
+    if other is None or not (balance.bill.total_minor or other.total_minor):
+        return round(bill), None
+    return round(bill), round(_bill_per_year_minor(year, *_uncontrolled(meter.log, year.from_s)) - bill)
+
+
+def _bill_per_year_minor(year: Year, meter: Meter, visits: Sequence[Json]) -> float:
+    energy = year.building_minor(meter) + year.vehicles_minor(meter, visits, meter.without_battery_w)
+    saved = year.battery_minor(meter, meter.grid_w, meter.without_battery_w)
+    return energy - saved + meter.demand_charge_per_year_minor(meter.bill(meter.grid_w))
 
 
 def with_battery_optimum(meter: Meter, balance: Balance) -> Balance:

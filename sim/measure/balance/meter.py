@@ -80,7 +80,8 @@ class Meter:
         """The building's load less the solar power."""
         self.chargers_w = [wh / hours for wh, hours in zip(energies_wh(segments, self.edges), self.hours, strict=True)]
         self.battery_w = values_at(curves.get("battery", ()) if has_battery else (), starts)
-        self.grid_w = list(map(add, map(add, self.others_w, self.chargers_w), self.battery_w))
+        self.without_battery_w = list(map(add, self.others_w, self.chargers_w))
+        self.grid_w = list(map(add, self.without_battery_w, self.battery_w))
         self.quarter_of = [bisect_right(self.quarters, at_s) - 1 for at_s in starts]
         """Index of the quarter of an hour that contains each interval."""
         self.months, self._whole_months = self._months(from_s)
@@ -149,6 +150,16 @@ class Meter:
             demand_charge_minor=in_minor(billed_w * (self.log.demand_charge_per_kw or 0)),
             curtailed_wh=round(curtailed_wh, 3),
         )
+
+    def costs_minor(self, grid_w: Sequence[float]) -> list[float]:
+        """Return each interval's part of ``Bill.for_energy_minor``."""
+        surcharge = self.log.surcharge_per_kwh
+        feed_in = self.log.power.feed_in_per_kwh or 0
+        costs = []
+        for watts, hours, price in zip(grid_w, self.hours, self.prices, strict=True):
+            per_hour = watts * (price + surcharge) if watts > 0 else max(watts, -self.log.rated_w) * feed_in
+            costs.append(per_hour * hours * self._minor / 1000)
+        return costs
 
     def prorated_minor(self, bill: Bill) -> float:
         """Return a bill with only the run's share of each demand charge. Ways to operate a site are compared by this amount."""
