@@ -6,6 +6,7 @@ Some texts have two meanings: ``1,234`` and ``3/2/2026``. A whole column mostly 
 
 import re
 from collections.abc import Iterable
+from contextlib import suppress
 from datetime import UTC, datetime, timedelta, timezone, tzinfo
 from typing import Literal, TypeAlias
 from zoneinfo import ZoneInfo
@@ -34,7 +35,7 @@ _SERIAL_START = datetime(1899, 12, 30)  # noqa: DTZ001 (a spreadsheet's dates ha
 _WEEKDAY = r"(?:[^\W\d]{2,10}\.?,? )?"
 _MONTH_NAME = r"([^\W\d]{3,9})\.?"
 _DAY_MONTH_YEAR = re.compile(
-    rf"{_WEEKDAY}(\d{{1,2}})\.?[- ](?:de )?{_MONTH_NAME}[- ](?:de )?(\d{{4}}|\d\d(?![\d:])){_CLOCK}"
+    rf"{_WEEKDAY}(\d{{1,2}})\.?[-/ ](?:de )?{_MONTH_NAME}[-/ ](?:de )?(\d{{4}}|\d\d(?![\d:])){_CLOCK}"
 )
 _MONTH_DAY_YEAR = re.compile(rf"{_WEEKDAY}{_MONTH_NAME} (\d{{1,2}}),? (\d{{4}}){_CLOCK}")
 _TOTAL = re.compile(
@@ -169,6 +170,22 @@ def written_time(text: str, order: DateOrder | None = None) -> datetime:
     if parts := _MONTH_DAY_YEAR.fullmatch(text):
         return _with_clock(text, parts, int(parts[3]), _month(text, parts[1]), int(parts[2]))
     raise ValueError(f"expected a time such as 2026-03-02 08:00, found {found(text)}")
+
+
+def formatted_time(text: str, time_format: str) -> datetime:
+    """Parse a time by the codes of ``strftime``, with months' names in any known language. Raises ``ValueError``."""
+
+    def as_number(word: re.Match[str]) -> str:
+        with suppress(ValueError):
+            return f"{_month(text, word[0]):02}"
+        return word[0]
+
+    by_numbers, names = re.subn("%[bB]", "%m", time_format)
+    numbered = re.sub(r"[^\W\d_]{3,}", as_number, text) if names else text
+    try:
+        return datetime.strptime(numbered, by_numbers)  # noqa: DTZ007 - the caller knows the zone
+    except (ValueError, re.error):  # the second: a code that occurs twice
+        raise ValueError(f"expected a time in the format {found(time_format)}, found {found(text)}") from None
 
 
 def _year_month_day(text: str, parts: re.Match[str], order: DateOrder | None) -> tuple[int, int, int]:

@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from math import isfinite, nan
 
 from nodes.documents.columns import named_column
@@ -48,14 +49,18 @@ _MAY_BE_FEE = re.compile("fee(?!d)|entgelt|nettarif|nettleie|networkcharge|gridt
 """Matches part of a column's name. Unless the whole name is that of a fee, the user is asked whether to add the column."""
 
 
-def layout_of(table: Table) -> Layout:
-    """Return the layout of the known download that a table matches, or an empty layout for other files."""
+def layout_of(table: Table, quantity: Quantity | None = None) -> Layout:
+    """Return the layout of the known download that a table matches, or an empty layout for other files.
+
+    For another ``quantity`` than the layout's, the column is found as in any file: markets also publish power.
+    """
     names = [simplified(name) for name in table.header]
 
     def has(pattern: str) -> bool:
         return not pattern or any(re.fullmatch(pattern, name) for name in names)
 
-    return next((layout for layout in LAYOUTS.values() if has(layout.mark) and has(layout.value)), Layout())
+    layout = next((layout for layout in LAYOUTS.values() if has(layout.mark) and has(layout.value)), Layout())
+    return layout if quantity in (None, layout.quantity) else replace(layout, value="", unit="")
 
 
 def index_of(table: Table, column: Column) -> int:
@@ -177,7 +182,11 @@ class Candidates:
             """Return how many cells aren't zero; 0 for a constant column."""
             return sum(bool(cell.strip("0.,")) for cell in self.cells[at]) if self.varies(at) else 0
 
-        return sorted(columns, key=telling_cells, reverse=True)
+        def rank(at: int) -> tuple[bool, int]:
+            is_named_so = quantity is not PRICE and bool(self.words[at] & quantity.words)
+            return is_named_so and self.varies(at), telling_cells(at)
+
+        return sorted(columns, key=rank, reverse=True)
 
     def rivals(self, value: int, quantity: Quantity, layout: Layout) -> list[int]:
         """Return the columns besides ``value`` whose names also fit the quantity."""

@@ -33,15 +33,17 @@ class Quantity:
 POWER_WORDS = word_set("power leistung wirkleistung potencia puissance load last demand")
 _AMOUNT = POWER_WORDS | word_set("energy energie energia wirkenergie energiemenge menge value wert messwert")
 _TAKEN = word_set(
-    "load last lastgang verbrauch stromverbrauch gesamtverbrauch consumption consumed consumo consommation verbruik usage"
+    "netzlast load last lastgang verbrauch stromverbrauch gesamtverbrauch consumption consumed consumo consommation verbruik usage"
 )
 _IMPORTED = word_set("bezug netzbezug restnetzbezug restverbrauch import imported afname levering offtake purchased")
 _GENERATED = word_set(
+    "photovoltaik photovoltaic photovoltaics "
     "solar pv erzeugung gesamterzeugung ertrag yield production produktion produced generation generated geracao"
 )
 _EXPORTED = word_set(
     "einspeisung netzeinspeisung einspeiser export exported feed injectie injection teruglevering returned invoeding"
 )
+_RESIDUAL = word_set("residual residuallast")
 _OWN_POWER = "powerk?w|k?w|watts"
 PRICE = Quantity(
     "prices",
@@ -51,8 +53,8 @@ PRICE = Quantity(
     word_set("tarif tariff tarifa cost rate value spot spotprice spotpreis marketprice energyprice borsenpreis"),
     _EXPORTED | {"einspeiseentgelt", "einspeisevergutung"},
 )
-LOAD = Quantity("load", "load", _OWN_POWER, _TAKEN, _AMOUNT | _IMPORTED, _GENERATED | _EXPORTED)
-SOLAR = Quantity("solar", "solar power", _OWN_POWER, _GENERATED, _AMOUNT | _EXPORTED, _TAKEN | _IMPORTED)
+LOAD = Quantity("load", "load", _OWN_POWER, _TAKEN, _AMOUNT | _IMPORTED, _GENERATED | _EXPORTED | _RESIDUAL)
+SOLAR = Quantity("solar", "solar power", _OWN_POWER, _GENERATED, _AMOUNT | _EXPORTED, _TAKEN | _IMPORTED | _RESIDUAL)
 
 FILLERS = word_set("in per unit einheit measured gemessen gemessener gemessene active average avg mean electricity")
 """Words that change neither a column's meaning nor its unit."""
@@ -68,7 +70,7 @@ MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges")
 """Words that name a column which is neither power nor energy."""
 PART_WORDS = word_set(
     "0 1 2 3 4 t1 t2 t3 t4 f1 f2 f3 l1 l2 l3 a b c ht nt high low normal hoog laag normaal dal piek peak off offpeak shoulder "
-    "day night dag nacht tag ponta cheias vazio hp hc rate tariff tarif tarief phase fase phs total gesamt sum"
+    "day night dag nacht tag ponta cheias vazio hp hc rate tariff tarif tarief phase fase phs total gesamt sum e1 e2 e3 e4 b1 b2 b3 b4"
 )
 """Words that distinguish a meter's rates or phases, and the total of these parts."""
 REGISTER_WORDS = word_set("zahlerstand zaehlerstand reading register counter cumulative cumulated kumuliert")

@@ -3,10 +3,10 @@
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from datetime import datetime, timedelta, tzinfo
+from datetime import datetime, time, timedelta, tzinfo
 from itertools import groupby, pairwise
 from math import fsum, inf, isnan
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from statistics import median_low
 from typing import NamedTuple
 
@@ -18,10 +18,10 @@ from nodes.series.layouts import PRICE, Quantity
 from nodes.series.recognition import Recognition
 from nodes.series.registers import differences
 from nodes.series.series_file import SeriesFile
-from nodes.series.sources import table_of
 from nodes.series.times import MONDAY, Times
 from nodes.series.units import Unit, given_unit
 
+_ROWS_ORDERED = 200
 _PLAUSIBLE_PEAK_W = 10_000_000
 """Highest peak that causes no note.
 
@@ -59,6 +59,8 @@ class Series:
     """The complete record by which the file was read."""
     local_zone: tzinfo | None
     """The zone in which the file's times were read, or None if the times have offsets."""
+    peak_zone: tzinfo
+    """The zone or offset in which the file writes the time of its highest value."""
 
     def gaps(self) -> Iterator[tuple[Entry, Entry]]:
         """Yield the entries before and after each gap.
@@ -76,14 +78,10 @@ _Stamped = Sequence[tuple[Row, datetime, float]]
 """Rows, each with its time as written and its value."""
 
 
-def read_series(
-    file: str | SeriesFile, zone: tzinfo, quantity: Quantity, currency: str = "", *, asks_for_sign: bool = True
-) -> Series:
-    """Read a file for a site in a time zone. Raises ``DocumentError``. For the options, see ``Recognition.complete``."""
-    given = SeriesFile(file=file) if isinstance(file, str) else file
-    table = table_of(given)
-    recognition = Recognition(table, given, quantity, zone)
-    complete = recognition.complete(currency, asks_for_sign=asks_for_sign)
+def read_recognised(recognition: Recognition, zone: tzinfo, quantity: Quantity) -> Series:
+    """Read a file whose keys are complete, for a site in a time zone. Raises ``DocumentError``."""
+    table = recognition.table
+    complete = recognition.file
     series = _read(table, recognition.rows, complete, zone, recognition.notes, is_price=quantity is PRICE)
     if not complete.minus:
         return series
@@ -108,12 +106,16 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
     times = Times(table, rows[0], columns.time, file, zone)
     values = _values(table, rows, file, unit, columns.value, notes)
     stamped = _in_order(rows, values, times)
+    if not is_price:  # a price must be known for every hour, so a zone that doesn't fit is an error
+        stamped = _without_skipped_hour(stamped, times, is_end=file.time_is == "end")
+    if not stamped:
+        raise table.error(table.header_line, columns.time[0], f"its times don't exist in {times.zone}; check time_zone")
     if unit.is_energy and not file.running_total:
         stamped = _without_spacer_rows(stamped, notes)
     if file.time_is == "end":
         entries = _by_ends(table, columns, times, stamped)
     else:
-        entries = _by_starts(table, columns, times, stamped, notes, is_energy=unit.is_energy)
+        entries = _by_starts(table, columns, times, stamped, notes, is_energy=unit.is_energy, is_price=is_price)
     if file.running_total:
         entries = differences(entries, notes, is_at_end=file.time_is == "end" or end is not None)
     entries = _with_ends(table, columns, entries, zone, is_typical=bool(times.typical_days), is_price=is_price)
@@ -127,7 +129,12 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
     if times.typical_days:
         entries = _closed(table, columns, entries, times)
     local_zone = times.zone if times.has_local else None
-    return Series(table, columns, unit, entries, zone, times.typical_days, [*notes, *times.notes], file, local_zone)
+    peak_line = max(entries, key=attrgetter("value")).line
+    written_zone = next((written.tzinfo for row, written, _ in stamped if row.line == peak_line), None)
+    peak_zone = local_zone or written_zone or zone
+    return Series(
+        table, columns, unit, entries, zone, times.typical_days, [*notes, *times.notes], file, local_zone, peak_zone
+    )
 
 
 def _values(table: Table, rows: list[Row], file: SeriesFile, unit: Unit, column: int, notes: list[str]) -> list[float]:
@@ -145,6 +152,9 @@ def _values(table: Table, rows: list[Row], file: SeriesFile, unit: Unit, column:
         factor = given_unit(table, fee_unit, is_price=True).factor
         values = [value + factor * fees.of(row) for value, row in zip(values, rows, strict=True)]
         notes.append(f"{found(name)} is added to the price")
+    if file.negative is not None:
+        sign = -1 if file.negative == "generation" else 1
+        values = [0.0 if sign * value <= 0 else sign * value for value in values]
     scale = file.scale / (1 + (file.vat or 0) / 100)
     if file.kwp is not None and file.file_kwp is not None:
         scale *= file.kwp / file.file_kwp
@@ -174,9 +184,27 @@ def _in_order(rows: list[Row], values: list[float], times: Times) -> _Stamped:
     ]
     if times.typical_days:
         stamped.sort(key=itemgetter(1))  # by time
-    elif times.end_s(stamped[0][1]) > times.end_s(stamped[-1][1]):  # the newest first
+    elif _is_newest_first(stamped, times):
         stamped.reverse()
     return _with_autumn_in_order(stamped, times)
+
+
+def _is_newest_first(stamped: _Stamped, times: Times) -> bool:
+    """Whether most of the first rows are later than the next row."""
+    times_s = [times.end_s(written) for _, written, _ in stamped[:_ROWS_ORDERED]]
+    return sum((before > after) - (before < after) for before, after in pairwise(times_s)) > 0
+
+
+def _without_skipped_hour(stamped: _Stamped, times: Times, *, is_end: bool) -> _Stamped:
+    """Leave out the rows in the hour that is skipped in spring, so that all other rows keep their time of day."""
+    inside = timedelta(seconds=1 if is_end else 0)  # an interval may end as the skipped hour begins
+    kept = []
+    for row, written, value in stamped:
+        if times.is_skipped(written) and times.is_skipped(written - inside):
+            times.irregular_lines.append(row.line)
+        else:
+            kept.append((row, written, value))
+    return kept
 
 
 def _with_autumn_in_order(stamped: _Stamped, times: Times) -> _Stamped:
@@ -218,7 +246,14 @@ def _without_spacer_rows(stamped: _Stamped, notes: list[str]) -> _Stamped:
 
 
 def _by_starts(
-    table: Table, columns: Columns, times: Times, stamped: _Stamped, notes: list[str], *, is_energy: bool
+    table: Table,
+    columns: Columns,
+    times: Times,
+    stamped: _Stamped,
+    notes: list[str],
+    *,
+    is_energy: bool,
+    is_price: bool,
 ) -> list[Entry]:
     """Return the entries by time, without repetitions, and without a meter's sums of whole days."""
     entries = []
@@ -247,12 +282,16 @@ def _by_starts(
         if isnan(other.value) or (are_snapshots and not isnan(entry.value)):
             by_time[entry.from_s] = entry
         elif other.value != entry.value and not isnan(entry.value):
-            message = (
-                f"{table.place(other.line)} has another value for {time_words(entry.from_s, times.zone)}; keep one of "
-                "them, or check time_zone and time_column"
-            )
-            raise table.error(entry.line, columns.value, message)
+            if not is_price and times.is_near_change(entry.from_s):
+                times.irregular_lines.append(entry.line)
+                continue
+            raise _contradiction(table, columns, entry.line, other.line, time_words(entry.from_s, times.zone))
     return sorted(by_time.values())
+
+
+def _contradiction(table: Table, columns: Columns, line: int, other_line: int, when: str) -> DocumentError:
+    advice = "keep one of them, or check rows, time_zone and time_column"
+    return table.error(line, columns.value, f"{table.place(other_line)} has another value for {when}; {advice}")
 
 
 def _exclusive_end_s(from_s: float, until_s: float) -> float:
@@ -266,16 +305,23 @@ def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) ->
 
     No interval is longer than the median step.
     """
-    ends_s = [-inf]
-    kept: list[tuple[Row, float]] = []
+    by_end: dict[float, tuple[Row, float]] = {}
+    until_s = -inf
+    before = stamped[0][1]
     for row, written, value in stamped:
-        until_s = times.end_s(written, ends_s[-1])
-        if until_s == ends_s[-1] and (isnan(value) or value == kept[-1][1]):  # such as 02:00 and 03:00 in spring
-            continue
-        if until_s <= ends_s[-1]:
-            raise table.error(row.line, columns.time[0], "expected a later time than in the row before")
-        ends_s.append(until_s)
-        kept.append((row, value))
+        # Some meters give the midnight that ends a day the date of that day.
+        ends_its_day = written.time() == time() and written.date() == before.date() and before.hour == 23
+        before = written
+        until_s = times.end_s(written + timedelta(days=ends_its_day), until_s)
+        other_row, other = by_end.setdefault(until_s, (row, value))
+        if isnan(other):
+            by_end[until_s] = (row, value)
+        elif value != other and not isnan(value):
+            if not times.is_near_change(until_s):
+                raise _contradiction(table, columns, row.line, other_row.line, time_words(until_s, times.zone))
+            times.irregular_lines.append(row.line)
+    ends_s = [-inf, *sorted(by_end)]
+    kept = [by_end[end_s] for end_s in ends_s[1:]]
     lengths_s = [after - before for before, after in pairwise(ends_s)]
     usual_s = median_low(lengths_s)
     if usual_s == inf:
@@ -307,7 +353,7 @@ def _with_ends(
     for at, entry in enumerate(entries):
         next_s = entries[at + 1].from_s if at < len(steps) else inf
         if next_s < entry.until_s < inf:
-            message = f"{table.place(entry.line)} lasts until {time_words(entry.until_s, zone)}, after this begins"
+            message = f"{table.place(entry.line)} lasts until {time_words(entry.until_s, zone)}, after this begins; check end_column"
             raise table.error(entries[at + 1].line, columns.time[0], message)
         until_s = min(entry.until_s, next_s)
         if entry.until_s == inf and is_series:  # a market may change from hours to quarters within the file
@@ -323,7 +369,8 @@ def _as_power(table: Table, columns: Columns, entries: list[Entry]) -> list[Entr
     lengths_s = [entry.until_s - entry.from_s for entry in entries]
     if not 0 < min(lengths_s) <= max(lengths_s) <= HOUR_S:
         message = (
-            "expected the energy of each quarter of an hour, or at least of each hour; longer intervals hide the peaks"
+            "expected the energy of each quarter of an hour, or at least of each hour; longer intervals hide the peaks. "
+            "If the file has such values, check time_column and unit"
         )
         raise table.error(table.header_line, columns.time[0], message)
     return [

@@ -1,17 +1,14 @@
 """Fills the members of a ``SeriesFile`` that the user has left out, where the file allows exactly one answer.
 
-Otherwise the file is refused. All doubts are collected first, so that the user can settle all by pasting a single line.
+Otherwise ``reader`` refuses the file. All doubts are collected first, so that the user can settle all by pasting a single line.
 """
 
-import json
 import re
 from collections.abc import Sequence
 from contextlib import suppress
-from dataclasses import replace
 from datetime import datetime, time, timedelta, tzinfo
 from itertools import pairwise, takewhile
 from math import isnan
-from pathlib import Path
 from statistics import median
 from typing import Any, NamedTuple
 
@@ -36,7 +33,7 @@ from nodes.series.registers import only_rises
 from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
 from nodes.series.stacked import rival_tables
-from nodes.series.sums import parts_with, total_lines, without_double_counting
+from nodes.series.sums import parts_with, without_double_counting
 from nodes.series.times import TIME, Times, order_of_dates, time_text, zone_in
 from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
 
@@ -60,23 +57,25 @@ _PEAK_W_MIN = 1_000
 Below this peak, the user is asked whether the values are kilowatts.
 """
 _ROWS_COMPARED = 3_000
-_ALTERNATIVES_SHOWN = 12
+_STANDBY_SHARE_MAX = 0.02
+"""Share of a solar plant's peak up to which values below 0 are the inverter's own use without a question."""
 _PLAIN_PRICE = "(energy)?price|preis|preco|prix|prijs|precio|pris"
 _WITH_VAT = re.compile(
     r"\b(gross|brutto|bruttopreis|(inc|incl|inkl|including|with) (\d+ )?(vat|tax|taxes|mwst|ust|moms|btw|iva))\b"
 )
 _PLANT_SIZE = re.compile(r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)")
-_ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR, "signed": LOAD}
+_ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR, "negative": SOLAR, "signed": LOAD}
 
 
 class UncertainFileError(DocumentError):
     """A file can be read in several ways. The message ends with YAML that chooses the likeliest way."""
 
 
-class _Doubt(NamedTuple):
+class Doubt(NamedTuple):
+    """A key whose value the user has to confirm, the reason, and the column concerned."""
+
     key: str
     reason: str
-    alternatives: Sequence[object]
     column: int | None
 
 
@@ -84,25 +83,28 @@ class Recognition:
     """Completes a ``SeriesFile`` for a table. Methods raise ``DocumentError``."""
 
     def __init__(self, table: Table, given: SeriesFile, quantity: Quantity, zone: tzinfo) -> None:
-        self._table = table
+        self.table = table
         self._given = given
-        self._file = given
+        self.file = given
         self._quantity = quantity
         self._zone = zone
-        self._layout = layout_of(table)
+        self._layout = layout_of(table, quantity)
         self._titles = [cell for cells in table.titles for cell in cells if cell]
-        self._doubts: list[_Doubt] = []
+        self.doubts: list[Doubt] = []
+        self.alternatives: dict[str, list[object]] = {}
+        """Other values that the filled keys may have."""
         self.notes = list(table.warnings)
         """Notes for the user about assumptions."""
         self.rows = rows_of(table, self._layout, given.footer_rows or 0)
         """The rows that are to be read."""
+        self.row_count = len(self.rows)
         if missing := given.missing:
             self.rows = [Row(line, ["" if cell in missing else cell for cell in cells]) for line, cells in self.rows]
         self._unit_row = None
         while self.rows[1:] and _has_no_values(self.rows[0]):
             self._unit_row = self.rows.pop(0)
         self._listed: list[int] = []
-        """The columns whose totals are listed in the error message for an ambiguous file."""
+        """The columns that may be meant."""
         self._currency = ""
         if not self.rows:
             raise self._error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
@@ -110,8 +112,8 @@ class Recognition:
         self._candidates = Candidates(table, self.rows)
         self._unit_columns = [at for at in range(len(table.header)) if self._has_units(at)]
 
-    def complete(self, currency: str, *, asks_for_sign: bool = True) -> SeriesFile:
-        """Return the complete record. ``currency`` chooses the column if the file has prices in several currencies.
+    def complete(self, currency: str, *, asks_for_sign: bool = True) -> None:
+        """Complete ``file``, and collect ``doubts``. ``currency`` chooses the column if the file has prices in several currencies.
 
         Without ``asks_for_sign``, a load with values below 0 gets a note instead of a question.
         """
@@ -127,11 +129,12 @@ class Recognition:
         self._choose_rows(value, times)
         if self._quantity is not PRICE:
             value = self._parts(value)
+        self.alternatives["column"] = [self._name(at) for at in self._listed if at != value]
         self.rows = [row for row in self.rows if _is_reading(row, value, times)]
         self._zone_and_order(times)
         self._unit(value)
-        assert self._file.unit is not None
-        is_energy = given_unit(self._table, self._file.unit, is_price=self._quantity is PRICE).is_energy
+        assert self.file.unit is not None
+        is_energy = given_unit(self.table, self.file.unit, is_price=self._quantity is PRICE).is_energy
         if is_energy:
             self._refuse_days(times)
         self._start_or_end(times, value, is_energy=is_energy)
@@ -142,11 +145,14 @@ class Recognition:
             self._vat(value)
         if self._quantity is SOLAR:
             self._plant_size()
+            self._negative_solar(value)
         if self._quantity is LOAD:
             self._sign(value, asks=asks_for_sign)
-        if self._doubts:
-            raise self._refusal()
-        return self._file
+
+    def answers(self) -> dict[str, Any]:
+        """Return the given keys, the column and the unit, and the likeliest answer to each doubt."""
+        keys = {"column", "unit", *self._given.model_fields_set, *(doubt.key for doubt in self.doubts)}
+        return self.file.model_dump(include=keys, exclude_none=True)
 
     def _fill(
         self, key: str, best: object, doubt: str = "", alternatives: Sequence[object] = (), column: int | None = None
@@ -156,12 +162,18 @@ class Recognition:
         A ``doubt`` causes the file to be refused in the end.
         """
         if getattr(self._given, key) is None:
-            self._file = self._file.model_copy(update={key: best})
+            self.file = self.file.model_copy(update={key: best})
             if doubt:
-                self._doubts.append(_Doubt(key, doubt, [other for other in alternatives if other != best], column))
+                self.doubts.append(Doubt(key, doubt, column))
+                self.alternatives[key] = [other for other in alternatives if other != best]
+
+    def _suggest(self, key: str, value: object, reason: str) -> None:
+        """Note that a key may need another value. ``recarga show`` tries the value."""
+        self.alternatives[key] = [value]
+        self.notes.append(f"{reason}; recarga show prints what {key} would change")
 
     def _value_column(self, currency: str) -> int:
-        table = self._table
+        table = self.table
         candidates = self._candidates
         if self._given.column is not None:
             value = index_of(table, self._given.column)
@@ -201,16 +213,14 @@ class Recognition:
         Returns the main column, to which the others are added.
         """
         given = self._given
-        parts = parts_with(value, self._table, self._candidates.numbers)
+        parts = parts_with(value, self.table, self._candidates.numbers)
         if given.plus is not None or self._layout.value or len(parts) == 1:
             return value
         first, *others = without_double_counting(parts, self._all_numbers)
         if given.column is not None:
             if others:
-                names = _yaml([self._name(at) for at in parts if at != value])
-                self.notes.append(
-                    f"only one column is read; to add other rates or phases, set plus: {names} beside file"
-                )
+                names = [self._name(at) for at in parts if at != value]
+                self._suggest("plus", names, "only one column is read, without the other rates or phases")
             return value
         self._listed = list(dict.fromkeys(parts + self._listed))
         self._fill("column", self._name(first))
@@ -224,11 +234,11 @@ class Recognition:
         footer = list(takewhile(lambda row: not _may_be_time(time_text(row, times)), reversed(self.rows)))
         if footer and len(footer) < len(self.rows) and self._given.footer_rows is None:
             del self.rows[-len(footer) :]
-            self.notes.append(f"its rows from {self._table.place(footer[-1].line)} on have no time, and are left out")
+            self.notes.append(f"its rows from {self.table.place(footer[-1].line)} on have no time, and are left out")
 
     def _refuse_days(self, times: list[int]) -> None:
         """Raise an error if the rows are days or months, before the user is asked anything else."""
-        reader = Times(self._table, self.rows[0], times, self._file, self._zone)
+        reader = Times(self.table, self.rows[0], times, self.file, self._zone)
         if reader.typical_days:
             return
         written: set[datetime] = set()
@@ -257,6 +267,19 @@ class Recognition:
         elif lowest < 0:
             self.notes.append(reason)
 
+    def _negative_solar(self, value: int) -> None:
+        """Decide what solar power below 0 means. Small values are what an inverter draws at night."""
+        numbers = self._numbers(value, self.rows)
+        lowest = min(numbers)
+        if lowest >= 0 or self._given.negative is not None:
+            return
+        if -lowest <= _STANDBY_SHARE_MAX * max(numbers):
+            self._fill("negative", "standby")
+            self.notes.append(f"its values below 0, down to {lowest:g}, are read as the inverter's standby, and as 0")
+            return
+        likeliest = "generation" if sum(numbers) < 0 else "standby"
+        self._fill("negative", likeliest, f"it has values down to {lowest:g}", ["standby", "generation"], value)
+
     def _all_numbers(self, column: int) -> list[float]:
         """Return a column's numbers for a comparison, or ``[0]`` if a cell is not a number."""
         with suppress(DocumentError):
@@ -266,9 +289,9 @@ class Recognition:
     def _time_columns(self, value: int) -> list[int]:
         ways, end = self._candidates.times(value)
         if self._given.time_column is not None:
-            ways = [indices_of(self._table, self._given.time_column)]
+            ways = [indices_of(self.table, self._given.time_column)]
         elif self._layout is PVWATTS:
-            ways = [indices_of(self._table, ["Month", "Day", "Hour"])]
+            ways = [indices_of(self.table, ["Month", "Day", "Hour"])]
         if not ways:
             raise self._missing_columns()
         names = [[self._name(at) for at in way] if way[1:] else self._name(way[0]) for way in ways]
@@ -281,25 +304,25 @@ class Recognition:
 
     def _choose_table(self, value: int, times: list[int]) -> None:
         """Ask which table to read if several tables have values for the same times."""
-        tables = rival_tables(self._table, self.rows, times, value)
+        tables = rival_tables(self.table, self.rows, times, value)
         if not tables:
             return
         totals = {line: sum(self._numbers(value, rows)) for line, rows in tables.items()}
         chosen = max(totals, key=totals.__getitem__) if self._given.header_line is None else min(tables)
-        listed = ", ".join(f"{total:,.1f} below {self._table.place(line)}" for line, total in totals.items())
+        listed = ", ".join(f"{total:,.1f} below {self.table.place(line)}" for line, total in totals.items())
         doubt = f"it has several tables for the same times, which add up to {listed}"
         self._fill("header_line", chosen, doubt, list(tables))
         self.rows = tables[chosen]
-        self.notes.append(f"of its tables for the same times, the one below {self._table.place(chosen)} is read")
+        self.notes.append(f"of its tables for the same times, the one below {self.table.place(chosen)} is read")
 
     def _choose_rows(self, value: int, times: list[int]) -> None:
         """Ask which rows to read if the times repeat, and another column distinguishes the rows."""
         chosen: dict[str, str] = {}
         while self._given.rows is None:
             labels = telling_labels(self.rows, [time_text(row, times) for row in self.rows], value)
-            if labels is None or self._table.header[labels.column] in chosen:
+            if labels is None or self.table.header[labels.column] in chosen:
                 return
-            name = self._table.header[labels.column]
+            name = self.table.header[labels.column]
             alternatives = [chosen | {name: kind} for kind in labels.kinds]
             chosen = chosen | {name: labels.likeliest(self._quantity)}
             doubt = f"each time has several rows, which differ in {found(name)}"
@@ -308,13 +331,13 @@ class Recognition:
 
     def _keep_rows(self, texts: dict[str, str]) -> None:
         for name, text in texts.items():
-            at = index_of(self._table, name)
+            at = index_of(self.table, name)
             self.rows = [row for row in self.rows if f"{row.cells[at]} ".startswith(f"{text} ")]
             if not self.rows:
                 raise self._error(f"rows: no row has {found(text)} in this column", at)
 
     def _zone_and_order(self, times: list[int]) -> None:
-        zone = zone_in(" ".join(self._table.header[at] for at in times)) or self._layout.zone
+        zone = zone_in(" ".join(self.table.header[at] for at in times)) or self._layout.zone
         if len(times) == 3:  # a typical year has no summer time
             winter = datetime(2023, 1, 1, tzinfo=self._zone)
             standard = (winter.utcoffset() or timedelta()) - (winter.dst() or timedelta())
@@ -323,7 +346,7 @@ class Recognition:
 
         texts = [time_text(row, times) for row in self.rows]
         order = self._given.date_order or self._layout.order or order_of_dates(texts)
-        if order is None and re.match(r"\d\d?([-/])\d\d?\1", texts[0]):
+        if order is None and not self._given.time_format and re.match(r"\d\d?([-/])\d\d?\1", texts[0]):
             likeliest = "mdy" if texts[0].upper().endswith("M") else "dmy"
             doubt = f"{found(texts[0])} may begin with the day or the month"
             self._fill("date_order", likeliest, doubt, ["dmy", "mdy"], times[0])
@@ -344,7 +367,7 @@ class Recognition:
 
         # No name tells it. But a meter's export of whole days that runs from 00:15 to 00:00 is stamped at the ends.
         rows = self.rows
-        reader = Times(self._table, rows[0], times, self._file, self._zone)
+        reader = Times(self.table, rows[0], times, self.file, self._zone)
         outer = sorted({stamp.replace(tzinfo=None) for row in rows[:2] + rows[-2:] for stamp in reader.written(row)})
         first = outer[0]
         midnight = time()
@@ -353,22 +376,23 @@ class Recognition:
             step = outer[1] - first
             begins_after_a_step = (first - step).time() == midnight
         is_export = self._quantity is not PRICE and not self._candidates.is_named(value, self._quantity.own_column)
-        has_end = self._file.end_column is not None
-        ends_whole_days = is_export and not has_end and begins_after_a_step and outer[-1].time() == midnight
+        has_end = self.file.end_column is not None
+        last = reader.written(rows[-1])[0]  # its midnight may have the date of the day that ends
+        ends_whole_days = (
+            is_export and not has_end and begins_after_a_step and midnight in (outer[-1].time(), last.time())
+        )
         is_end = self._layout.is_stamped_at_end or ends_whole_days
         self._fill("time_is", "end" if is_end else "start")
         if is_end:
             self.notes.append("each time is read as the end of its interval")
         elif is_energy and not has_end and first.time() != midnight:
-            self.notes.append(
-                "each time is read as the start of its interval; if it is the end, set time_is: end beside file"
-            )
+            self._suggest("time_is", "end", "each time is read as the start of its interval")
 
     def _unit(self, value: int) -> None:
         is_price = self._quantity is PRICE
         unit, doubt = self._stated_unit(value)
         if self._given.unit is not None:
-            given = given_unit(self._table, self._given.unit, is_price=is_price)
+            given = given_unit(self.table, self._given.unit, is_price=is_price)
             if unit is not None and not doubt and (unit.factor, unit.is_energy) != (given.factor, given.is_energy):
                 self.notes.append(f"the file says {unit.text}, and is read as {given.text}")
             return
@@ -409,7 +433,7 @@ class Recognition:
             self._fill("unit", stated.unit.text)
             return
         typical = median(map(abs, self._numbers(value, self.rows)))
-        cells = [self._table.header[value], *self._unit_cells(value)]
+        cells = [self.table.header[value], *self._unit_cells(value)]
         per_kwh = stated_unit([*cells, "per kWh"], is_price=True).unit
         assert per_kwh is not None
         doubt = stated.doubt
@@ -418,9 +442,7 @@ class Recognition:
         elif not doubt and typical > (_PER_KWH_MAX if self._currency in _SMALL_CURRENCIES else _CENTS_PER_KWH_MIN):
             doubt = f"a typical price is {typical:g}, which is much for a kWh"
         elif not doubt and typical > _USUAL_PER_KWH_MAX:
-            self.notes.append(
-                f"a typical price of {typical:g} is read as per kWh; for cents, set unit: ct/kWh beside file"
-            )
+            self._suggest("unit", "ct/kWh", f"a typical price of {typical:g} is read as per kWh, not as cents")
         # The size of the numbers only orders what the user is offered.
         per_mwh = per_kwh.text.replace("kWh", "MWh")
         if stated.unit is not None and (stated.unit.factor < 1 or typical < 3):
@@ -439,7 +461,7 @@ class Recognition:
         The fallback is the layout's unit, or a unit above the header.
         """
         is_price = self._quantity is PRICE
-        names = [self._table.header[column], "" if self._unit_row is None else self._unit_row.cells[column]]
+        names = [self.table.header[column], "" if self._unit_row is None else self._unit_row.cells[column]]
         cells = self._unit_cells(column)
         stated = stated_unit(names, cells, is_price=is_price)
         if stated.unit is not None or stated.doubt:
@@ -463,13 +485,15 @@ class Recognition:
         Of several columns of units, the next after the value counts, or else the last.
         """
         columns = [at for at in self._unit_columns if at > value][:1] or self._unit_columns[-1:]
-        if self._quantity is PRICE and (currency := self._table.find("currency")) is not None:
+        if self._quantity is PRICE and (currency := self.table.find("currency")) is not None:
             columns.append(currency)
         cells: list[str] = []
         for at in columns:
             texts = list(dict.fromkeys(row.cells[at] for row in self.rows if row.cells[at] not in MISSING))
             if texts[1:]:
-                raise self._error(f"expected one unit, found {found(texts[0])} and {found(texts[1])}", at)
+                raise self._error(
+                    f"expected one unit, found {found(texts[0])} and {found(texts[1])}; choose one with rows", at
+                )
             cells += texts
         return cells
 
@@ -489,7 +513,7 @@ class Recognition:
             doubt = "its value stands still beside a column that only rises, like a meter's running total"
             self._fill("running_total", best=True, doubt=doubt, alternatives=[False], column=value)
         elif rises and is_ramp:
-            self.notes.append("its values only rise; if they are a running total, set running_total: true beside file")
+            self._suggest("running_total", rises, "its values only rise, and are not read as a running total")
         elif rises:
             self._fill("running_total", rises, "its values only rise, like a meter's running total", [False], value)
 
@@ -505,11 +529,11 @@ class Recognition:
         doubt = ""
         doubtful = None
         for at in candidates.fees(value):
-            name = self._table.header[at]
+            name = self.table.header[at]
             unit, unit_doubt = stated_unit(
                 [name, "" if self._unit_row is None else self._unit_row.cells[at]], is_price=True
             )
-            fees[name] = self._file.unit if unit is None else unit.text
+            fees[name] = self.file.unit if unit is None else unit.text
             if unit is None and not is_plain:
                 unit_doubt = "is this fee per kWh or per MWh?"
             if unit_doubt or not candidates.is_fee(at):
@@ -523,7 +547,7 @@ class Recognition:
 
     def _vat(self, value: int) -> None:
         has_vat = self._layout.has_vat and self._candidates.is_named(value, self._layout.value)
-        is_named_gross = _WITH_VAT.search(" ".join(words_of(self._table.header[value])))
+        is_named_gross = _WITH_VAT.search(" ".join(words_of(self.table.header[value])))
         if self._given.vat is None and (has_vat or is_named_gross):
             self.notes.append(
                 "its prices include VAT, but costs and margins are without tax; set vat beside file, such as vat: 19"
@@ -543,45 +567,23 @@ class Recognition:
             )
 
     def _numbers(self, column: int, rows: list[Row]) -> list[float]:
-        numbers = Numbers(
-            self._table, rows, column, is_watts=not self._candidates.words[column].isdisjoint({"w", "wh"})
-        )
+        numbers = Numbers(self.table, rows, column, is_watts=not self._candidates.words[column].isdisjoint({"w", "wh"}))
         return [number for number in map(numbers.of, rows) if not isnan(number)] or [0]
 
     def _name(self, at: int) -> Column:
         """Return a column as a ``SeriesFile`` names it: by name if the name is unique, otherwise by number."""
-        name = self._table.header[at]
-        return name if name and not name.isdecimal() and self._table.header.count(name) == 1 else at + 1
+        name = self.table.header[at]
+        return name if name and not name.isdecimal() and self.table.header.count(name) == 1 else at + 1
 
     def _error(self, message: str, column: int | None = None) -> DocumentError:
-        return self._table.error(self._table.header_line, column, message)
+        return self.table.error(self.table.header_line, column, message)
 
     def _missing_columns(self) -> DocumentError:
-        there = ", ".join(filter(None, self._table.header))
+        there = ", ".join(filter(None, self.table.header))
         return self._error(
-            f"expected columns with the time and the {self._quantity.name}, with values in them; there are {there}"
+            f"expected columns with the time and the {self._quantity.name}, with values in them; there are {there}. "
+            "Set time_column and column beside file, or header_line if the names are in another line"
         )
-
-    def _refusal(self) -> DocumentError:
-        """Return the error with all doubts, the likeliest reading as one line of YAML, and the others as comments."""
-        keys = {"column", "unit", *self._given.model_fields_set, *(doubt.key for doubt in self._doubts)}
-        members = self._file.model_dump(include=keys, exclude_none=True)
-        members["file"] = str(Path(self._file.file).absolute())
-        reasons = "; ".join(doubt.reason for doubt in self._doubts)
-        problem = self._table.problem(self._table.header_line, self._doubts[0].column, reasons)
-        lines = [
-            problem.message,
-            f"Check this reading, and paste it in place of the site's {self._quantity.key}:",
-            f"{self._quantity.key}: {_yaml(members)}",
-            *(
-                f"# or {doubt.key}: {_yaml(other)}"
-                for doubt in self._doubts
-                for other in doubt.alternatives[:_ALTERNATIVES_SHOWN]
-            ),
-        ]
-        if self._quantity is not PRICE and len(self._listed) > 1:
-            lines += total_lines(self._table, self._listed, self._all_numbers)
-        return UncertainFileError([replace(problem, message="\n".join(lines))])
 
 
 def _has_no_values(row: Row) -> bool:
@@ -596,13 +598,3 @@ def _is_reading(row: Row, value: int, times: list[int]) -> bool:
 
 def _may_be_time(text: str) -> bool:
     return text[:1].isdigit() or TIME.match(text) is not None
-
-
-def _yaml(value: Any) -> str:
-    """Return a value as YAML on one line, which can be pasted at any indentation."""
-    if isinstance(value, dict):
-        return "{" + ", ".join(f"{_yaml(key)}: {_yaml(member)}" for key, member in value.items()) + "}"
-    if isinstance(value, list):
-        return f"[{', '.join(map(_yaml, value))}]"
-    is_plain = isinstance(value, str) and re.fullmatch(r"(?!(?i:true|false|null)$)[A-Za-z/][\w/.-]*", value)
-    return value if is_plain else json.dumps(value, ensure_ascii=False)

@@ -35,6 +35,8 @@ class SeriesFile(BaseModel):
     """Columns that are subtracted from ``column``, such as a meter's export. All have the same unit."""
     signed: bool | None = None
     """Whether a load's values below 0 are power that the site's existing solar plant feeds in. Only for a load."""
+    negative: Literal["standby", "generation"] | None = None
+    """What solar power below 0 is: the inverter's own use, which counts as 0, or the generated power. Only for solar power."""
     unit: str | None = None
     """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh`` per interval; or such as ``EUR/MWh`` and
     ``ct/kWh``.
@@ -61,6 +63,8 @@ class SeriesFile(BaseModel):
 
     May also be two columns with date and time of day, or three with month, day and hour.
     """
+    time_format: Annotated[str, Field(min_length=2, max_length=100)] | None = None
+    """Format of the times in the codes of ``strftime``, such as ``%d/%B/%Y %Hh%M``. ``%B`` is a month's name."""
     time_is: Literal["start", "end"] | None = None
     """Whether the time in ``time_column`` is the start or the end of the interval."""
     end_column: Column | None = None

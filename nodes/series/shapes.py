@@ -13,6 +13,7 @@ from nodes.series.series_file import SeriesFile
 from nodes.series.times import CLOCK, CLOCKS, TIME
 
 _TIME_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d|1\d{9}(\d{3})?")
+_MIDNIGHT = re.compile(r"[ T]+(00?:00(:00)?|12:00(:00)? ?AM)$")
 _DAY_MINUTES = 1_440
 _INTERVALS_PER_DAY = (24, 48, 96, 144, 288)
 _FIRST_ROWS = 20
@@ -60,7 +61,7 @@ class _DaysTable(Table):
                 section = _text_of(row.cells) if sum(not is_value(cell) for cell in row.cells if cell) > 2 else section
                 continue
             label = _text_of([cell for cell in row.cells[: columns.start] if not is_value(cell)]) or section
-            day = f"{date[:4]}-{date[4:6]}-{date[6:]}" if date.isdecimal() else date
+            day = f"{date[:4]}-{date[4:6]}-{date[6:]}" if date.isdecimal() else _MIDNIGHT.sub("", date)
             for clock, at in zip(clocks, columns, strict=True):
                 yield Row(row.line, [day, clock, row.cells[at], label])
 
@@ -103,6 +104,17 @@ def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
         date_column=date_column,
         interval_columns=columns,
     )
+
+
+def likely_day_columns(table: Table) -> list[int] | None:
+    """Return a guess of ``day_columns``: columns for a whole day whose names differ only in numbers, such as ``kWh_1``."""
+    stems = [re.sub(r"\d+", "", name) for name in table.header]
+    runs = (list(run) for _, run in groupby(range(len(stems)), stems.__getitem__))
+    longest = max(runs, key=len, default=[])
+    for intervals in _INTERVALS_PER_DAY:
+        if len(longest) in (intervals, intervals * 25 // 24):  # some tables have room for the longest day of the year
+            return [longest[0] + 1, longest[0] + intervals]
+    return None
 
 
 def _first_clock(row: Row) -> str:

@@ -3,6 +3,7 @@
 CSV files and workbooks are tables already. JSON, XML and OMIE's reports are converted to a row for each value.
 """
 
+import csv
 import re
 from collections.abc import Callable, Iterator
 from dataclasses import replace
@@ -19,7 +20,7 @@ from nodes.documents.table_json import JsonTable, is_json, parse_json
 from nodes.documents.tables import Row, Table, parse_table, read_content
 from nodes.documents.validation import value_at
 from nodes.documents.workbooks import is_workbook, parse_workbook
-from nodes.series import green_button
+from nodes.series import green_button, nem12
 from nodes.series.layouts import ENTSO_E, LISTS, Layout
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import numbered_header, with_row_per_interval
@@ -72,6 +73,12 @@ def _parsed(file: SeriesFile) -> Table:
         return _as_table(path, b"", (), _from_xml(content, path))
     if re.match(rb"OM(IE|EL) - [^\n]*;Precio ", beginning):
         return _as_table(path, b"", (), _from_omie(content, path))
+    is_read_as_days = file.rows or file.day_columns or file.column == "value"  # keys that name the plain table
+    if beginning.startswith(b"100,NEM12") and not is_read_as_days:
+        try:
+            return _as_table(path, b"", (), nem12.readings_of(content.decode("utf-8-sig")))
+        except (ValueError, LookupError, ZeroDivisionError, csv.Error) as error:
+            fail(path, f"expected NEM12's records 200 and 300: {one_line(str(error))}; day_columns reads a plain table")
     try:
         return parse_table(content, path, _header_finder(file))
     except DocumentError:

@@ -1,21 +1,17 @@
-"""Finds the columns that are parts of a single quantity, such as a meter's two rates or three phases, and sums
-columns.
-"""
+"""Finds the columns that are parts of a single quantity, such as a meter's two rates or three phases."""
 
 import re
 from collections.abc import Callable, Sequence
 from math import fsum, isclose
 
-from nodes.documents.tables import Table, column_name
+from nodes.documents.tables import Table
 from nodes.series.layouts import PART_WORDS
-from nodes.series.registers import only_rises
 from nodes.series.units import words_of
 
 NumbersOf = Callable[[int], list[float]]
 """Returns the numbers in a column."""
 _OBIS_QUANTITY = re.compile(r"\b[1-4]\.\d+\.(?=\d)")
 """Matches ``1.8.`` of a meter's code ``1.8.2``, whose last number is the rate."""
-_TOTALS_SHOWN = 12
 _TOTAL_TOLERANCE = 0.02
 
 
@@ -43,14 +39,3 @@ def without_double_counting(parts: list[int], numbers_of: NumbersOf) -> list[int
     half = fsum(totals.values()) / 2
     whole = [at for at, total in totals.items() if isclose(total, half, rel_tol=_TOTAL_TOLERANCE)]
     return whole if len(parts) > 2 and len(whole) == 1 else parts
-
-
-def total_lines(table: Table, columns: Sequence[int], numbers_of: NumbersOf) -> list[str]:
-    """Return a comment for each column with its total, by which a user can tell the columns apart."""
-    lines = []
-    for at in columns[:_TOTALS_SHOWN]:
-        numbers = numbers_of(at)
-        rises = (numbers == sorted(numbers) or only_rises(numbers)) and numbers[-1] > numbers[0]
-        total = f"rises by {numbers[-1] - numbers[0]:,.1f}" if rises else f"adds up to {fsum(numbers):,.1f}"
-        lines.append(f"# column {at + 1}, {column_name(table.header[at])}, {total}")
-    return lines

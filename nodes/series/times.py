@@ -9,7 +9,7 @@ from math import inf
 from typing import get_args
 
 from nodes.documents.problems import found
-from nodes.documents.table_cells import DateOrder, date_order, time_zone, written_time
+from nodes.documents.table_cells import DateOrder, date_order, formatted_time, time_zone, written_time
 from nodes.documents.tables import Row, Table, simplified
 from nodes.series.layouts import ZONES
 from nodes.series.series_file import SeriesFile
@@ -19,7 +19,7 @@ CLOCKS = re.compile(rf"(?P<clock>{CLOCK.pattern})( ?[-\u2013] ?{CLOCK.pattern})?
 """Matches a time of day, or a range of two times."""
 TIME = re.compile(
     r"\d{4}([-/.])\d\d?\1\d|\d\d?([-/.])\d\d?\2\d\d|\d{8}[:T]\d|\D{0,30}\d\d?:\d\d"
-    r"|(\w+\.?,? )?(\d\d?\.?[- ](de )?[^\W\d]{3,9}\.?[- ](de )?\d\d|[^\W\d]{3,9}\.? \d\d?,? \d{4}\b)"
+    r"|(\w+\.?,? )?(\d\d?\.?[-/ ](de )?[^\W\d]{3,9}\.?[-/ ](de )?\d\d|[^\W\d]{3,9}\.? \d\d?,? \d{4}\b)"
 )
 """Matches the beginning of a cell with a date or a time of day."""
 MONDAY = datetime(2024, 1, 8)  # noqa: DTZ001 - by the site's clocks
@@ -65,11 +65,12 @@ class Times:
         typical = _TYPICAL.fullmatch(time_text(first, columns))
         self.typical_days = 0
         """Length of the typical day or week; 0 if the file has dates."""
-        if typical is not None:
+        if typical is not None and not file.time_format:
             self.typical_days = 7 if typical["days"].strip() else 1
         self.zone = time_zone(file.time_zone) if file.time_zone else zone
         self._is_zone_assumed = not file.time_zone and not self.typical_days
         self._order = file.date_order
+        self._format = file.time_format
         self._counts_hours = file.time_is == "end" and len(columns) == 2 and first.cells[columns[1]].isdecimal()
         """Whether hours are numbered from 1, up to 23 or 25 on the days on which clocks change."""
         self._local: Counter[datetime] = Counter()
@@ -78,12 +79,19 @@ class Times:
         """Whether a time without an offset was read."""
         self._offsets: dict[str, int] = {}
         """The offsets that are neither the site's nor UTC, each with the line of the first occurrence."""
+        self.irregular_lines: list[int] = []
+        """The lines that were left out because they don't fit a change of the clocks."""
 
     @property
     def notes(self) -> Iterator[str]:
         """Notes for the user about assumptions and conversions."""
         if self.has_local and self._is_zone_assumed:
             yield f"its times name no time zone, and are read as {self.zone}; for another, set time_zone beside file"
+        if lines := self.irregular_lines:
+            yield (
+                f"its times don't follow the clock changes of {self.zone}, and are read by the wall clock, without "
+                f"{len(lines):,} of its values, the first in {self._table.place(min(lines))}"
+            )
         for offset, line in list(self._offsets.items())[:1]:
             yield f"its times have the offset {offset} ({self._table.place(line)}), and are converted to {self._site_zone}"
 
@@ -102,13 +110,15 @@ class Times:
             if typical is not None:
                 days = weekdays(typical["days"]) if self.typical_days > 1 else [0]
                 return [written_time(f"{MONDAY + timedelta(days=day):%Y-%m-%d} {typical['clock']}") for day in days]
+            if self._format:
+                return [formatted_time(" ".join(row.cells[at] for at in columns), self._format)]
             if self._counts_hours:
                 self.has_local = True
                 midnight = _written(row.cells[columns[0]], self._order).replace(tzinfo=self.zone)
                 return [midnight.astimezone(UTC) + timedelta(hours=int(row.cells[columns[1]]))]
             return [_written(text, self._order)]
         except (ValueError, OverflowError) as error:
-            raise self._table.error(row.line, columns[0], str(error)) from None
+            raise self._table.error(row.line, columns[0], f"{error}; see time_format and time_column") from None
 
     def is_skipped(self, time: datetime) -> bool:
         """Whether a local time is skipped when summer time begins."""
@@ -120,6 +130,11 @@ class Times:
             return False
         return any(self._seconds(moment, 1) > self._seconds(moment, 0) for moment in (time, time - _SECOND))
 
+    def is_near_change(self, time_s: float) -> bool:
+        """Whether local times are read, and the clocks change within two hours of a time."""
+        before, after = (datetime.fromtimestamp(time_s + away_s, self.zone) for away_s in (-7_200, 7_200))
+        return self.has_local and before.utcoffset() != after.utcoffset()
+
     def start_s(self, row: Row, time: datetime) -> float:
         """Return the start of a row in seconds since 1970. When summer time ends, an hour occurs twice."""
         if time.tzinfo is not None:
@@ -129,7 +144,7 @@ class Times:
         if self.is_skipped(time):
             message = (
                 f"{found(time_text(row, self._columns))} doesn't exist in {self.zone}, where summer time begins; if the "
-                "file has another time zone, set time_zone beside file, such as time_zone: UTC"
+                "file has another time zone, set time_zone beside file"
             )
             raise self._table.error(row.line, self._columns[0], message)
         self.has_local = True
@@ -171,7 +186,7 @@ def time_text(row: Row, columns: list[int]) -> str:
 def _written(text: str, order: DateOrder | None) -> datetime:
     if of_pvgis := _OF_PVGIS.fullmatch(text):
         return datetime.strptime(of_pvgis[1] + of_pvgis[2], "%Y%m%d%H").replace(tzinfo=UTC)
-    start = re.split(" (?:-|to|bis) ", text)[0]  # ENTSO-E writes "start (CEST) - end"
+    start = re.split(r"\s(?:-|\u2013|to|bis)\s", text)[0]  # ENTSO-E writes "start (CEST) - end"
     start = re.sub(r" [A-Z]{3,4}(?=[-+]\d{4}$)", " ", start)  # of "CEST+0200", the offset says it all
     return written_time(re.sub(r"(?<=:\d\d) \(([A-Z]+)\)$", r" \1", start), order)
 

@@ -8,7 +8,8 @@ from math import inf, isfinite
 from nodes.documents.problems import DocumentError, found
 from nodes.documents.table_cells import time_zone
 from nodes.series.layouts import PRICE
-from nodes.series.reading import Series, offset_at, read_series, time_words
+from nodes.series.reader import read_series
+from nodes.series.reading import Series, offset_at, time_words
 from nodes.series.series_file import SeriesFile
 
 

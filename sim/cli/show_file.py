@@ -27,6 +27,10 @@ _SERIES_KEYS = (
     "unit",
     "time_column",
     "time_is",
+    "time_format",
+    "negative",
+    "signed",
+    "rows",
     "running_total",
     "kwp",
     "vat",
@@ -58,9 +62,21 @@ def show_file(path: Path, changes: list[str], *, json: bool) -> None:
     elif kind == "points" and not changes:
         _show_points(path, json=json)
     else:
-        from sim.cli.shown_sessions import show_sessions
+        _show_sessions_or_series(path, changes, json=json)
 
+
+def _show_sessions_or_series(path: Path, changes: list[str], *, json: bool) -> None:
+    """Print recorded sessions. A file that has no readable sessions is shown as a series if a site can read it."""
+    from nodes.documents import DocumentError
+    from sim.cli.shown_series import reads_as_series, show_series
+    from sim.cli.shown_sessions import show_sessions
+
+    try:
         show_sessions(path, changes, json=json)
+    except DocumentError:
+        if not reads_as_series(path):
+            raise
+        show_series(path, changes, json=json)
 
 
 def _kind_of(path: Path) -> _Kind:

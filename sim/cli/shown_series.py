@@ -15,10 +15,12 @@ from nodes.documents.problems import Plain
 from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Candidates, indices_of, layout_of
-from nodes.series.layouts import LOAD, PRICE, SOLAR, Quantity, word_set
-from nodes.series.reading import Series, read_series
+from nodes.series.layouts import LAYOUTS, LOAD, PRICE, SOLAR, Layout, Quantity, word_set
+from nodes.series.reader import Reader
+from nodes.series.reading import Series
 from nodes.series.recognition import UncertainFileError
 from nodes.series.series_file import SeriesFile
+from nodes.series.shapes import likely_day_columns
 from nodes.series.sources import rows_of, table_of
 from nodes.series.times import Times, order_of_dates, time_text
 from nodes.series.units import stated_unit
@@ -35,7 +37,7 @@ _OF_METERS = word_set("meter metering measuring access delivery")
 """Words that mark a column as a meter's despite ``_OTHER_WORDS``, as in the name "Metering point"."""
 _ORDERED_ROWS_MIN = 10
 _DAY_S = 86_400
-_ZONES = ("UTC", "Europe/Berlin", "America/New_York", "Europe/London", "Europe/Helsinki")
+_ZONES = ("UTC", "Europe/Berlin", "America/New_York", "Europe/London", "Europe/Helsinki", "Australia/Sydney")
 """Candidate time zones for a file without a site.
 
 Local times are shown in the first zone whose clock changes fit the file.
@@ -44,7 +46,7 @@ Local times are shown in the first zone whose clock changes fit the file.
 
 def has_series(table: Table) -> bool:
     """Whether a table is a known download, has only times and one value, or has times like a meter's."""
-    if layout_of(table).mark or table.find("T2m") is not None:
+    if layout_of(table).mark or table.find("T2m") is not None or likely_day_columns(table):
         return True
     rows = list(islice(table.without_broken_rows().rows(), 1, _ROWS_COMPARED))
     rows = [row for row in rows if any(map(is_value, row.cells))] or rows
@@ -59,6 +61,17 @@ def has_series(table: Table) -> bool:
         return True
     all_ways = (way for at in (0, len(table.header) - 1) for way in candidates.times(at)[0])
     return any(_has_equal_steps(_stamps_s(table, rows, way)) for way in all_ways)
+
+
+def reads_as_series(path: Path) -> bool:
+    """Whether a site could read a file as load, at once or with advice, and its intervals follow each other evenly."""
+    for name in _ZONES:
+        if trial := Reader(ZoneInfo(name), LOAD, has_site=False).trial({"file": str(path)}):
+            entries = trial.series.entries
+            is_gapless = 10 * len(list(trial.series.gaps())) < len(entries)
+            is_even = _has_equal_steps([entry.from_s for entry in entries])
+            return len(entries) >= _ORDERED_ROWS_MIN and is_gapless and is_even
+    return False
 
 
 def _stamps_s(table: Table, rows: list[Row], columns: list[int]) -> list[float]:
@@ -95,8 +108,9 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
     quantity = _quantity_of(table_of(file), file)
     series = _in_fitting_zone(file, quantity)
     entries = series.entries
-    spans = [(entry.value, (entry.until_s - entry.from_s) / 3_600) for entry in entries if entry.until_s < inf]
-    total = sum(value * hours for value, hours in spans)
+    reader = Reader(series.zone, quantity, has_site=False)
+    summary = reader.summary(series)
+    others = reader.other_readings(file)
     gaps = [(before.until_s, after.from_s) for before, after in series.gaps()]
     zone = series.local_zone or series.zone
 
@@ -116,15 +130,14 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
         "period": f"{typical}{local(entries[0].from_s)} until {local(entries[-1].until_s)}",
         "gaps": f"{len(gaps):,} of {missing} in all, the first at {local(gaps[0][0])}" if gaps else "none",
     }
-    highest = max(entry.value for entry in entries)
     if quantity is PRICE:
-        lowest = min(entry.value for entry in entries)
-        mean = total / sum(hours for _, hours in spans) if spans else highest
-        figures = {"mean_per_kwh": mean, "lowest_per_kwh": lowest, "highest_per_kwh": highest}
-        summary = f"mean: {numeral(mean, 5)} per kWh, from {numeral(lowest, 5)} to {numeral(highest, 5)}"
+        figures = {"mean_per_kwh": summary.mean, "lowest_per_kwh": summary.lowest, "highest_per_kwh": summary.peak}
+        result = (
+            f"mean: {numeral(summary.mean, 5)} per kWh, from {numeral(summary.lowest, 5)} to {numeral(summary.peak, 5)}"
+        )
     else:
-        figures = {"total_kwh": round(total / 1000, 6), "peak_kw": highest / 1000}
-        summary = f"total: {total / 1000:,.3f} kWh, with a peak of {highest / 1000:,.3f} kW"
+        figures = {"total_kwh": round(summary.total / 1000, 6), "peak_kw": summary.peak / 1000}
+        result = f"total: {summary}"
     for note in series.notes:
         typer.echo(f"warning: {path}: {note}", err=True)
     if json:
@@ -136,18 +149,22 @@ def show_series(path: Path, changes: list[str], *, json: bool) -> None:
             reading=reading,
             **lines,
             **figures,
+            peak_at=f"{summary.peak_at:%H:%M}",
+            other_readings=others,
             warnings=series.notes,
         )
         return
     typer.echo(f"{path}: {quantity.name}, {count(len(entries), 'value')}")
     for name, text in lines.items():
         typer.echo(f"{name}: {text}")
-    typer.echo(summary)
+    typer.echo("\n".join([result, *others]))
 
 
 def _member_of(change: str) -> tuple[str, Plain]:
     """Return the key and value of a ``--set``. A column's name needs no quotes, even with a colon."""
     key, _, text = change.partition("=")
+    if key == "time_format" and not text.startswith(('"', "'")):  # YAML reserves the percent sign
+        return key, text
     if key.endswith("column") and ": " in text and not text.startswith(("[", '"', "'")):
         return key, text
     return key, parse_document(text, f"--set {key}").data
@@ -168,7 +185,7 @@ def _quantity_of(table: Table, file: SeriesFile) -> Quantity:
     words = set().union(*candidates.words)
     if file.unit is not None:
         is_price = stated_unit([], [file.unit], is_price=True).unit is not None
-    elif layout.value:
+    elif layout.value and not _is_market_of_energy(candidates, layout):
         return layout.quantity
     else:
         columns = range(len(table.header))
@@ -181,8 +198,13 @@ def _quantity_of(table: Table, file: SeriesFile) -> Quantity:
     # A meter has a column for what it feeds in beside others. Only a file with nothing else is a plant's.
     is_all_fed_in = all(candidates.words[at] & LOAD.other_words for at in candidates.numbers)
     is_of_plant = (words & SOLAR.words or is_all_fed_in) and not words & SOLAR.other_words
-    is_solar = file.kwp is not None or (is_of_plant and file.signed is None)
+    is_solar = file.kwp is not None or file.negative is not None or (is_of_plant and file.signed is None)
     return SOLAR if is_solar else LOAD
+
+
+def _is_market_of_energy(candidates: Candidates, layout: Layout) -> bool:
+    """Whether a market's download has energy instead of prices, as SMARD's tables of load and generation have."""
+    return layout is LAYOUTS["SMARD"] and not any(candidates.has_unit(at, PRICE) for at in candidates.numbers)
 
 
 def _in_fitting_zone(file: SeriesFile, quantity: Quantity) -> Series:
@@ -191,7 +213,7 @@ def _in_fitting_zone(file: SeriesFile, quantity: Quantity) -> Series:
     errors: list[DocumentError] = []
     for name in _ZONES:
         try:
-            series = read_series(file, ZoneInfo(name), quantity, asks_for_sign=False)
+            series = Reader(ZoneInfo(name), quantity, has_site=False).read(file)
         except UncertainFileError:
             raise
         except DocumentError as error:

@@ -8,7 +8,8 @@ from statistics import fmean
 from typing import NamedTuple
 
 from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reading import Series, read_series
+from nodes.series.reader import read_series
+from nodes.series.reading import Series
 from nodes.sites.prices import prices_of
 from sim.power_log import Json
 from sim.scenario.power import Power

@@ -140,6 +140,15 @@
   network: {sites: [{name: Depot, chargers: 25, own_vehicles: {count: 25, returns: Mo-Fr 16:00-19:00, classes: [van]}}]}
   fleet: {classes: [{name: van, daily_wh: 40000}]}
 - network:
+    sites:
+      - name: Depot
+        chargers: 12
+        own_vehicles:
+          duties:
+            {file: blocks.csv, vehicle_column: block_id, out_column: start_time, back_column: end_time, days_column: runs_on,
+            date_column: day, class_column: model, energy_column: used, energy_unit: Wh, distance_column: length,
+            distance_unit: m, date_order: dmy}
+- network:
     currency: EUR
     sites:
       - name: Motorway
@@ -218,8 +227,8 @@
         {file: meter.csv, column: Verbrauch, unit: kWh, rows: {OBIS: 1.8.0}, time_column: [Datum, Zeit], time_is: start,
         end_column: Ende, time_zone: UTC, date_order: dmy, running_total: true, scale: 1.5,
         plus: [Nacht], minus: [Einspeisung], signed: true, header_line: 3, footer_rows: 1, missing: [Ausfall]}
-      solar: {file: roof.csv, kwp: 80, file_kwp: 10, day_columns: [2, 97]}
-      prices: {file: prices.json, records: data.prices, fees: {grid_fee: ct/kWh}, vat: 19}
+      solar: {file: roof.csv, kwp: 80, file_kwp: 10, day_columns: [2, 97], negative: standby}
+      prices: {file: prices.json, records: data.prices, fees: {grid_fee: ct/kWh}, vat: 19, time_format: "%d/%B/%Y %Hh%M"}
       repeats: [load]
       feed_in_per_kwh: 0.07
       demand_charge_period: year

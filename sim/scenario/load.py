@@ -293,7 +293,7 @@ def _replaced(data: Plain, keys: list[str], value: Plain, text: str) -> Plain:
     if data is None or isinstance(data, dict):
         below = {} if data is None else data
         inner = below.get(key)
-        if key in FILE_KEYS and rest and isinstance(inner, str):  # such as solar.kwp beside a plain path
+        if key in (*FILE_KEYS, "duties") and rest and isinstance(inner, str):  # such as solar.kwp beside a plain path
             inner = {"file": inner}
         return below | {key: _replaced(inner, rest, value, text)}
     raise _override_error(text, f"{key!r} cannot be set: the key above it has a plain value, not a mapping")

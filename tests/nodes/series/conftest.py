@@ -4,7 +4,7 @@ import pytest
 
 from nodes.documents import parse_document
 from nodes.series.layouts import LOAD
-from nodes.series.reading import read_series
+from nodes.series.reader import read_series
 from nodes.series.recognition import UncertainFileError
 from nodes.series.series_file import SeriesFile
 from tests.nodes.series.exports import BERLIN

@@ -5,7 +5,7 @@ from openpyxl import Workbook
 
 from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reading import read_series
+from nodes.series.reader import read_series
 from nodes.series.recognition import UncertainFileError
 from tests.nodes.series.exports import BERLIN, QUARTERS, START, quarters, spans_of, values_of
 

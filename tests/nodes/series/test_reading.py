@@ -10,7 +10,7 @@ import pytest
 from nodes.documents.problems import DocumentError
 from nodes.documents.table_cells import written_time
 from nodes.series.layouts import LOAD, PRICE, SOLAR
-from nodes.series.reading import read_series
+from nodes.series.reader import read_series
 from nodes.util.iso_time import iso_time
 
 BERLIN = ZoneInfo("Europe/Berlin")

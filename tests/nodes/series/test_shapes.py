@@ -10,7 +10,7 @@ import yaml
 
 from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD, PRICE
-from nodes.series.reading import read_series
+from nodes.series.reader import read_series
 from nodes.series.recognition import UncertainFileError
 from nodes.series.series_file import SeriesFile
 

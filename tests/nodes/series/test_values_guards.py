@@ -4,7 +4,7 @@ import pytest
 
 from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD
-from nodes.series.reading import read_series
+from nodes.series.reader import Reader
 from nodes.series.recognition import UncertainFileError
 from nodes.series.series_file import SeriesFile
 from tests.nodes.series.exports import BERLIN, QUARTERS, quarters, spans_of, values_of
@@ -41,7 +41,7 @@ def test_no_column_is_added_to_that_of_a_known_download(read):
 def test_values_below_zero_get_a_note_unless_signed_is_set(tmp_path, signed, is_noted):
     path = tmp_path / "load.csv"
     path.write_text(quarters("time;kW", "{a};{v}", (2, -3, 2)))
-    series = read_series(SeriesFile(file=str(path), signed=signed), BERLIN, LOAD, asks_for_sign=False)
+    series = Reader(BERLIN, LOAD, has_site=False).read(SeriesFile(file=str(path), signed=signed))
     assert has_note(series, "values down to -3") is is_noted
 
 

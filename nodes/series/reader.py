@@ -1,0 +1,158 @@
+"""Reads a series, or refuses the file with advice. All advice is tried first, and printed with what it gives."""
+
+import json
+import re
+from collections.abc import Iterator
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from datetime import tzinfo
+from itertools import islice
+from pathlib import Path
+from typing import Any
+
+from nodes.documents.problems import DocumentError
+from nodes.series.layouts import SOLAR, Quantity
+from nodes.series.reading import Series, read_recognised
+from nodes.series.recognition import Recognition, UncertainFileError
+from nodes.series.series_file import SeriesFile
+from nodes.series.shapes import likely_day_columns
+from nodes.series.sources import table_of
+from nodes.series.summary import Summary, summary_of
+
+_TRIALS_MAX = 16
+_TRIALS_MIN = 3
+_ROWS_TRIED_MAX = 300_000
+"""Number of rows that the trials of other readings may read together, so that a large file is refused in seconds."""
+_SELECTING = ("column", "rows", "header_line")
+"""Keys that select other values, whose unit and kind have to be recognised anew."""
+
+
+@dataclass(frozen=True, slots=True)
+class Trial:
+    """Keys with which a file was read without a question, and the result."""
+
+    keys: dict[str, Any]
+    series: Series
+    summary: Summary
+
+
+@dataclass(frozen=True, slots=True)
+class Reader:
+    """Reads the files of one quantity for a site in a time zone."""
+
+    zone: tzinfo
+    quantity: Quantity
+    currency: str = ""
+    """Chooses the column if a file has prices in several currencies."""
+    has_site: bool = True
+    """False if a file is only shown. Then hours are told by the file's own clock, and a load may be below 0."""
+
+    def read(self, file: SeriesFile) -> Series:
+        """Read a file. Raises ``UncertainFileError`` if further keys would help, otherwise ``DocumentError``."""
+        try:
+            recognition = self._recognise(file)
+            if recognition.doubts:
+                raise self._refusal(file, recognition)
+            series = read_recognised(recognition, self.zone, self.quantity)
+        except DocumentError as error:
+            raise self._refusal_of_days(file) or error from None
+        if self.quantity is SOLAR and (warning := self.summary(series).not_solar):
+            series.notes.append(f"{warning}; check column and time_zone")
+        return series
+
+    def summary(self, series: Series) -> Summary:
+        """Return the total, the peak and the hour of the peak."""
+        return summary_of(series, self.quantity, has_site=self.has_site)
+
+    def trial(self, keys: dict[str, Any]) -> Trial | None:
+        """Read a file as a scenario with these keys does, with the likeliest answer added for each open question.
+
+        Returns None if the file can't be read in this way.
+        """
+        with suppress(DocumentError):
+            # An answer sets a key that was open, so the questions come to an end.
+            while (recognition := self._recognise(SeriesFile(**keys))).doubts:
+                keys = recognition.answers()
+            series = read_recognised(recognition, self.zone, self.quantity)
+            return Trial(keys, series, self.summary(series))
+        return None
+
+    def other_readings(self, file: SeriesFile) -> list[str]:
+        """Return a comment for each other reading of a file that is read without a question."""
+        recognition = self._recognise(file)
+        return [self._comment(recognition.answers(), other) for other in self._other_trials(file, recognition)]
+
+    def _recognise(self, file: SeriesFile) -> Recognition:
+        recognition = Recognition(table_of(file), file, self.quantity, self.zone)
+        recognition.complete(self.currency, asks_for_sign=self.has_site)
+        return recognition
+
+    def _other_trials(self, file: SeriesFile, recognition: Recognition) -> Iterator[Trial]:
+        given = file.model_dump(exclude_unset=True)
+        answers = recognition.answers()
+        changes = ((key, value) for key, values in recognition.alternatives.items() for value in values)
+        affordable = max(_TRIALS_MIN, _ROWS_TRIED_MAX // recognition.row_count)
+        for key, value in islice(changes, min(_TRIALS_MAX, affordable)):
+            kept = given if key in _SELECTING else answers
+            if trial := self.trial(kept | {key: value}):
+                yield trial
+
+    def _refusal(self, file: SeriesFile, recognition: Recognition, reason: str = "") -> DocumentError:
+        """Return an error with all doubts, the likeliest reading as a line of YAML, and the others as comments.
+
+        If the likeliest reading fails, its own error is raised: another column would be no advice, but a guess.
+        """
+        doubts = recognition.doubts
+        reasons = "; ".join(filter(None, [reason, *(doubt.reason for doubt in doubts)]))
+        table = recognition.table
+        problem = table.problem(table.header_line, doubts[0].column if doubts else None, reasons)
+        best = self.trial(recognition.answers())
+        if best is None:
+            read_recognised(recognition, self.zone, self.quantity)
+            return DocumentError([problem])
+        others = list(self._other_trials(file, recognition))
+        key = self.quantity.key
+        if best.summary.is_never_dark and any(doubt.key in _SELECTING for doubt in doubts):
+            lines = [f"Choose one of these readings, if any is the site's {key}:"]
+            lines += (self._comment({}, trial) for trial in (best, *others))
+        else:
+            lines = [f"Check this reading, and paste it in place of the site's {key}:", self._line(best)]
+            lines.append(f"# gives {best.summary}")
+            lines += (self._comment(best.keys, other) for other in others)
+        return UncertainFileError([replace(problem, message="\n".join([problem.message, *lines]))])
+
+    def _refusal_of_days(self, file: SeriesFile) -> DocumentError | None:
+        """Return the advice to set ``day_columns``, if a refused file can be read with a day in each row."""
+        with suppress(DocumentError):
+            if columns := likely_day_columns(table_of(file)):
+                by_days = file.model_copy(update={"day_columns": columns})
+                reason = "each row seems to be a day, with a column for each interval"
+                return self._refusal(by_days, self._recognise(by_days), reason)
+        return None
+
+    def _comment(self, keys: dict[str, Any], other: Trial) -> str:
+        """Return a comment with another reading: the one key that differs from ``keys``, or else the whole line."""
+        changed = [key for key in keys | other.keys if keys.get(key) != getattr(other.series.file, key)]
+        text = self._line(other)
+        if len(changed) == 1 and changed[0] in other.keys:
+            text = f"{changed[0]}: {_yaml(other.keys[changed[0]])}"
+        return f"# or {text}\n#   gives {other.summary}"
+
+    def _line(self, trial: Trial) -> str:
+        path = Path(trial.keys["file"]).absolute()
+        return f"{self.quantity.key}: {_yaml(trial.keys | {'file': str(path)})}"
+
+
+def read_series(file: str | SeriesFile, zone: tzinfo, quantity: Quantity, currency: str = "") -> Series:
+    """Read a file for a site in a time zone. Raises ``DocumentError``."""
+    return Reader(zone, quantity, currency).read(SeriesFile(file=file) if isinstance(file, str) else file)
+
+
+def _yaml(value: Any) -> str:
+    """Return a value as YAML on one line, which can be pasted at any indentation."""
+    if isinstance(value, dict):
+        return "{" + ", ".join(f"{_yaml(key)}: {_yaml(member)}" for key, member in value.items()) + "}"
+    if isinstance(value, list):
+        return f"[{', '.join(map(_yaml, value))}]"
+    is_plain = isinstance(value, str) and re.fullmatch(r"(?!(?i:true|false|null)$)[A-Za-z/][\w/.-]*", value)
+    return value if is_plain else json.dumps(value, ensure_ascii=False)

@@ -1,0 +1,70 @@
+"""The figures by which a user can check how a file was read: the total, the peak and the hour of the peak."""
+
+from dataclasses import dataclass
+from datetime import datetime
+from math import fsum, inf
+from operator import attrgetter
+
+from nodes.series.entries import HOUR_S
+from nodes.series.layouts import PRICE, SOLAR, Quantity
+from nodes.series.reading import Series
+
+_DAYLIGHT_HOURS = range(7, 19)
+"""The hours in which a solar plant can have its peak, whichever way the plant faces."""
+_DARK_SHARE_MAX = 0.05
+"""Share of its peak up to which a solar plant counts as dark."""
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """Figures of a series, in watts and watt-hours, or in prices per kWh."""
+
+    quantity: Quantity
+    total: float
+    mean: float
+    lowest: float
+    peak: float
+    peak_at: datetime
+    """Start of the first interval with the highest value."""
+    is_never_dark: bool
+    """Whether solar power goes on through every night."""
+    peaks_at_night: bool
+    """Whether solar power has its peak at night."""
+
+    @property
+    def not_solar(self) -> str:
+        """Reason why a series that was read as solar power can't be solar power. Empty if there is none."""
+        if self.peaks_at_night:
+            return f"this solar power peaks at night, at {self.peak_at:%H:%M}"
+        return "this solar power doesn't stop at night" if self.is_never_dark else ""
+
+    def __str__(self) -> str:
+        if self.quantity is PRICE:
+            return f"a mean of {self.mean:.5g} per kWh, with a peak of {self.peak:.5g} at {self.peak_at:%H:%M}"
+        text = f"{self.total / 1000:,.3f} kWh, with a peak of {self.peak / 1000:,.3f} kW at {self.peak_at:%H:%M}"
+        return f"{text}; {self.not_solar}" if self.not_solar else text
+
+
+def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary:
+    """Return the figures of a series, by the site's clocks, or without a site by the clock of the file's times."""
+    entries = series.entries
+    spans = [(entry.value, (entry.until_s - entry.from_s) / HOUR_S) for entry in entries if entry.until_s < inf]
+    total = fsum(value * hours for value, hours in spans)
+    all_hours = fsum(hours for _, hours in spans)
+    lowest = min(entry.value for entry in entries)
+    peak = max(entries, key=attrgetter("value"))
+    peak_at = datetime.fromtimestamp(peak.from_s, series.zone if has_site else series.peak_zone)
+    # Without a site, times in UTC don't say when it is night.
+    has_site_clock = series.local_zone is not None and not series.file.time_zone
+    knows_night = has_site or has_site_clock or bool(peak_at.utcoffset())
+    is_day_of_sun = quantity is SOLAR and all_hours >= 24 and peak.value > 0
+    return Summary(
+        quantity=quantity,
+        total=total,
+        mean=total / all_hours if all_hours else peak.value,
+        lowest=lowest,
+        peak=peak.value,
+        peak_at=peak_at,
+        is_never_dark=is_day_of_sun and lowest > _DARK_SHARE_MAX * peak.value,
+        peaks_at_night=is_day_of_sun and knows_night and peak_at.hour not in _DAYLIGHT_HOURS,
+    )
