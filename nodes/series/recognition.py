@@ -318,11 +318,12 @@ class Recognition:
     def _choose_rows(self, value: int, times: list[int]) -> None:
         """Ask which rows to read if the times repeat, and another column distinguishes the rows."""
         chosen: dict[str, str] = {}
-        while self._given.rows is None:
-            labels = telling_labels(self.rows, [time_text(row, times) for row in self.rows], value)
-            if labels is None or self.table.header[labels.column] in chosen:
-                return
+        while labels := telling_labels(self.rows, [time_text(row, times) for row in self.rows], value):
             name = self.table.header[labels.column]
+            if text := (self.file.rows or {}).get(name):  # it is the beginning of another label, as in "Hall East"
+                self.rows = [row for row in self.rows if row.cells[labels.column] == text] or self.rows
+            if self._given.rows is not None or name in chosen:
+                return
             alternatives = [chosen | {name: kind} for kind in labels.kinds]
             chosen = chosen | {name: labels.likeliest(self._quantity)}
             doubt = f"each time has several rows, which differ in {found(name)}"
@@ -442,7 +443,9 @@ class Recognition:
         elif not doubt and typical > (_PER_KWH_MAX if self._currency in _SMALL_CURRENCIES else _CENTS_PER_KWH_MIN):
             doubt = f"a typical price is {typical:g}, which is much for a kWh"
         elif not doubt and typical > _USUAL_PER_KWH_MAX:
-            self._suggest("unit", "ct/kWh", f"a typical price of {typical:g} is read as per kWh, not as cents")
+            self._suggest(
+                "unit", "ct/kWh", f"a typical price of {typical:g} is read as per kWh, and not taken for cents"
+            )
         # The size of the numbers only orders what the user is offered.
         per_mwh = per_kwh.text.replace("kWh", "MWh")
         if stated.unit is not None and (stated.unit.factor < 1 or typical < 3):

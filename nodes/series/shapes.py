@@ -60,7 +60,10 @@ class _DaysTable(Table):
             if not _is_time(date):
                 section = _text_of(row.cells) if sum(not is_value(cell) for cell in row.cells if cell) > 2 else section
                 continue
-            label = _text_of([cell for cell in row.cells[: columns.start] if not is_value(cell)]) or section
+            label = (
+                _text_of([cell for cell in row.cells[: columns.start] if cell != date and not is_value(cell)])
+                or section
+            )
             day = f"{date[:4]}-{date[4:6]}-{date[6:]}" if date.isdecimal() else _MIDNIGHT.sub("", date)
             for clock, at in zip(clocks, columns, strict=True):
                 yield Row(row.line, [day, clock, row.cells[at], label])

@@ -36,8 +36,21 @@ def year_notes(files: RunFiles) -> Iterator[Note]:
     until_s = arrivals_end_s(files.scenario, files.recording)
     for log in site_logs(files.scenario, files.power):
         has_costs = log.prices or log.economics or log.demand_charge_per_kw is not None
-        if has_costs and (gap := year_of(log, until_s=until_s).gap):
+        if has_costs and (gap := year_of(log, until_s=until_s if log.economics else None).gap):
             yield Note(key="time.duration_s.year", text=gap)
+
+
+def replay_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning if yearly costs rest on recorded sessions of less than a week."""
+    scenario = files.scenario
+    has_prices = any(power.prices is not None for _, power in scenario.network.power_sections())
+    is_short_replay = scenario.fleet.replay is not None and scenario.time.duration_s < WEEK_S
+    if has_prices and is_short_replay and not any(year_notes(files)):
+        text = (
+            "Figures per year assume that the recorded sessions come on all seven weekdays. If they don't, replay a whole "
+            f"week, with time.duration_s: {WEEK_S}."
+        )
+        yield Note(key="fleet.replay.year", text=text)
 
 
 def timetable_notes(files: RunFiles) -> Iterator[Note]:

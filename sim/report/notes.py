@@ -6,7 +6,7 @@ from pathlib import Path
 from nodes.documents.problems import dotted
 from nodes.domain.amounts import NO_CURRENCY
 from sim.power_log import Json
-from sim.report.balance_notes import balance_notes, timetable_notes, year_notes
+from sim.report.balance_notes import balance_notes, replay_notes, timetable_notes, year_notes
 from sim.report.control import Control
 from sim.report.default_notes import default_notes
 from sim.report.economics_notes import economics_notes
@@ -159,6 +159,7 @@ def power_notes(files: RunFiles) -> Iterator[Note]:
     """Yield the notes about the power of sites."""
     yield from timetable_notes(files)
     yield from year_notes(files)
+    yield from replay_notes(files)
     sections = [power for _, power in files.scenario.network.power_sections()]
     if not sections:
         return

@@ -180,9 +180,9 @@ def _meter_for(year: Year, meter: Meter) -> Meter:
 def bill_and_saving_per_year(year: Year, meter: Meter, balance: Balance) -> tuple[int | None, int | None]:
     """Return the site's yearly bill, and its saving against uncontrolled charging, in the minor unit.
 
-    Both are None if the run gives no year. The saving is also None if there are no bills to compare.
+    Both are None if the run gives no year, or is all warm-up. The saving is also None if there are no bills to compare.
     """
-    if year.gap:
+    if year.gap or meter.edges[0] >= year.until_s:
         return None, None
     bill = _bill_per_year_minor(year, _meter_for(year, meter), meter.log.visits)
     other = balance.uncontrolled_bill

@@ -46,7 +46,7 @@ def test_an_export_is_read_beside_what_could_mislead(read, header, row):
         (quarters("time;Value;Unit", "{a};{v};kVA"), "unknown word"),
         (quarters("time;Wert Halle;;Unit", "{a};{v};{v};kWh"), "several columns"),
         ("end;kWh\n01.06.2026 00:15;1", "expected several rows"),
-        ("end;kWh\n01.06.2026 00:15;1\n01.06.2026 00:15;2\n01.06.2026 00:30;2", "expected a later time"),
+        ("end;kWh\n01.06.2026 00:15;1\n01.06.2026 00:15;2\n01.06.2026 00:30;2", "line 2 has another value"),
         ("time;kWh\n01.06.2026 00:00;1\nbroken;5\n01.06.2026 00:30;2\n01.06.2026 00:45;1", "found 'broken'"),
         (quarters("time;kWh", "{a};{v}", [500 + n + (n % 4 == 0) * 2 for n in range(40)]), "running total"),
         (quarters("time;kWh", "{a};{v}", range(900, 910)), "running total"),

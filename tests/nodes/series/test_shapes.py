@@ -63,7 +63,7 @@ def test_the_advice_keeps_all_rates_and_phases_once(as_advised, header, cells):
 
 
 def test_a_refusal_lists_each_candidate_with_its_total(read_as):
-    with pytest.raises(UncertainFileError, match=r"# column 3, Import T2 kWh, adds up to 192\.0"):
+    with pytest.raises(UncertainFileError, match=r'column: "Import T2 kWh".*\n#   gives 192\.000 kWh'):
         read_as(table("time,Import T1 kWh,Import T2 kWh", lambda _: "1,2"))
 
 

@@ -21,7 +21,9 @@ def test_show_says_how_a_meters_export_is_read(tmp_path: Path) -> None:
         "zone: the site's; here Europe/Berlin",
         "period: 2026-10-25 01:00+0200 until 2026-10-25 05:00+0100",
         "gaps: 1 of 1 h in all, the first at 2026-10-25 03:00+0100",
-        "total: 10.000 kWh, with a peak of 4.000 kW",
+        "total: 10.000 kWh, with a peak of 4.000 kW at 04:00",
+        "# or time_is: end",
+        "#   gives 10.000 kWh, with a peak of 4.000 kW at 03:00",
     ]
 
 
@@ -35,3 +37,14 @@ def test_show_takes_what_a_file_leaves_open(tmp_path: Path) -> None:
 def test_show_gives_the_mean_of_prices(tmp_path: Path) -> None:
     (path := tmp_path / "prices.csv").write_text("time,price (ct/kWh)\n00:00,10\n06:00,30\n")
     assert recarga("show", path).out.splitlines()[-1] == "mean: 0.25 per kWh, from 0.1 to 0.3"
+
+
+def test_a_meter_with_columns_like_those_of_sessions_is_shown_as_a_site_reads_it(tmp_path: Path) -> None:
+    path = tmp_path / "meter.csv"
+    rows = (f"2026-06-01,{hour}:00,60,{1 + (hour == 18)},{3 * (hour == 12)}" for hour in range(24))
+    path.write_text("\n".join(["Date,Start Time,Duration,Consumption (kWh),Export (kWh)", *rows]))
+    assert recarga("show", path).out.splitlines()[-3:] == [
+        "total: 25.000 kWh, with a peak of 2.000 kW at 18:00",
+        '# or column: "Export (kWh)"',
+        "#   gives 3.000 kWh, with a peak of 3.000 kW at 12:00",
+    ]

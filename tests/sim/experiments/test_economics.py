@@ -147,7 +147,7 @@ def test_a_weekday_alone_counts_by_its_share_of_the_weeks_vehicles(yard: Path) -
     report = report_with(yard, "time.duration_s=50000", f"{SITE}.economics.demand_charge_period=year")
     (site,) = report.economics
     assert (site.revenue_per_year_minor, site.demand_charge_per_year_minor) == (912_500, 25_000)
-    assert "20 % of the vehicles" in report.warnings[0]
+    assert "the weekdays that are alike" in report.warnings[0]
 
 
 def test_the_investment_follows_chargers_and_connection_which_bounds_the_billed_peak(yard: Path) -> None:
@@ -166,7 +166,7 @@ def test_a_warm_up_is_left_out_of_the_year(yard: Path) -> None:
 
 
 def test_a_flat_price_is_added_to_a_file_of_prices(yard: Path) -> None:
-    (yard.parent / "spot.csv").write_text("time,price\n2026-05-04 00:00,1\n2026-05-04 09:00,0.08\n2026-05-05 00:00,1\n")
+    (yard.parent / "spot.csv").write_text("time,price\n00:00,1\n09:00,0.08\n")
     report = report_with(yard, "time.duration_s=86400", f"{SITE}.power.prices={yard.parent / 'spot.csv'}")
     assert report.economics[0].energy_cost_per_year_minor == 547_500  # 18,250 / 0.8 x 0.24
 
@@ -304,3 +304,17 @@ def test_the_shipped_motorway_pays_off_and_gives_every_cost(tmp_path: Path) -> N
     assert 2 < site["payback_years"] < 8
     left_open = [note.text for note in run.notes if note.is_warning or "not_given" in note.key]
     assert left_open == ["Not given, and so not counted: interest_rate."]
+
+
+def test_a_limit_on_a_missing_year_has_no_data_and_names_the_run_that_answers(yard: Path) -> None:
+    report = report_with(yard, "time.duration_s=30000")  # it ends before the vans return
+    (limit,) = report.slo
+    assert (report.economics, limit.verdict, limit.fails_the_run) == ([], "NO DATA", True)
+    assert "time.start: 2026-05-04 00:00 and time.duration_s: 604800" in limit.note
+
+
+def test_a_warm_up_counts_if_the_year_needs_its_hours(yard: Path) -> None:
+    report_with(yard, "time.duration_s=86400")
+    files = read_run_files(yard.parent / "run")
+    (site,) = sites_economics(files.scenario, files.recording, files.databases, files.power, 50_000)
+    assert (site.measured_s, site.margin_per_year_minor) == (86_400, 149_250)

@@ -177,3 +177,35 @@ def test_a_timetable_that_ends_long_before_the_run_is_warned_of(tmp_path):
     (warning,) = warnings_of(tmp_path, text, days=7)
     assert "no duties in the last 6 days" in warning
     assert warnings_of(tmp_path, text, days=2) == []
+
+
+def wanted_wh(folder, amount, **keys):
+    duties = {"file": "duties.csv", "vehicle_column": "run", "out_column": 2, "back_column": "t1"} | keys
+    files = {"duties.csv": f"run,t0,t1,amount,length_m\n7,06:00,10:00,{amount},{amount}\n"}
+    (plan,) = Fleet(scenario(folder, {"own_vehicles": {"duties": duties}}, files, classes=[BUS]).scenario)._plans()
+    return plan.wanted_wh
+
+
+@pytest.mark.parametrize(
+    ("amount", "keys"),
+    [
+        (80_467, {"distance_column": "length_m"}),
+        (50, {"distance_column": "amount", "distance_unit": "mi"}),
+        (80_467, {"energy_column": "amount", "energy_unit": "Wh"}),
+    ],
+)
+def test_keys_name_a_timetables_columns_and_units(tmp_path, amount, keys):
+    assert wanted_wh(tmp_path, amount, **keys) == pytest.approx(80_467, abs=1)
+
+
+@pytest.mark.parametrize(
+    ("keys", "advice"),
+    [
+        ({}, "set energy_column or distance_column"),
+        ({"distance_column": "amount"}, "set distance_unit"),
+        ({"energy_column": "amount"}, "set energy_unit"),
+    ],
+)
+def test_a_refused_timetable_names_the_key_that_helps(tmp_path, keys, advice):
+    with pytest.raises(DocumentError, match=advice):
+        wanted_wh(tmp_path, 50, **keys)

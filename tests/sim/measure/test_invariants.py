@@ -70,3 +70,38 @@ def test_a_battery_changes_none_of_the_chargers_costs(tmp_path):
     with_battery = depot(tmp_path, {"battery": BATTERY}, days=2)
     assert with_battery.energy_cost_minor == depot(tmp_path, {}, days=2).energy_cost_minor == 2 * 60 * 40
     assert with_battery.balance.battery.saving_per_year_minor > 0
+
+
+@pytest.mark.parametrize(("first", "days"), [(1, 7), (5, 2), (5, 3), (1, 6), (6, 9), (1, 12)])
+@pytest.mark.parametrize("saturday_kwh", [0, 60])
+def test_any_run_with_each_kind_of_day_gives_the_same_year(tmp_path, first, days, saturday_kwh):
+    """Vans rest at weekends or have a busy Saturday. The building never rests, and weekends are cheaper."""
+    files = {
+        "duties.csv": f"vehicle,days,out,back,kwh\n1,Mo-Fr,07:00,12:00,20\n1,Sa,07:00,12:00,{saturday_kwh}\n",
+        "building.csv": "time,power_kw\nMo 00:00,20\nSa 00:00,30\n",
+        "rates.csv": "time,price\nMo 00:00,0.3\nSa 00:00,0.1\n",
+    }
+    site = {
+        "chargers": {"count": 4, "max_power_w": 10_000, "price_per_kwh_minor": 50},
+        "own_vehicles": {"duties": "duties.csv"},
+        "power": {"limit_w": 200_000, "load": "building.csv", "prices": "rates.csv"},
+        "economics": {"investment": {"fixed": 10_000}},
+    }
+    report = play(tmp_path, site, files, start=f"2027-02-0{first} 00:00", days=days)
+    weeks = 365 / 7
+    of_vans = weeks * (100 * 30 + saturday_kwh * 10)
+    of_building = weeks * 24 * (5 * 20 * 30 + 2 * 30 * 10)
+    assert report.power[0].bill_per_year_minor == pytest.approx(of_building + of_vans, rel=1e-4)
+    assert report.economics[0].energy_cost_per_year_minor == pytest.approx(of_vans, rel=1e-3)
+    assert report.economics[0].revenue_per_year_minor == pytest.approx(weeks * (100 + saturday_kwh) * 50, rel=1e-3)
+
+
+@pytest.mark.parametrize(("first", "days"), [(1, 1), (6, 1), (1, 7), (6, 9)])
+def test_a_battery_that_serves_a_building_saves_the_same_on_a_busy_saturday(tmp_path, first, days):
+    files = {"building.csv": "time,power_kw\n00:00,50\n", "rates.csv": "time,price\n00:00,0.10\n04:00,0.35\n"}
+    battery = {"capacity_wh": 200_000, "max_power_w": 50_000}
+    power = {"limit_w": 200_000, "load": "building.csv", "prices": "rates.csv", "battery": battery}
+    site = {"vehicles_per_day": {"Mo-Fr": 1, "Sa": 6}, "power": power}
+    cars = [{"name": "car", "stay_s": 600}]
+    (found,) = play(tmp_path, site, files, start=f"2027-02-0{first} 00:00", days=days, classes=cars).power
+    assert found.balance.battery.saving_per_year_minor == pytest.approx(365 * (180 * 35 - 200 * 10), rel=0.001)

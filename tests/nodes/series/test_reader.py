@@ -1,0 +1,123 @@
+"""Advice is tried before it is printed, and keeps a file's total and the hour of its peak."""
+
+from datetime import datetime, timedelta
+
+import pytest
+
+from nodes.documents import DocumentError
+from nodes.series.layouts import LOAD, SOLAR
+from nodes.series.reader import Reader
+from tests.nodes.series.exports import BERLIN, quarters, values_of
+
+EVENING = "28.000 kWh, with a peak of 5.000 kW at 18:00"
+
+
+def day(header, row, date="2026-06-01", usual=1, peak=5, hour=18):
+    """Return 24 rows by the wall clock. In ``row``, ``a`` and ``b`` are an hour's start and end, and ``v`` its value."""
+    starts = [datetime.fromisoformat(date) + timedelta(hours=later) for later in range(24)]
+    rows = (row.format(a=at, b=at + timedelta(hours=1), v=peak if at.hour == hour else usual) for at in starts)
+    return "\n".join([header, *rows])
+
+
+def result(series):
+    return str(Reader(BERLIN, LOAD).summary(series))
+
+
+@pytest.mark.parametrize(("header", "row"), [("time,kWh", "{a},{v}"), ("end,kWh", "{b},{v}")])
+def test_a_row_in_the_skipped_hour_leaves_the_peak_in_the_evening(read, header, row):
+    series = read(day(header, row, "2026-03-29").replace("03:00:00,1", "03:00:00,1.0001"))
+    assert result(series) == EVENING.replace("28", "27")
+    assert any("by the wall clock" in note for note in series.notes)
+
+
+def test_a_surplus_row_is_left_out_only_where_clocks_change(read):
+    assert result(read(day("time,kWh", "{a},{v}", "2026-10-25") + "\n2026-10-25 03:00,2")) == EVENING
+    with pytest.raises(DocumentError, match="another value"):
+        read(day("time,kWh", "{a},{v}", "2026-10-25") + "\n2026-10-25 13:00,2")
+
+
+@pytest.mark.parametrize(
+    ("row", "keys"),
+    [
+        ("{a:%d}/Juni/{a:%Y %H:%M},{v}", {}),
+        ("{a}\u00a0to {b},{v}", {}),
+        ("{a:%F} {b:%H:%M},{v}", {}),
+        ("{a:%Y}_junho_{a:%d %Hh%M},{v}", {"time_format": "%Y_%B_%d %Hh%M"}),
+        ("{a:%d/%m/%Y %Hh},{v}", {"time_format": "%d/%m/%Y %Hh"}),
+        ("{b:%Y%m%d%H%M},{v}", {"time_format": "%Y%m%d%H%M"}),
+    ],
+)
+def test_the_spelling_of_times_changes_nothing(read, row, keys):
+    assert result(read(day("time,kWh", row), **keys)) == EVENING
+
+
+@pytest.mark.parametrize("time_format", [None, "%H%H", "%Q"])
+def test_a_file_with_unreadable_times_names_the_key_and_offers_no_reading(read, time_format):
+    with pytest.raises(DocumentError, match="time_format") as refusal:
+        read(day("time,value", "{a:%Y_%j_%H},{v}"), time_is="start", time_format=time_format)
+    assert "load: " not in str(refusal.value)
+
+
+def test_row_labels_are_listed_with_their_totals_unless_they_cannot_be_read(read):
+    with pytest.raises(DocumentError) as refusal:
+        read(day("time,way,kWh", "{a},Export,2\n{a},Import,{v}\n{a},Status,ok"))
+    assert str(refusal.value).splitlines()[3:] == [
+        f"# gives {EVENING}",
+        "# or rows: {way: Export}",
+        "#   gives 48.000 kWh, with a peak of 2.000 kW at 00:00",
+    ]
+
+
+def test_a_label_that_begins_another_can_be_chosen(paste):
+    text = quarters("time;meter;kW", "{a};Hall;{v}\n{a};Hall East;9")
+    assert values_of(paste(text, LOAD, "several rows")) == [2_000, 3_000, 2_000, 4_000]
+
+
+def test_numbered_columns_get_the_advice_of_day_columns(paste):
+    names = ",".join(f"kWh_{hour + 1}" for hour in range(24))
+    cells = ",".join("5" if hour == 18 else "1" for hour in range(24))
+    assert result(paste(f"date,{names}\nJun 1 2026 12:00AM,{cells}", LOAD, r"day_columns: \[2, 25\]")) == EVENING
+
+
+def test_nem12_gives_all_import_channels_as_load_and_the_export_as_solar_power(read, paste):
+    lines = ["100,NEM12,202606101200,A,B"]
+    for suffix, unit, minutes, value in (
+        ("B1", "kWh", 30, 9),
+        ("E1", "kWh", 30, 2),
+        ("E2", "Wh", 15, 500),
+        ("Q1", "kvarh", 30, 7),
+    ):
+        lines.append(f"200,6001,B1E1E2Q1,1,{suffix},N1,M1,{unit},{minutes},")
+        lines.append("300,20260601," + f"{value}," * (1_440 // minutes) + "A,,,,")
+    text = "\n".join([*lines, "900"])
+    assert values_of(paste(text, LOAD, "have to be added")) == [6_000] * 96
+    assert values_of(read(text, SOLAR)) == [18_000] * 96
+    assert (
+        values_of(read(text, day_columns=[3, 50], unit="kWh", rows={"label": "200 6001 B1E1E2Q1 1 B1"}))
+        == [18_000] * 48
+    )
+    with pytest.raises(DocumentError, match="NEM12's records"):
+        read(text[:-100])
+
+
+def test_a_markets_residual_load_is_never_advised_as_solar_power(read, paste):
+    header = "Datum von;" + ";".join(
+        f"{name} [MWh] Originalauflösungen" for name in ("Residuallast", "Wind", "Photovoltaik")
+    )
+    text = day(header, "{a};5{a:%H};3{a:%H};{v}", usual=0, hour=12)
+    assert paste(text, SOLAR, "several columns").file.column.startswith("Photovoltaik")
+    with pytest.raises(DocumentError, match="Choose one") as refusal:
+        read(text.replace("Photovoltaik", "Pumpspeicher"), SOLAR)
+    assert "\nsolar: " not in str(refusal.value)
+
+
+@pytest.mark.parametrize(("hour", "warns"), [(12, False), (22, True)])
+def test_standby_counts_as_zero_and_a_peak_at_night_warns(read, hour, warns):
+    series = read(day("time,pv (kW)", "{a},{v}", usual=-0.05, hour=hour), SOLAR)
+    assert sum(values_of(series)) == 5_000
+    assert any("peaks at night" in note for note in series.notes) is warns
+
+
+def test_generation_below_zero_needs_its_key(paste):
+    text = day("time,pv (kW)", "{a},{v}", usual=0.01, peak=-5, hour=12)
+    assert sum(values_of(paste(text, SOLAR, "negative: generation"))) == 5_000

@@ -1,0 +1,80 @@
+"""Runs that give no figures per year, and the runs that they name instead."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from sim.measure.power import over_sites
+from tests.sim.measure.planning import play
+
+HEADER = "vehicle,days,out,back,kwh\n"
+FILES = {
+    "working.csv": f"{HEADER}1,Mo-Fr,07:00,10:00,20\n",
+    "saturday.csv": f"{HEADER}1,Mo-Sa,07:00,10:00,20\n2,Sa,07:00,10:00,10\n",
+    "dated.csv": "vehicle,date,out,back,kwh\n" + "".join(f"1,2026-06-0{day},07:00,10:00,20\n" for day in range(1, 6)),
+    "steady.csv": "time,power_kw\n00:00,20\n",
+    "office.csv": "time,power_kw\nMo 00:00,20\nSa 00:00,5\n",
+    "roof.csv": "time,power_kw\n00:00,0\n10:00,5\n14:00,0\n",
+    "weekend.csv": "time,price\nMo 00:00,0.3\nSa 00:00,0.1\n",
+    "seasons.csv": "time,until,price\n2026-05-25 00:00,2026-06-01 00:00,0.1\n2026-06-01 00:00,2026-06-08 00:00,0.3\n",
+    "alike.csv": "time,until,price\n2026-05-25 00:00,2026-06-01 00:00,0.29\n2026-06-01 00:00,2026-06-08 00:00,0.3\n",
+    "monday.csv": "time,until,price\n2026-06-01 00:00,2026-06-02 00:00,0.3\n",
+}
+BATTERY = {"capacity_wh": 20_000, "max_power_w": 10_000}
+
+
+def yard(folder, duties, power, **options):
+    site = {"own_vehicles": {"duties": duties}, "power": {"limit_w": 100_000, "prices": 0.3, "period_s": 900} | power}
+    return play(folder, site, FILES, **options)
+
+
+@pytest.mark.parametrize(
+    ("duties", "power", "days", "reason"),
+    [
+        ("working.csv", {"load": "steady.csv"}, 0.75, "Monday at 18:00"),
+        ("working.csv", {"load": "office.csv"}, 5, "Saturday at 00:00"),
+        ("working.csv", {"battery": BATTERY}, 1, "Saturday at 00:00"),
+        ("saturday.csv", {"prices": "weekend.csv"}, 1, "Saturday at 10:00"),
+        ("saturday.csv", {"schedule": {"Sa": 0}}, 1, "Saturday at 10:00"),
+        ("saturday.csv", {"demand_charge_per_kw": 10}, 1, "Saturday at 10:00"),
+        ("saturday.csv", {"limit_w": 10_000}, 1, "Saturday at 10:00"),
+        ("saturday.csv", {"solar": "roof.csv"}, 1, "Saturday at 10:00"),
+        ("working.csv", {"prices": "seasons.csv"}, 7, "other seasons"),
+        ("dated.csv", {}, 14, "the timetable covers only a part"),
+    ],
+)
+def test_a_run_without_a_year_names_a_run_that_has_one(tmp_path, duties, power, days, reason):
+    report = yard(tmp_path, duties, power, days=days)
+    (site,) = report.power
+    assert (site.bill_per_year_minor, site.saving_per_year_minor) == (None, None)
+    assert reason in site.why_no_year
+    assert site.why_no_year in report.warnings
+    named = re.search(r"time.start: (.*) and time.duration_s: (\d+)", site.why_no_year)
+    (longer,) = yard(tmp_path, duties, power, start=named[1], days=int(named[2]) / 86_400).power
+    assert longer.bill_per_year_minor > 0
+    assert over_sites("bill_per_year_minor", [replace(longer, site="Other"), site]) is None
+
+
+@pytest.mark.parametrize(
+    ("duties", "power", "kwh_per_week"),
+    [
+        ("working.csv", {"prices": "weekend.csv"}, 100),
+        ("working.csv", {"prices": "alike.csv"}, 100),
+        ("working.csv", {"prices": "monday.csv", "repeats": ["prices"]}, 100),
+        ("saturday.csv", {}, 130),
+        ("working.csv", {"load": "steady.csv", "battery": BATTERY}, 100 + 168 * 20),
+    ],
+)
+def test_a_monday_stands_for_days_that_are_alike_or_empty(tmp_path, duties, power, kwh_per_week):
+    (site,) = yard(tmp_path, duties, power).power
+    assert site.bill_per_year_minor == pytest.approx(kwh_per_week * 30 * 365 / 7, abs=1)
+
+
+def test_a_day_that_a_file_lacks_is_like_no_other(tmp_path):
+    assert "Tuesday at 10:00" in yard(tmp_path, "working.csv", {"prices": "monday.csv"}).power[0].why_no_year
+
+
+def test_a_recorded_day_warns_that_it_stands_for_all_weekdays(tmp_path):
+    report = play(tmp_path, {"power": {"prices": 0.3}}, stays=[("2026-06-01 10:00", "2026-06-01 12:00", 10)])
+    assert any("all seven weekdays" in warning for warning in report.warnings)
