@@ -63,6 +63,7 @@ _PLAIN_PRICE = "(energy)?price|preis|preco|prix|prijs|precio|pris"
 _WITH_VAT = re.compile(
     r"\b(gross|brutto|bruttopreis|(inc|incl|inkl|including|with) (\d+ )?(vat|tax|taxes|mwst|ust|moms|btw|iva))\b"
 )
+_ERROR_CODE = re.compile(r"-(9{3,7}|1000000)(\.0{1,6})?")
 _PLANT_SIZE = re.compile(r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)")
 _ONLY_OF = {"fees": PRICE, "vat": PRICE, "kwp": SOLAR, "file_kwp": SOLAR, "negative": SOLAR, "signed": LOAD}
 
@@ -98,8 +99,7 @@ class Recognition:
         self.rows = rows_of(table, self._layout, given.footer_rows or 0)
         """The rows that are to be read."""
         self.row_count = len(self.rows)
-        if missing := given.missing:
-            self.rows = [Row(line, ["" if cell in missing else cell for cell in cells]) for line, cells in self.rows]
+        self._empty_cells(given.missing or [])
         self._unit_row = None
         while self.rows[1:] and _has_no_values(self.rows[0]):
             self._unit_row = self.rows.pop(0)
@@ -131,6 +131,7 @@ class Recognition:
             value = self._parts(value)
         self.alternatives["column"] = [self._name(at) for at in self._listed if at != value]
         self.rows = [row for row in self.rows if _is_reading(row, value, times)]
+        self._error_codes(value)
         self._zone_and_order(times)
         self._unit(value)
         assert self.file.unit is not None
@@ -267,6 +268,20 @@ class Recognition:
         elif lowest < 0:
             self.notes.append(reason)
 
+    def _empty_cells(self, texts: list[str]) -> None:
+        if texts:
+            self.rows = [Row(line, ["" if cell in texts else cell for cell in cells]) for line, cells in self.rows]
+
+    def _error_codes(self, value: int) -> None:
+        """Ask whether a number such as -999999, far beyond all others, is a logger's code for a missing value."""
+        codes = sorted({row.cells[value] for row in self.rows if _ERROR_CODE.fullmatch(row.cells[value])})
+        if not codes or self._given.missing is not None:
+            return
+        others = self._numbers(value, [row for row in self.rows if row.cells[value] not in codes])
+        if -float(codes[0]) > 10 * max(map(abs, others)):
+            self._fill("missing", codes, f"{codes[0]} seems to stand for a missing value", column=value)
+            self._empty_cells(codes)
+
     def _negative_solar(self, value: int) -> None:
         """Decide what solar power below 0 means. Small values are what an inverter draws at night."""
         numbers = self._numbers(value, self.rows)
@@ -370,6 +385,12 @@ class Recognition:
         rows = self.rows
         reader = Times(self.table, rows[0], times, self.file, self._zone)
         outer = sorted({stamp.replace(tzinfo=None) for row in rows[:2] + rows[-2:] for stamp in reader.written(row)})
+        last = reader.written(rows[-1])[0].replace(tzinfo=None)
+        is_rising = rows[2:] and reader.written(rows[0])[0].time() < reader.written(rows[1])[0].time()
+        if is_rising and not reader.typical_days and last == datetime.combine(outer[-1], time()) < outer[-1]:
+            # The last row has the midnight that ends its day, with the date of that day.
+            outer.remove(last)
+            outer.append(last + timedelta(days=1))
         first = outer[0]
         midnight = time()
         begins_after_a_step = False
@@ -378,10 +399,7 @@ class Recognition:
             begins_after_a_step = (first - step).time() == midnight
         is_export = self._quantity is not PRICE and not self._candidates.is_named(value, self._quantity.own_column)
         has_end = self.file.end_column is not None
-        last = reader.written(rows[-1])[0]  # its midnight may have the date of the day that ends
-        ends_whole_days = (
-            is_export and not has_end and begins_after_a_step and midnight in (outer[-1].time(), last.time())
-        )
+        ends_whole_days = is_export and not has_end and begins_after_a_step and outer[-1].time() == midnight
         is_end = self._layout.is_stamped_at_end or ends_whole_days
         self._fill("time_is", "end" if is_end else "start")
         if is_end:
@@ -400,7 +418,8 @@ class Recognition:
         if is_price:
             self._price_unit(value, Stated(unit, doubt))
             return
-        best = "kW" if self._candidates.words[value] & POWER_WORDS else "kWh"
+        is_labelled_power = not {"ac_power", "power"}.isdisjoint(self.rows[0].cells)  # as in exports of databases
+        best = "kW" if self._candidates.words[value] & POWER_WORDS or is_labelled_power else "kWh"
         is_own_watts = self._candidates.is_named(value, "powerw|w|watts")
         peak_w = max(self._numbers(value, self.rows)) if is_own_watts else 0
         if unit is None and not OTHER_MEDIA.isdisjoint(words_of(" ".join(self._unit_cells(value)))):

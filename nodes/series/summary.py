@@ -11,6 +11,8 @@ from nodes.series.reading import Series
 
 _DAYLIGHT_HOURS = range(7, 19)
 """The hours in which a solar plant can have its peak, whichever way the plant faces."""
+_BRIGHT_HOURS_MAX = 20
+"""Number of the day's hours in which a solar plant can give power, in a northern summer."""
 _DARK_SHARE_MAX = 0.05
 """Share of its peak up to which a solar plant counts as dark."""
 
@@ -27,7 +29,7 @@ class Summary:
     peak_at: datetime
     """Start of the first interval with the highest value."""
     is_never_dark: bool
-    """Whether solar power goes on through every night."""
+    """Whether solar power has no hours of the day that are always dark."""
     peaks_at_night: bool
     """Whether solar power has its peak at night."""
 
@@ -58,6 +60,7 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
     has_site_clock = series.local_zone is not None and not series.file.time_zone
     knows_night = has_site or has_site_clock or bool(peak_at.utcoffset())
     is_day_of_sun = quantity is SOLAR and all_hours >= 24 and peak.value > 0
+    bright_hours = {entry.from_s // HOUR_S % 24 for entry in entries if entry.value > _DARK_SHARE_MAX * peak.value}
     return Summary(
         quantity=quantity,
         total=total,
@@ -65,6 +68,6 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
         lowest=lowest,
         peak=peak.value,
         peak_at=peak_at,
-        is_never_dark=is_day_of_sun and lowest > _DARK_SHARE_MAX * peak.value,
+        is_never_dark=is_day_of_sun and len(bright_hours) > _BRIGHT_HOURS_MAX,
         peaks_at_night=is_day_of_sun and knows_night and peak_at.hour not in _DAYLIGHT_HOURS,
     )

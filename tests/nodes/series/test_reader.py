@@ -41,6 +41,7 @@ def test_a_surplus_row_is_left_out_only_where_clocks_change(read):
     [
         ("{a:%d}/Juni/{a:%Y %H:%M},{v}", {}),
         ("{a}\u00a0to {b},{v}", {}),
+        ("maanantai {a:%d.%m.%Y %H:%M},{v}", {}),
         ("{a:%F} {b:%H:%M},{v}", {}),
         ("{a:%Y}_junho_{a:%d %Hh%M},{v}", {"time_format": "%Y_%B_%d %Hh%M"}),
         ("{a:%d/%m/%Y %Hh},{v}", {"time_format": "%d/%m/%Y %Hh"}),
@@ -97,14 +98,14 @@ def test_nem12_gives_all_import_channels_as_load_and_the_export_as_solar_power(r
         == [18_000] * 48
     )
     with pytest.raises(DocumentError, match="NEM12's records"):
-        read(text[:-100])
+        read(text[:100])
 
 
 def test_a_markets_residual_load_is_never_advised_as_solar_power(read, paste):
     header = "Datum von;" + ";".join(
         f"{name} [MWh] Originalauflösungen" for name in ("Residuallast", "Wind", "Photovoltaik")
     )
-    text = day(header, "{a};5{a:%H};3{a:%H};{v}", usual=0, hour=12)
+    text = day(header, "{a};5{v};3{v};{v}", usual=0, hour=12)
     assert paste(text, SOLAR, "several columns").file.column.startswith("Photovoltaik")
     with pytest.raises(DocumentError, match="Choose one") as refusal:
         read(text.replace("Photovoltaik", "Pumpspeicher"), SOLAR)
@@ -121,3 +122,10 @@ def test_standby_counts_as_zero_and_a_peak_at_night_warns(read, hour, warns):
 def test_generation_below_zero_needs_its_key(paste):
     text = day("time,pv (kW)", "{a},{v}", usual=0.01, peak=-5, hour=12)
     assert sum(values_of(paste(text, SOLAR, "negative: generation"))) == 5_000
+
+
+def test_a_loggers_error_code_is_not_taken_for_generation(read, paste):
+    text = day("time,name,value", "{a},ac_power,{v}", usual=0, hour=12) + "\n2026-06-02 00:00,ac_power,-9999"
+    assert sum(values_of(paste(text, SOLAR, "unit: kW, missing: "))) == 5_000
+    assert min(values_of(read(text, unit="W", signed=True, missing=[]))) == -9_999
+    assert min(values_of(read(text.replace(",5", ",5000"), unit="W", signed=True))) == -9_999

@@ -307,7 +307,7 @@ def test_the_shipped_motorway_pays_off_and_gives_every_cost(tmp_path: Path) -> N
 
 
 def test_a_limit_on_a_missing_year_has_no_data_and_names_the_run_that_answers(yard: Path) -> None:
-    report = report_with(yard, "time.duration_s=30000")  # it ends before the vans return
+    report = report_with(yard, "time.duration_s=39600", f"{SITE}.own_vehicles.returns=Mo-Fr 10:00-14:00")
     (limit,) = report.slo
     assert (report.economics, limit.verdict, limit.fails_the_run) == ([], "NO DATA", True)
     assert "time.start: 2026-05-04 00:00 and time.duration_s: 604800" in limit.note
