@@ -183,7 +183,7 @@ class Candidates:
             return sum(bool(cell.strip("0.,")) for cell in self.cells[at]) if self.varies(at) else 0
 
         def rank(at: int) -> tuple[bool, int]:
-            is_named_so = quantity is not PRICE and bool(self.words[at] & quantity.words)
+            is_named_so = bool(self.words[at] & quantity.words)
             return is_named_so and self.varies(at), telling_cells(at)
 
         return sorted(columns, key=rank, reverse=True)

@@ -335,9 +335,12 @@ class Recognition:
         chosen: dict[str, str] = {}
         while labels := telling_labels(self.rows, [time_text(row, times) for row in self.rows], value):
             name = self.table.header[labels.column]
-            if text := (self.file.rows or {}).get(name):  # it is the beginning of another label, as in "Hall East"
+            if (
+                text := (self.file.rows or {}).get(name)
+            ) is not None:  # it is the beginning of another label, as in "Hall East"
                 self.rows = [row for row in self.rows if row.cells[labels.column] == text] or self.rows
-            if self._given.rows is not None or name in chosen:
+                return
+            if self._given.rows is not None:
                 return
             alternatives = [chosen | {name: kind} for kind in labels.kinds]
             chosen = chosen | {name: labels.likeliest(self._quantity)}

@@ -59,7 +59,7 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
     # Without a site, times in UTC don't say when it is night.
     has_site_clock = series.local_zone is not None and not series.file.time_zone
     knows_night = has_site or has_site_clock or bool(peak_at.utcoffset())
-    is_day_of_sun = quantity is SOLAR and all_hours >= 24 and peak.value > 0
+    is_day_of_sun = quantity is SOLAR and all_hours >= 24
     bright_hours = {entry.from_s // HOUR_S % 24 for entry in entries if entry.value > _DARK_SHARE_MAX * peak.value}
     return Summary(
         quantity=quantity,
@@ -69,5 +69,5 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
         peak=peak.value,
         peak_at=peak_at,
         is_never_dark=is_day_of_sun and len(bright_hours) > _BRIGHT_HOURS_MAX,
-        peaks_at_night=is_day_of_sun and knows_night and peak_at.hour not in _DAYLIGHT_HOURS,
+        peaks_at_night=is_day_of_sun and knows_night and peak.value > 0 and peak_at.hour not in _DAYLIGHT_HOURS,
     )

@@ -15,7 +15,7 @@ from sim.measure.points import demand_by_point, point_figures, use_by_point
 from sim.measure.power import limits_of_run, sites_power
 from sim.measure.vehicle_outcomes import VehicleOutcomes
 from sim.report.run_files import RunFiles
-from sim.scenario.economics import OF_ECONOMICS
+from sim.scenario.economics import OF_ECONOMICS, is_yearly
 from sim.scenario.limits import OF_STATIONS, Limit
 from sim.scenario.site_limits import OF_POWER
 
@@ -28,7 +28,8 @@ _OF_POINTS = ("gini", "utilisation", "charging_share", "idle_share")
 def margins_of(
     verdicts: Sequence[LimitVerdict], files: RunFiles, records: Records, from_s: float, outcomes: Iterable[Json]
 ) -> dict[str, float | None]:
-    """Return the margins of the strict limits, or of all if none is strict. Without nodes, limits without data don't count.
+    """Return the margins of the strict limits, or of all if none is strict. Without nodes, limits without data don't count,
+    unless they lack a year.
 
     ``verdicts``: of the limits over the whole run. ``from_s``: the end of the warm-up. ``outcomes``: the history's lines
     about the vehicles' outcomes.
@@ -44,7 +45,9 @@ def margins_of(
         else _margin(limit, measured)
         for limit, verdict in judged
     }
-    return {limit: margin for limit, margin in margins.items() if files.recording.begin.has_nodes or margin is not None}
+    yearly = {limit.limit for limit, _ in judged if any(is_yearly(figure.name) for figure in limit.comparison.figures)}
+    has_nodes = files.recording.begin.has_nodes
+    return {limit: margin for limit, margin in margins.items() if has_nodes or margin is not None or limit in yearly}
 
 
 def _margin(limit: Limit, measured: Measured) -> float | None:

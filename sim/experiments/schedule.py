@@ -12,6 +12,7 @@ from statistics import fmean
 from sim.experiments.grid import Cell
 from sim.experiments.measuring import MEASURES, Measure
 from sim.experiments.replication import Result, Task
+from sim.scenario.economics import is_yearly
 from sim.statistics.estimate import Estimate, estimate, pooled
 from sim.statistics.samples import Histogram
 
@@ -39,6 +40,8 @@ def currency_of(results: Sequence[Result]) -> str | None:
 def _estimate(measure: Measure, results: Sequence[Result]) -> Estimate | None:
     pairs = [(result, value) for result in results if (value := result.figures.get(measure.name)) is not None]
     values = [value for _, value in pairs]
+    if is_yearly(measure.name) and any(measure.name not in result.figures for result in results):
+        return None  # crowded replications may give no year, and the mean of the others would be too low
     if measure.percentile is None:
         return estimate(values)
     value = pooled_percentile(measure.percentile, [result for result, _ in pairs])

@@ -15,7 +15,7 @@ from sim.measure.recording import Recording
 from sim.measure.run_metadata import FAIL, INVALID, MODEL, NO_DATA, PASS
 from sim.measure.simulated_latency import is_about_latency
 from sim.measure.vehicle_outcomes import NO_SHOW, ClassOutcomes
-from sim.scenario.economics import OF_ECONOMICS
+from sim.scenario.economics import OF_ECONOMICS, is_yearly
 from sim.scenario.limits import (
     COUNTS,
     OF_REQUESTS,
@@ -306,7 +306,7 @@ def judge_limit(
         if comparison.needs_nodes and measured.recording.begin.mode == MODEL:
             note += " without nodes, so it doesn't count"
         gap = next((site.why_no_year for site in measured.power if site.why_no_year), "")
-        if gap and any(name in OF_ECONOMICS or "_per_year_" in name for name in missing):
+        if gap and any(map(is_yearly, missing)):
             note += f". {gap.removesuffix('.')}"
     else:
         note = "it divides by 0"

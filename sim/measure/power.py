@@ -25,6 +25,7 @@ from sim.measure.site_log import DAY_S, QUARTER_S, LoadProfile, SiteLog
 from sim.measure.vehicle_outcomes import ClassOutcomes
 from sim.measure.year import seasonal_inputs, year_of
 from sim.power_log import Json, by_site
+from sim.scenario.economics import is_yearly
 from sim.scenario.limits import Limit
 from sim.scenario.schema import Scenario
 from sim.scenario.vehicle_class import is_satisfied
@@ -280,7 +281,7 @@ def over_sites(name: str, sites: Sequence[SitePower]) -> float | None:
     None if no site has the figure, or if a yearly sum would lack a site.
     """
     values = [float(value) for site in sites if (value := getattr(site, name)) is not None]
-    lacks_a_year = "_per_year_" in name and any(site.why_no_year for site in sites)
+    lacks_a_year = is_yearly(name) and any(site.why_no_year for site in sites)
     if not values or lacks_a_year:
         return None
     if name == "optimum_share":

@@ -104,8 +104,6 @@ class Year:
 
     def battery_minor(self, meter: Meter, grid_w: Sequence[float], without_w: Sequence[float]) -> float:
         """Return the yearly cost of energy that the battery saves, from the site's power with and without the battery."""
-        if self._log.power.storage is None:
-            return 0.0
         costs = zip(meter.edges, meter.costs_minor(without_w), meter.costs_minor(grid_w), strict=False)
         saved = fsum((without - cost) * self.weight_at(at_s) for at_s, without, cost in costs)
         return saved + meter.left_in_battery_minor(meter.bill(grid_w)) * self.weight_at(self.until_s - 1)

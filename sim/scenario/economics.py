@@ -107,3 +107,8 @@ class Economics(ScenarioModel):
                 if section.per_charger is not None and amount_of(section.per_charger, power_w) is None:
                     power = numeral(power_w / 1000, grouped=False)
                     raise ValueError(f"economics.{key}.per_charger: expected an amount for the chargers of {power} kW")
+
+
+def is_yearly(figure: str) -> bool:
+    """Whether a figure of limits and sweeps is missing if a run gives no year."""
+    return figure in OF_ECONOMICS or "_per_year_" in figure

@@ -1,12 +1,13 @@
 """Advice is tried before it is printed, and keeps a file's total and the hour of its peak."""
 
-from datetime import datetime, timedelta
+from datetime import UTC, datetime, timedelta
 
 import pytest
 
 from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, SOLAR
+from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.reader import Reader
+from nodes.series.series_file import SeriesFile
 from tests.nodes.series.exports import BERLIN, quarters, values_of
 
 EVENING = "28.000 kWh, with a peak of 5.000 kW at 18:00"
@@ -129,3 +130,64 @@ def test_a_loggers_error_code_is_not_taken_for_generation(read, paste):
     assert sum(values_of(paste(text, SOLAR, "unit: kW, missing: "))) == 5_000
     assert min(values_of(read(text, unit="W", signed=True, missing=[]))) == -9_999
     assert min(values_of(read(text.replace(",5", ",5000"), unit="W", signed=True))) == -9_999
+
+
+def test_a_given_meaning_of_values_below_zero_needs_no_note(read):
+    series = read(day("time_utc,pv (kW)", "{a},{v}", usual=-0.05, hour=12), SOLAR, negative="standby")
+    assert series.notes == []
+
+
+@pytest.mark.parametrize(("header", "offset", "quantity"), [("time,ct/kWh", "", PRICE), ("time,kWh", "+01:00", LOAD)])
+def test_prices_and_times_with_offsets_may_not_contradict_themselves_where_clocks_change(
+    read, header, offset, quantity
+):
+    with pytest.raises(DocumentError, match="another value"):
+        read(day(header, f"{{a}}{offset},{{v}}", "2026-10-25") + f"\n2026-10-25 03:00{offset},2", quantity)
+
+
+def test_a_file_with_only_the_skipped_hour_is_refused(read):
+    with pytest.raises(DocumentError, match="check time_zone"):
+        read("time,kWh\n2026-03-29 02:00,1\n2026-03-29 02:15,2")
+
+
+def test_a_day_with_the_newest_row_first_keeps_its_starts(read):
+    header, *rows = day("time,kWh", "{a},{v}").splitlines()
+    series = read("\n".join([header, *reversed(rows)]))
+    assert result(series) == EVENING
+    assert not any("time_is" in note for note in series.notes)
+
+
+def test_advice_on_prices_gives_their_mean_and_peak(read):
+    with pytest.raises(DocumentError, match=r"# gives a mean of 0\.21 per kWh, with a peak of 0\.44 at 18:00"):
+        read(day("time,price", "{a},{v}", usual=20, peak=44), PRICE)
+
+
+@pytest.mark.parametrize("keys", [{"rows": {"label": "200"}}, {"day_columns": [3, 50]}, {"column": "value"}])
+def test_keys_for_a_table_of_days_still_read_nem12(read, keys):
+    days = (f"300,2026060{number}," + "2," * 48 + "A,,,," for number in (1, 2, 3))
+    text = "\n".join(["100,NEM12,202606101200,A,B", "200,6001,E1,1,E1,N1,M1,kWh,30,", *days, "900"])
+    assert values_of(read(text, unit="kWh", **keys)) == [4_000] * 144
+
+
+@pytest.mark.parametrize(
+    ("text", "warns"),
+    [
+        (day("time,pv (kW)", "{a},{v}", usual=0, hour=2), True),
+        (day("time,pv (kW)", "{a}+10:00,{v}", usual=0, hour=2), True),
+        (day("time,pv (kW)", "{a}+10:00,{v}", usual=0, hour=12), False),
+        (day("time,pv (kW)", "{a}Z,{v}", usual=0, hour=2), False),
+        (day("time_utc,pv (kW)", "{a},{v}", usual=0, hour=2), False),
+        (day("time,pv (kW)", "{a},0"), False),
+        (quarters("time,pv (kW)", "{a},{v}"), False),
+    ],
+    ids=["local", "offset", "offset at noon", "Z", "UTC in the header", "no power", "an hour"],
+)
+def test_without_a_site_only_the_files_own_clock_tells_the_night(tmp_path, text, warns):
+    (tmp_path / "roof.csv").write_text(text)
+    series = Reader(UTC, SOLAR, has_site=False).read(SeriesFile(file=str(tmp_path / "roof.csv")))
+    assert any("peaks at night" in note for note in series.notes) is warns
+
+
+@pytest.mark.parametrize("offset", ["", "+02:00"])
+def test_rows_that_are_written_twice_are_read_once(read, offset):
+    assert result(read(day("end,kWh", f"{{b}}{offset},{{v}}\n{{b}}{offset},{{v}}"))) == EVENING

@@ -5,8 +5,10 @@ from dataclasses import replace
 
 import pytest
 
-from sim.measure.power import over_sites
-from tests.sim.measure.planning import play
+from sim.measure.power import over_sites, site_logs
+from sim.measure.year import seasonal_inputs, year_of
+from sim.report.run_files import read_run_files
+from tests.sim.measure.planning import play, scenario
 
 HEADER = "vehicle,days,out,back,kwh\n"
 FILES = {
@@ -78,3 +80,32 @@ def test_a_day_that_a_file_lacks_is_like_no_other(tmp_path):
 def test_a_recorded_day_warns_that_it_stands_for_all_weekdays(tmp_path):
     report = play(tmp_path, {"power": {"prices": 0.3}}, stays=[("2026-06-01 10:00", "2026-06-01 12:00", 10)])
     assert any("all seven weekdays" in warning for warning in report.warnings)
+
+
+def test_the_busiest_day_has_the_peak_of_quieter_days(tmp_path):
+    (site,) = yard(tmp_path, "saturday.csv", {"demand_charge_per_kw": 10}, start="2026-06-06 00:00").power
+    assert site.bill_per_year_minor == pytest.approx(130 * 30 * 365 / 7 + 12 * 20 * 10_00, abs=1)
+
+
+def test_a_battery_that_the_building_uses_up_needs_no_day_with_other_vehicles(tmp_path):
+    report = yard(tmp_path, "saturday.csv", {"load": "steady.csv", "battery": BATTERY}, start="2026-06-06 00:00")
+    assert report.power[0].bill_per_year_minor == pytest.approx((130 + 168 * 20) * 30 * 365 / 7, abs=1)
+
+
+@pytest.mark.parametrize(("warm_up_h", "per_week"), [(0, [2.5, 2.5]), (24, [0, 5]), (40, [2.5, 2.5]), (48, [2.5, 2.5])])
+def test_a_warm_up_is_left_out_unless_the_year_needs_its_hours(tmp_path, warm_up_h, per_week):
+    yard(tmp_path, "working.csv", {}, days=2)
+    files = read_run_files(tmp_path / "run-0")
+    (log,) = site_logs(files.scenario, files.power)
+    year = year_of(log, warm_up_h * 3_600)
+    assert [year.weight_of(visit) * 7 / 365 for visit in log.visits] == pytest.approx(per_week)
+    assert year.weight_of(log.visits[1] | {"plugged_s": None}) == 0
+    assert year.counts(50 * 3_600) is bool(per_week[0])
+
+
+@pytest.mark.parametrize(("days", "names"), [(7, ["prices"]), (365, [])])
+def test_only_a_shorter_run_takes_its_files_for_all_seasons(tmp_path, days, names):
+    site = {"vehicles_per_day": 1, "power": {"prices": "weekend.csv"}}
+    described = scenario(tmp_path, site, FILES, days=days).scenario
+    assert seasonal_inputs(described, described.network.sites[0].power) == names
+    assert seasonal_inputs(described, None) == []
