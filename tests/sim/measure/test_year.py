@@ -109,3 +109,8 @@ def test_only_a_shorter_run_takes_its_files_for_all_seasons(tmp_path, days, name
     described = scenario(tmp_path, site, FILES, days=days).scenario
     assert seasonal_inputs(described, described.network.sites[0].power) == names
     assert seasonal_inputs(described, None) == []
+
+
+def test_a_site_without_a_limit_has_a_bill_per_year_and_no_saving(tmp_path):
+    (site,) = yard(tmp_path, "working.csv", {"limit_w": None}).power
+    assert (site.bill_per_year_minor, site.saving_per_year_minor) == (round(100 * 30 * 365 / 7), None)
