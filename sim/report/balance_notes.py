@@ -4,8 +4,10 @@ ignore.
 
 from collections.abc import Iterator, Sequence
 
+from sim.measure.economics import arrivals_end_s
+from sim.measure.power import site_logs
 from sim.measure.site_log import SiteLog
-from sim.measure.year import WEEK_S, YEAR_S, seasonal_inputs
+from sim.measure.year import WEEK_S, YEAR_S, seasonal_inputs, year_of
 from sim.power_log import Json
 from sim.report.model import Note
 from sim.report.run_files import RunFiles
@@ -27,6 +29,28 @@ def seasons_sentence(inputs: Sequence[str], duration_s: float) -> str:
         f"Figures per year take the {listed(inputs)} of these {duration(duration_s)} for all seasons, and may be far off. "
         f"Simulate the year with --set time.duration_s={YEAR_S}."
     )
+
+
+def year_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning for each site with costs whose run gives no figures per year."""
+    until_s = arrivals_end_s(files.scenario, files.recording)
+    for log in site_logs(files.scenario, files.power):
+        has_costs = log.prices or log.economics or log.demand_charge_per_kw is not None
+        if has_costs and (gap := year_of(log, until_s=until_s if log.economics else None).gap):
+            yield Note(key="time.duration_s.year", text=gap)
+
+
+def replay_notes(files: RunFiles) -> Iterator[Note]:
+    """Yield a warning if yearly costs rest on recorded sessions of less than a week."""
+    scenario = files.scenario
+    has_prices = any(power.prices is not None for _, power in scenario.network.power_sections())
+    is_short_replay = scenario.fleet.replay is not None and scenario.time.duration_s < WEEK_S
+    if has_prices and is_short_replay and not any(year_notes(files)):
+        text = (
+            "Figures per year assume that the recorded sessions come on all seven weekdays. If they don't, replay a whole "
+            f"week, with time.duration_s: {WEEK_S}."
+        )
+        yield Note(key="fleet.replay.year", text=text)
 
 
 def timetable_notes(files: RunFiles) -> Iterator[Note]:
@@ -91,7 +115,7 @@ def balance_notes(files: RunFiles, limited: Sequence[Power]) -> Iterator[Note]:
             "power.feed_in_per_kwh", "Solar power that is fed in earns nothing, the default of power.feed_in_per_kwh."
         )
     inputs = list(dict.fromkeys(name for power in limited for name in seasonal_inputs(scenario, power)))
-    if inputs:
+    if inputs and not any(year_notes(files)):
         key = "power.solar" if sunny else "power.seasons"
         yield Note.assumption(key, seasons_sentence(inputs, scenario.time.duration_s))
     if has_nodes and any(power.scheduler == "cheapest" for power in sunny):
