@@ -221,8 +221,17 @@ def _in_fitting_zone(file: SeriesFile, quantity: Quantity) -> Series:
             continue
         readings.append(series)
         has_gap_of_an_hour = any(after.from_s - before.until_s == 3_600 for before, after in series.gaps())
-        if series.local_zone is None or series.file.time_zone or not has_gap_of_an_hour:
+        if series.local_zone is None or series.file.time_zone or not (has_gap_of_an_hour or _lacks_an_hour(series)):
             break
     if not readings:
         raise errors[0]
-    return min(readings, key=lambda series: len(list(series.gaps())))
+    return min(readings, key=lambda series: (len(list(series.gaps())), -len(series.entries)))
+
+
+def _lacks_an_hour(series: Series) -> bool:
+    """Whether an hour of rows was left out as a repetition, which in another zone may be the end of summer time."""
+    for before, after in pairwise(series.entries):
+        rows_left_out = abs(after.line - before.line) - 1
+        if rows_left_out * (before.until_s - before.from_s) == 3_600:
+            return True
+    return False
