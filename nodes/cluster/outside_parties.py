@@ -22,6 +22,9 @@ class OutsideParties(Protocol):
     def complete_bill(self, entry: PartnerBill, /) -> PartnerBill:
         """Return a partner's new bill as it is to be stored. An outside party's bill gains the data for its CDR."""
 
+    async def give_up_cdr(self, bill_id: str, /) -> PartnerBill | None:
+        """Stop sending a bill's failing CDR, and return the bill. Returns None if no such CDR is set aside."""
+
 
 class NoOutsideParties:
     """The ``OutsideParties`` of a node without OCPI."""
@@ -41,3 +44,7 @@ class NoOutsideParties:
     def complete_bill(self, entry: PartnerBill, /) -> PartnerBill:
         """Return the bill unchanged: no bill needs data for a CDR."""
         return entry
+
+    async def give_up_cdr(self, _bill_id: str, /) -> PartnerBill | None:
+        """Return None: no CDR is being sent."""
+        return None

@@ -110,6 +110,24 @@ class Party:
         return dict(self.endpoints).get(module) if is_called else None
 
 
+class Consent(StrEnum):
+    """What a provider has said about the charges of a token."""
+
+    GIVEN = "given"
+    """The token may charge even if the provider can't be asked."""
+    ON_REQUEST = "on_request"
+    """Each charge needs the provider's answer."""
+    REFUSED = "refused"
+
+
+@dataclass(frozen=True, slots=True)
+class ConsentChange:
+    """A provider's word about a token, with the time of its arrival by the node's clock."""
+
+    at_ms: Millis
+    consent: Consent
+
+
 @dataclass(frozen=True, slots=True, kw_only=True)
 class PushedToken:
     """A driver's card or app token, in the version that its party pushed last."""
@@ -127,6 +145,8 @@ class PushedToken:
     """When the token last began to allow charges without asking the party, by the node's clock. None: unknown."""
     valid_until_ms: Annotated[Millis | None, Layout(since=20)] = None
     """When the token ceased to allow such charges. None: the token still allows them, or never did."""
+    history: Annotated[tuple[ConsentChange, ...], Layout(is_nullable=True, since=22)] = ()
+    """The changes of consent, the oldest first. The two times above count only while the history is empty."""
     is_deleted: Annotated[bool, IN_MEMORY] = False
     """Makes the store delete the row."""
 

@@ -31,6 +31,8 @@ _OTHERS_S = 0.5
 The limit is short, so that an unreachable party delays no driver.
 """
 _REFUSALS = {"EXPIRED": CardStatus.EXPIRED}
+_NOT_KNOWN = (Status.NOT_ENOUGH_INFORMATION, Status.UNKNOWN_LOCATION, Status.UNKNOWN_TOKEN)
+"""Statuses of a party that has read the question, and doesn't allow the charge."""
 _REMEMBERED_MAX = 20_000
 
 
@@ -187,9 +189,14 @@ class PartyCards:
 
     async def _decide_pushed(self, party: Party, token: Token, place: Json) -> Decision:
         if token.whitelist in ("NEVER", "ALLOWED_OFFLINE"):
-            answer = await self._ask(party, token.uid, token.type, token.owner, place)
-            if answer is not None or token.whitelist == "NEVER":
-                return answer or CardStatus.INVALID
+            answer = await self._ask(party, token.uid, token.type, token.owner, place, token)
+            if answer is not None:
+                await self._tokens.note_answer(party, token, is_allowed=isinstance(answer, Pass))
+                return answer
+            if token.whitelist == "NEVER":
+                return CardStatus.INVALID
+            if await self._tokens.is_refused(party, token.owner, token.type, token.uid):
+                return CardStatus.BLOCKED
         return self._parties.new_pass(party.id, token, "WHITELIST", None) if token.valid else CardStatus.BLOCKED
 
     async def _answers_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[Decision | None]:
@@ -224,8 +231,13 @@ class PartyCards:
                 return None
         return await self._ask(party, id_tag, "RFID", to, place)
 
-    async def _ask(self, party: Party, uid: str, token_type: str, to: str | None, place: Json) -> Decision | None:
-        """Ask a party for a real-time authorisation. Returns None if the party gives no usable answer."""
+    async def _ask(
+        self, party: Party, uid: str, token_type: str, to: str | None, place: Json, stored: Token | None = None
+    ) -> Decision | None:
+        """Ask a party for a real-time authorisation. Returns None if the party gives no usable answer.
+
+        ``stored`` is the card's pushed token, if there is one.
+        """
         if (endpoint := party.url("tokens")) is None:
             return None
         url = f"{url_of(endpoint, uid, 'authorize')}?type={token_type}"
@@ -233,7 +245,7 @@ class PartyCards:
         if (refusal := _refusal_in(reply)) is not None:
             return refusal
         try:
-            info = read(AuthorizationInfo, reply.data)
+            info = read(AuthorizationInfo, _completed(reply.data, stored))
         except Refused:
             return None
         is_about_card = info.token.uid.upper() == uid.upper() and self._parties.acts_for(party, info.token.owner)
@@ -317,13 +329,24 @@ def _is_any_valid(claims: Sequence[tuple[Party, Token]]) -> bool:
     return any(token.valid for _, token in claims)
 
 
+def _completed(answer: object, stored: Token | None) -> object:
+    """Return an answer with the stored token in place of a missing or unreadable one, so that the answer's limits hold."""
+    if stored is None or not stored.is_valid_offline or not isinstance(answer, dict):
+        return answer
+    try:
+        read(Token, answer.get("token"))
+    except Refused:
+        return answer | {"token": stored.model_dump()}
+    return answer
+
+
 def _refusal_in(reply: Reply) -> CardStatus | None:
     """Return the refusal in a party's answer about a card. A refusal counts however incomplete the rest of the answer is."""
     answer = reply.data[0] if isinstance(reply.data, list) and reply.data else reply.data
     allowed = answer.get("allowed") if isinstance(answer, dict) else None
     if isinstance(allowed, str) and allowed != "ALLOWED":
         return _REFUSALS.get(allowed, CardStatus.BLOCKED)
-    is_unknown = reply.status == Status.UNKNOWN_TOKEN or reply.http_status == 404
+    is_unknown = reply.status in _NOT_KNOWN or reply.http_status == 404
     return CardStatus.INVALID if is_unknown else None
 
 

@@ -137,13 +137,17 @@ class Handshake:
             if self._parties.holder_of(owner) not in (None, party.id):
                 raise Refused(f"{owner} is connected already, as another partner")
         former = self._parties.by_name.get(party.id)
-        is_renewal = former is not None and former.state is PartyState.CONNECTED and former.digests == party.digests
-        added = set(party.providers) - set(former.providers) if former and is_renewal else ()
-        for owner in sorted(added):
-            if self._parties.is_shut_out(owner, party):
-                raise Refused(f"the operator doesn't accept the drivers of {owner}")
+        if former is not None and former.state is PartyState.CONNECTED and former.digests == party.digests:
+            self._check_renewal(former, party)
         if former is not None and former.updated_ms and not set(former.roles) & set(party.roles):
             raise Refused(f"{party.id} has the charges of another company; the operator must choose a new name")
+
+    def _check_renewal(self, former: Party, party: Party) -> None:
+        """Refuse a renewal that brings a provider whom the operator hasn't accepted."""
+        for owner in party.providers:
+            is_gained = self._parties.acts_for(party, owner) and not self._parties.acts_for(former, owner)
+            if is_gained or (owner not in former.providers and self._parties.is_shut_out(owner, party)):
+                raise Refused(f"the operator doesn't accept the drivers of {owner}, and must connect the platform anew")
 
 
 def _check_origins(party: Party) -> None:

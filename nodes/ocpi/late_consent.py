@@ -1,7 +1,8 @@
-"""Finds the payer of a charge that a station reports late, when the card is no longer accepted."""
+"""Finds the payer of a charge that a station reports late, by the consent at the time of the charge."""
 
 from dataclasses import replace
 
+from nodes.domain.partners.contract import home_of
 from nodes.ocpi import queries
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
@@ -35,6 +36,15 @@ class LateConsent:
             return None
         answered = await self._answered_pass(id_tag, station_id, point_id, began_ms)
         return answered or await self._whitelisted_pass(id_tag, station_id, began_ms)
+
+    async def had_refused(self, driver_id: str, began_ms: int) -> bool:
+        """Whether the driver is the pass of a card that its provider refused when a charge began."""
+        if (party := self._parties.by_name.get(home_of(driver_id) or "")) is None:
+            return False
+        consent = await self._books.read(queries.find_pass, driver_id)
+        if consent is None or consent.auth_method == "COMMAND":
+            return False
+        return await self._tokens.is_refused(party, consent.owner, consent.token_type, consent.uid, began_ms)
 
     async def _answered_pass(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
         """Return the id of an unused pass from a real-time authorisation at the station shortly before the charge."""

@@ -12,7 +12,8 @@ from nodes.ocpi.client import Client, Reply, url_of
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.prices import Price
 from nodes.ocpi.publication import Publication
-from nodes.ocpi.retry_queue import DONE, RetryQueue
+from nodes.ocpi.receiver_queues import ReceiverQueues, Spawn
+from nodes.ocpi.retry_queue import DONE
 from nodes.ports import Clock
 from nodes.responses.record_json import Json
 
@@ -40,16 +41,24 @@ class LocationPushes:
     """
 
     def __init__(
-        self, name: str, node_actor: NodeActor, clock: Clock, parties: Parties, client: Client, publication: Publication
+        self,
+        name: str,
+        node_actor: NodeActor,
+        clock: Clock,
+        spawn: Spawn,
+        parties: Parties,
+        client: Client,
+        publication: Publication,
     ) -> None:
-        self.locations = RetryQueue(f"locations for {name}", clock, self._send_location)
-        self.tariffs = RetryQueue(f"tariffs for {name}", clock, self._repeat_tariffs)
+        self.locations = ReceiverQueues(f"locations for {name}", clock, spawn, self._send_location)
+        self.tariffs = ReceiverQueues(f"tariffs for {name}", clock, spawn, self._repeat_tariffs)
         self._name = name
         self._node_actor = node_actor
         self._parties = parties
         self._client = client
         self._publication = publication
         self._known: dict[str | None, _Known] = {}
+        self._locations_on_the_way = 0
 
     @property
     def _party(self) -> Party:
@@ -58,22 +67,33 @@ class LocationPushes:
     def catch_up(self) -> None:
         """Send every location whole, with its tariffs."""
         self._known.clear()
-        self.locations.catch_up(self._publication.locations)
+        for receiver in self._party.receivers:
+            self.locations.of(receiver).catch_up(self._publication.locations)
 
-    async def _send_location(self, key: str) -> Reply:
-        """Send a location to each receiver. The location's tariffs are sent first, unless tariffs are failing."""
+    def on_changed(self, key: str) -> None:
+        """Queue a changed location for each receiver."""
+        for receiver in self._party.receivers:
+            self.locations.of(receiver).add(key)
+
+    async def _send_location(self, receiver: str | None, key: str) -> Reply:
+        """Send a location to a receiver. The location's tariffs are sent first, unless tariffs are failing."""
         party = self._party
-        if party.state is not PartyState.CONNECTED:
+        if party.state is not PartyState.CONNECTED or receiver not in party.receivers:
             return DONE
         location = self._publication.location_json(key, party.id, party.version)
         prices = self._publication.prices_at(key, party.id)
-        await self._node_actor.flushed()
-        if self.tariffs.failing or (await self._send_tariffs(party, prices)).problem is not None:
-            self.tariffs.catch_up([key])
-        replies = [await self._send_changes(party, key, location, receiver) for receiver in party.receivers]
+        tariffs = self.tariffs.of(receiver)
+        self._locations_on_the_way += 1
+        try:
+            await self._node_actor.flushed()
+            if tariffs.failing or (await self._send_tariffs(party, prices, receiver)).problem is not None:
+                tariffs.catch_up([key])
+            reply = await self._send_changes(party, key, location, receiver)
+        finally:
+            self._locations_on_the_way -= 1
         if self.locations.is_idle and self._unused_tariff_ids():
-            self.tariffs.catch_up([_UNUSED_TARIFFS])
-        return _worst_of(replies)
+            self.tariffs.of(None).catch_up([_UNUSED_TARIFFS])
+        return reply
 
     async def _send_changes(self, party: Party, key: str, location: Json, receiver: str | None) -> Reply:
         """Send the EVSEs that have changed, or else the whole location."""
@@ -93,18 +113,15 @@ class LocationPushes:
             known.prices.clear()  # the party may come back without them
         return reply
 
-    async def _send_tariffs(self, party: Party, prices: dict[Price, int]) -> Reply:
-        replies = []
-        for receiver in party.receivers:
-            sent = self._known.setdefault(receiver, _Known()).prices
-            for price in [price for price in prices if price not in sent]:
-                reply = await self._send_tariff(party, price, prices[price], receiver)
-                if reply.problem is not None:
-                    replies.append(reply._replace(problem=f"tariff {price.id}: {reply.problem}"))
-                    sent.clear()
-                    break
-                sent.add(price)
-        return _worst_of(replies)
+    async def _send_tariffs(self, party: Party, prices: dict[Price, int], receiver: str | None) -> Reply:
+        sent = self._known.setdefault(receiver, _Known()).prices
+        for price in [price for price in prices if price not in sent]:
+            reply = await self._send_tariff(party, price, prices[price], receiver)
+            if reply.problem is not None:
+                sent.clear()
+                return reply._replace(problem=f"tariff {price.id}: {reply.problem}")
+            sent.add(price)
+        return DONE
 
     async def _send_tariff(self, party: Party, price: Price, updated_ms: int, receiver: str | None) -> Reply:
         if party.url("tariffs") is not None and price.id not in self._party.tariff_ids:
@@ -112,24 +129,29 @@ class LocationPushes:
         tariff = price.json(self._node_actor.tariffs, party.version, self._publication.own_id, updated_ms)
         return await self._call(party, "PUT", "tariffs", [price.id], tariff, receiver)
 
-    async def _repeat_tariffs(self, key: str) -> Reply:
+    async def _repeat_tariffs(self, receiver: str | None, key: str) -> Reply:
         """Send a location's tariffs again after a failure, or delete the unused tariffs."""
         party = self._party
         if party.state is not PartyState.CONNECTED:
             return DONE
         if key == _UNUSED_TARIFFS:
+            await self._node_actor.flushed()
             return await self._delete_unused(party)
+        if receiver not in party.receivers:
+            return DONE
         prices = self._publication.prices_at(key, party.id)
         await self._node_actor.flushed()
-        reply = await self._send_tariffs(party, prices)
-        if reply.problem is None and key in self.locations.refused:  # the reason may have been the missing tariff
-            self.locations.catch_up([key])
+        reply = await self._send_tariffs(party, prices, receiver)
+        locations = self.locations.of(receiver)
+        if reply.problem is None and key in locations.refused:  # the reason may have been the missing tariff
+            locations.catch_up([key])
         return reply
 
     async def _delete_unused(self, party: Party) -> Reply:
         """Delete the tariffs that no connector names, once the party has all locations in their present state."""
         for tariff_id in self._unused_tariff_ids():
-            if not self.locations.is_idle or self.locations.failing or self.locations.refused:
+            is_sending = self._locations_on_the_way or not self.locations.is_idle
+            if is_sending or self.locations.failures or self.locations.refused:
                 break
             for known in self._known.values():
                 known.prices = {price for price in known.prices if price.id != tariff_id}

@@ -1,4 +1,4 @@
-"""The outgoing pushes to a party. Each module has a separate queue, so that no module waits for another."""
+"""The outgoing pushes to a party. Each module has a queue for each receiver, so that none waits for another."""
 
 from nodes.actors.node_actor import NodeActor
 from nodes.domain.ocpi import Party, PartyState
@@ -10,6 +10,7 @@ from nodes.ocpi.location_pushes import LocationPushes
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
 from nodes.ocpi.queries import StoredCdr
+from nodes.ocpi.receiver_queues import ReceiverQueues, Spawn
 from nodes.ocpi.retry_queue import DONE, RetryQueue
 from nodes.ocpi.sessions import LAST_STATES, Sessions
 from nodes.partners.books import Books
@@ -28,7 +29,9 @@ _OF_ALL_CALLS = (0, 401, 429)
 _ATTEMPTS_IN_ORDER = 5
 """Number of failures of any kind after which a CDR is set aside. A party may hang on one particular CDR."""
 _SET_ASIDE_MAX = 200
-"""Maximum number of CDRs set aside. At this number, the party as a whole counts as failing, and later CDRs wait."""
+"""Maximum number of CDRs set aside for a party with one provider. At this number, later CDRs wait."""
+_SET_ASIDE_SHARED_MAX = 10_000
+"""The same for a hub or a platform of several providers, where waiting would hold up the working providers."""
 
 
 class Outbox:
@@ -39,6 +42,7 @@ class Outbox:
         name: str,
         node_actor: NodeActor,
         clock: Clock,
+        spawn: Spawn,
         books: Books,
         parties: Parties,
         client: Client,
@@ -46,12 +50,12 @@ class Outbox:
         sessions: Sessions,
         cdrs: Cdrs,
     ) -> None:
-        self._location_pushes = LocationPushes(name, node_actor, clock, parties, client, publication)
+        self.location_pushes = LocationPushes(name, node_actor, clock, spawn, parties, client, publication)
         self.queues = {
-            "locations": self._location_pushes.locations,
-            "tariffs": self._location_pushes.tariffs,
-            "sessions": RetryQueue(f"sessions for {name}", clock, self._send_session),
-            "cdrs": RetryQueue(f"cdrs for {name}", clock, self._send_cdr),
+            "locations": self.location_pushes.locations,
+            "tariffs": self.location_pushes.tariffs,
+            "sessions": ReceiverQueues(f"sessions for {name}", clock, spawn, self._send_session),
+            "cdrs": ReceiverQueues(f"cdrs for {name}", clock, spawn, self._send_cdr),
         }
         self._name = name
         self._books = books
@@ -64,24 +68,43 @@ class Outbox:
     def _party(self) -> Party:
         return self._parties.by_name[self._name]
 
+    @property
+    def _is_shared(self) -> bool:
+        """Whether sessions and CDRs go to several providers."""
+        return self._party.hub is not None or len(self._party.providers) > 1
+
+    @property
+    def _can_set_aside(self) -> bool:
+        return len(self._party.set_aside) < (_SET_ASIDE_SHARED_MAX if self._is_shared else _SET_ASIDE_MAX)
+
     def catch_up(self) -> None:
         """Queue everything that the party may lack."""
-        self._location_pushes.catch_up()
-        self.queues["cdrs"].catch_up(self._party.set_aside)
-        self.queues["sessions"].catch_up(shown.id for shown in self._sessions.unsettled_of(self._name))
-        self.queues["cdrs"].add(NEXT_CDR)
+        self.location_pushes.catch_up()
+        self.queues["cdrs"].of(None).catch_up(self._party.set_aside)
+        self.queues["sessions"].of(None).catch_up(shown.id for shown in self._sessions.unsettled_of(self._name))
+        self.queues["cdrs"].of(None).add(NEXT_CDR)
 
     def repeat_refused(self) -> None:
         """Send the refused CDRs and locations again, the oldest CDR first."""
         entry_ids = sorted(self._books.disputes.of(self._name), key=lambda key: int(key.rpartition(" ")[2]))
-        self.queues["cdrs"].catch_up(key.partition(" ")[0] for key in entry_ids)
+        self.queues["cdrs"].of(None).catch_up(key.partition(" ")[0] for key in entry_ids)
         for module in ("tariffs", "locations"):
-            self.queues[module].catch_up(self.queues[module].refused)
+            self.queues[module].repeat_refused()
 
-    async def _send_session(self, key: str) -> Reply:
+    async def give_up(self, bill_id: str) -> PartnerBill | None:
+        """Stop sending a CDR that is set aside, and return its bill. Returns None for any other bill."""
+        if bill_id not in self._party.set_aside or (stored := await self._find_cdr(bill_id)) is None:
+            return None
+        self._take_back(bill_id)
+        return stored.entry
+
+    async def _send_session(self, receiver: str | None, key: str) -> Reply:
         stored = await self._books.read(queries.find_party_session, key)
         party = self._party
         if stored is None or party.state not in (PartyState.CONNECTED, PartyState.ENDED):
+            return DONE
+        if receiver is None and self._is_shared:
+            self.queues["sessions"].of(stored.consent.owner).add(key)
             return DONE
         session = await self._sessions.json(stored, party.version)
         reply = await self._put(party, "sessions", session, stored.consent.owner)
@@ -91,7 +114,7 @@ class Outbox:
         self._sessions.settle(stored.shown)  # also a refused one: its CDR counts, and it can be pulled
         return DONE
 
-    async def _send_cdr(self, key: str) -> Reply:
+    async def _send_cdr(self, receiver: str | None, key: str) -> Reply:
         """Send the next CDR, or an earlier one again. Neither a refused nor a failing CDR holds up the others.
 
         A refusal becomes the dispute of its bill. The credit of a refused CDR is sent too: the party may have stored that CDR,
@@ -102,39 +125,64 @@ class Outbox:
         stored = await self._find_cdr(key)
         if stored is None:
             return DONE
+        if receiver is None and self._hand_over(key, stored):
+            return DONE
         entry = stored.entry
         if entry.credits in self._party.set_aside:
-            return self._note_failure(key, entry, Reply(f"it credits {entry.credits}, which hasn't arrived", 424))
+            return self._note_failure(key, stored, Reply(f"it credits {entry.credits}, which hasn't arrived", 424))
         reply = await self._post_cdr(stored)
         if reply.problem is not None and (reply.is_of_receiver or not reply.is_refusal):
-            return self._note_failure(key, entry, reply)
+            return self._note_failure(key, stored, reply)
         reason = reply.problem and f"the CDR is refused: {reply.problem}"[:REASON_CHARS_MAX]
         if reason != entry.dispute:
             await self._books.note_disputes(self._name, {entry.id: reason}, is_payable=False)
         if key == NEXT_CDR:
             self._go_on_after(entry)
         elif key in self._party.set_aside:
-            self._parties.change(self._name, set_aside=tuple(other for other in self._party.set_aside if other != key))
+            self._take_back(key)
         return DONE
 
-    def _note_failure(self, key: str, entry: PartnerBill, reply: Reply) -> Reply:
+    def _queue_of(self, stored: StoredCdr) -> RetryQueue:
+        """Return the queue that repeats a CDR."""
+        return self.queues["cdrs"].of(stored.consent.owner if stored.consent and self._is_shared else None)
+
+    def _hand_over(self, key: str, stored: StoredCdr) -> bool:
+        """Pass a repetition, or the next CDR of a failing provider, to the provider's queue. Returns whether it did."""
+        queue = self._queue_of(stored)
+        if queue is self.queues["cdrs"].of(None):
+            return False
+        if key == NEXT_CDR:
+            if not queue.failing or not self._can_set_aside:
+                return False
+            self._set_aside(stored.entry)
+        queue.add(stored.entry.bill_id)
+        return True
+
+    def _set_aside(self, entry: PartnerBill) -> None:
+        self._parties.change(self._name, set_aside=(*self._party.set_aside, entry.bill_id))
+        self._go_on_after(entry)
+
+    def _take_back(self, bill_id: str) -> None:
+        self._parties.change(self._name, set_aside=tuple(other for other in self._party.set_aside if other != bill_id))
+
+    def _note_failure(self, key: str, stored: StoredCdr, reply: Reply) -> Reply:
         """Handle a failed CDR. The next CDR in order is set aside if the fault may be in that CDR.
 
         The queue then retries the CDR under its bill's id.
         """
-        queue = self.queues["cdrs"]
+        queue = self.queues["cdrs"].of(None)
+        entry = stored.entry
         attempts = queue.failing[key].attempts + 1 if key in queue.failing else 1
         may_be_its_fault = reply.http_status not in _OF_ALL_CALLS or attempts >= _ATTEMPTS_IN_ORDER
-        if key != NEXT_CDR or not may_be_its_fault or len(self._party.set_aside) >= _SET_ASIDE_MAX:
+        if key != NEXT_CDR or not may_be_its_fault or not self._can_set_aside:
             return Reply(f"{entry.bill_id}: {reply.problem}")
-        self._parties.change(self._name, set_aside=(*self._party.set_aside, entry.bill_id))
-        self._go_on_after(entry)
-        queue.retry_later(entry.bill_id, f"{entry.bill_id}: {reply.problem}")
+        self._set_aside(entry)
+        self._queue_of(stored).retry_later(entry.bill_id, f"{entry.bill_id}: {reply.problem}")
         return DONE
 
     def _go_on_after(self, entry: PartnerBill) -> None:
         self._parties.change(self._name, confirmed=entry.sequence)
-        self.queues["cdrs"].add(NEXT_CDR)
+        self.queues["cdrs"].of(None).add(NEXT_CDR)
 
     async def _find_cdr(self, key: str) -> StoredCdr | None:
         if key == NEXT_CDR:

@@ -91,6 +91,13 @@ def list_tokens(connection: Connection, uid: str, types: Sequence[str], limit: i
     return records(connection, PushedToken, found.order_by(_TOKEN.id).limit(limit))
 
 
+def list_tokens_after(connection: Connection, party: Party, key: str, limit: int) -> list[PushedToken]:
+    """Return the next tokens of a party's present registration, in the order of their keys."""
+    is_current = _TOKEN.partner == party.id, _TOKEN.registration == party.registration
+    later = select(PushedTokenRow).where(_TOKEN.id > key, *is_current)
+    return records(connection, PushedToken, later.order_by(_TOKEN.id).limit(limit))
+
+
 def list_old_tokens(connection: Connection, partner: str, before: int, limit: int) -> list[PushedToken]:
     """Return a party's tokens from registrations whose number is lower than ``before``."""
     old = select(PushedTokenRow).where(_TOKEN.partner == partner, _TOKEN.registration < before)

@@ -29,7 +29,7 @@ class Failure(NamedTuple):
 
 
 class RetryQueue:
-    """A send queue with retries, for one module of one party.
+    """A send queue with retries, for one module of one receiver.
 
     The queue holds keys, not messages. Each attempt sends the object's present state, so repeated changes during an
     outage don't make the queue grow.
@@ -54,11 +54,6 @@ class RetryQueue:
     def problem(self) -> str | None:
         """The error of the object that has been failing longest."""
         return next((failure.problem for failure in self.failing.values()), None)
-
-    @property
-    def failing_since_ms(self) -> int | None:
-        """Time of the first failure of the object that has been failing longest."""
-        return next((failure.since_ms for failure in self.failing.values()), None)
 
     @property
     def is_idle(self) -> bool:
@@ -145,6 +140,7 @@ class RetryQueue:
         former = self.failing.get(key) or Failure(problem, self._clock.now_ms(), 0)
         self.failing[key] = Failure(problem, former.since_ms, former.attempts + 1)
         self._backlog[key] = None  # the others go first: the fault may be in this one
+        self._wake.set()
 
     def _retry_refused(self) -> None:
         self._timer = None

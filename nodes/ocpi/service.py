@@ -22,7 +22,7 @@ from nodes.ocpi.late_consent import LateConsent
 from nodes.ocpi.outbox import NEXT_CDR, Outbox
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.publication import Publication
-from nodes.ocpi.retry_queue import RetryQueue
+from nodes.ocpi.receiver_queues import ReceiverQueues
 from nodes.ocpi.sessions import Sessions
 from nodes.ocpi.token_pull import TokenPull
 from nodes.ocpi.tokens import Tokens
@@ -79,7 +79,7 @@ class Ocpi:
         self.outboxes: dict[str, Outbox] = {}
         self.tasks: dict[asyncio.Task[None], None] = {}
         """The running tasks as an ordered set, so that a simulated crash cancels them in the same order every run."""
-        self._queues: dict[str, dict[str, RetryQueue]] = {}
+        self._queues: dict[str, dict[str, ReceiverQueues]] = {}
         """Queues by party and module: the outbox's queues, and the queue that pulls the party's tokens."""
         self._pulls: dict[str, TokenPull] = {}
         self._is_running = False
@@ -106,7 +106,7 @@ class Ocpi:
     def on_bill(self, name: str) -> None:
         """Queue the next CDR of a party that has a new bill."""
         if name in self.outboxes:
-            self.outboxes[name].queues["cdrs"].add(NEXT_CDR)
+            self.outboxes[name].queues["cdrs"].of(None).add(NEXT_CDR)
 
     def allow_hub_clients(self, name: str, clients: Sequence[str]) -> None:
         """Set the providers that a party may bring as a hub, and read the tokens that the node has ignored so far."""
@@ -131,10 +131,12 @@ class Ocpi:
                 details = AlertDetails(fault="it has unregistered, and hasn't confirmed all its CDRs")
                 yield Condition(AlertKind.PARTY_FAILING, name, party.updated_ms, details)
                 continue
-            for module, queue in queues.items():
-                if queue.failing_since_ms is not None and now_ms - queue.failing_since_ms >= _FAILING_MS:
-                    details = AlertDetails(fault=f"{module}: {queue.problem}")
-                    yield Condition(AlertKind.PARTY_FAILING, name, queue.failing_since_ms, details)
+            failures = [(module, failure) for module, queue in queues.items() for failure in queue.failures[:1]]
+            failures += [("tokens", failure) for failure in self._pulls[name].incomplete.values()]
+            for module, failure in failures:
+                if now_ms - failure.since_ms >= _FAILING_MS:
+                    details = AlertDetails(fault=f"{module}: {failure.problem}")
+                    yield Condition(AlertKind.PARTY_FAILING, name, failure.since_ms, details)
                     break
 
     def has_parties(self) -> bool:
@@ -168,6 +170,14 @@ class Ocpi:
         """Return the awaitable CDRs of a party's bills, or None if no party has this name."""
         return self._cdrs_of(name, bill_ids) if name in self.parties.by_name else None
 
+    async def give_up_cdr(self, bill_id: str) -> PartnerBill | None:
+        """Stop sending a bill's failing CDR, and return the bill. Returns None if no such CDR is set aside."""
+        for outbox in list(self.outboxes.values()):
+            if (entry := await outbox.give_up(bill_id)) is not None:
+                await self._node_actor.flushed()
+                return entry
+        return None
+
     async def _cdrs_of(self, name: str, bill_ids: Sequence[str]) -> list[Json]:
         cdrs = []
         for stored in await self.partners.books.read_long(queries.list_cdrs_of_bills, name, bill_ids):
@@ -183,9 +193,9 @@ class Ocpi:
         if party.hub is not None and not party.hub_clients and self.parties.sends_drivers(name):
             yield "credentials", "it says that it is a hub, and brings no other provider until you set its hub_clients"
         for module, queue in self._queues.get(name, {}).items():
-            if queue.problem is not None:
-                others = len(queue.failing) - 1
-                yield module, f"{queue.problem}; {others} more are failing" if others else queue.problem
+            if failures := queue.failures:
+                oldest, *others = failures
+                yield module, f"{oldest.problem}; {len(others)} more are failing" if others else oldest.problem
             elif queue.refused:
                 key, reason = next(iter(queue.refused.items()))
                 yield module, f"{len(queue.refused)} refused, such as {key}: {reason}"
@@ -201,22 +211,20 @@ class Ocpi:
             self._spawn(self._sweep_daily())
         if name not in self.outboxes:
             parts = self.partners.books, self.parties, self.client, self.publication, self.sessions, self.cdrs
-            self.outboxes[name] = Outbox(name, self._node_actor, self._clock, *parts)
-            self._pulls[name] = pull = TokenPull(name, self._clock, self.parties, self.client, self.tokens)
-            self._queues[name] = self.outboxes[name].queues | {"tokens": pull.queue}
+            self.outboxes[name] = Outbox(name, self._node_actor, self._clock, self._spawn, *parts)
+            self._pulls[name] = pull = TokenPull(name, self._clock, self._spawn, self.parties, self.client, self.tokens)
+            self._queues[name] = self.outboxes[name].queues | {"tokens": pull.queues}
             self._spawn(pull.run())
-            for queue in self._queues[name].values():
-                self._spawn(queue.run())
         self.outboxes[name].catch_up()
         self._pulls[name].begin_anew()
 
     def _on_location(self, key: str) -> None:
         for outbox in self.outboxes.values():
-            outbox.queues["locations"].add(key)
+            outbox.location_pushes.on_changed(key)
 
     def _on_session(self, shown: PartySession) -> None:
         if shown.partner in self.outboxes:
-            self.outboxes[shown.partner].queues["sessions"].add(shown.id)
+            self.outboxes[shown.partner].queues["sessions"].of(None).add(shown.id)
 
     def _groups_of_parties(self) -> list[tuple[str, str]]:
         groups = self.tariffs.catalog.groups

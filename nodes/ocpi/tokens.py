@@ -2,13 +2,15 @@
 
 import asyncio
 from collections import defaultdict
+from collections.abc import Collection
 from dataclasses import replace
 
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
-from nodes.domain.ocpi import Party, PartyState, PushedToken
+from nodes.domain.ocpi import Consent, ConsentChange, Party, PartyState, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpi import queries
-from nodes.ocpi.messages import Refused, Status, Token, read, time_ms
+from nodes.ocpi.consent_history import consent_at, consent_in, history_of, with_consent
+from nodes.ocpi.messages import Refused, Status, Token, read, time_ms, time_text
 from nodes.ocpi.parties import Parties
 from nodes.partners.books import Books
 from nodes.ports import Clock
@@ -45,6 +47,8 @@ class Tokens:
         self._stations = stations
         self._locks: dict[str, asyncio.Lock] = defaultdict(asyncio.Lock)
         """A lock per party, held from reading a token to saving it."""
+        self._mentioned: dict[str, dict[str, set[str]]] = defaultdict(dict)
+        """The keys that were pushed or listed since a pull of a whole list began, by party and receiver."""
 
     async def find(self, party: Party, owner: str, token_type: str, uid: str) -> Token:
         """Return a party's token."""
@@ -61,6 +65,7 @@ class Tokens:
         if not self._parties.sends_drivers(party.id):
             raise Refused("the drivers of this platform aren't accepted", Status.CLIENT_ERROR, 403)
         key = self._key(party, owner, token_type, uid)
+        self._mention(party, key)
         async with self._locks[party.id]:
             row = await self._row(party, key)
             former = _token_in(row)
@@ -70,7 +75,11 @@ class Tokens:
             token = read(Token, kept | members)
             if self._key(party, token.owner, token.type, token.uid) != key:
                 raise Refused("the token's country_code, party_id, uid and type must be those of its address")
-            if former is not None and self._is_older(token, former) and not _blocks(token, former):
+            if (
+                former is not None
+                and self._is_overtaken(token, former, is_patch=is_patch)
+                and not _blocks(token, former)
+            ):
                 return False
             self._save(party, key, token, row)
         await self._tell_stations(token, former)
@@ -82,6 +91,7 @@ class Tokens:
         Any other is ignored, because a push may have arrived while the page was on its way.
         """
         key = self._key(party, token.owner, token.type, token.uid)
+        self._mention(party, key)
         async with self._locks[party.id]:
             row = await self._row(party, key)
             former = _token_in(row)
@@ -90,6 +100,51 @@ class Tokens:
                 return
             self._save(party, key, token, row)
         await self._tell_stations(token, former)
+
+    def begin_comparison(self, party: Party, receiver: str) -> None:
+        """Begin to note which tokens a party mentions, before the first page of a receiver's whole list."""
+        self._mentioned[party.id][receiver] = set()
+
+    async def end_comparison(self, party: Party, receiver: str, owners: Collection[str]) -> None:
+        """Make the tokens of some providers invalid that were neither listed nor pushed since the comparison began."""
+        mentioned = self._mentioned[party.id][receiver]
+        prefixes = tuple(f"{party.id} {owner} " for owner in owners)
+        last_key = ""
+        while owners and (rows := await self._books.read(queries.list_tokens_after, party, last_key, _SWEPT_AT_ONCE)):
+            for row in rows:
+                if row.id.startswith(prefixes) and row.id not in mentioned:
+                    await self._withdraw(party, row.id)
+            last_key = rows[-1].id
+        del self._mentioned[party.id][receiver]
+
+    async def _withdraw(self, party: Party, key: str) -> None:
+        """Make an unlisted token invalid, with an earlier time, so that the unchanged token can come back."""
+        async with self._locks[party.id]:
+            row = await self._row(party, key)
+            former = _token_in(row)
+            if former is None or not former.valid:
+                return
+            earlier = time_text(max(0, time_ms(former.last_updated) - 1_000))
+            token = former.model_copy(update={"valid": False, "last_updated": earlier})
+            self._save(party, key, token, row)
+        await self._tell_stations(token, former)
+
+    async def note_answer(self, party: Party, token: Token, *, is_allowed: bool) -> None:
+        """Add a provider's real-time answer to the history of a stored token."""
+        async with self._locks[party.id]:
+            if (row := await self._row(party, _key_of(party.id, token.owner, token.type, token.uid))) is None:
+                return
+            stored = Token.model_validate_json(row.document)
+            consent = consent_in(stored) if is_allowed else Consent.REFUSED
+            if consent is not history_of(row)[-1].consent:
+                self._journal.register(with_consent(row, consent, self._clock.now_ms()))
+
+    async def is_refused(self, party: Party, owner: str, token_type: str, uid: str, at_ms: int | None = None) -> bool:
+        """Whether a provider's last word about a token, up to ``at_ms`` if given, was a refusal."""
+        if (row := await self._row(party, _key_of(party.id, owner, token_type, uid))) is None:
+            return False
+        consent = history_of(row)[-1].consent if at_ms is None else consent_at(row, at_ms)
+        return consent is Consent.REFUSED
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
         """Return the pairs of party and token for a card, from the parties that may send drivers."""
@@ -107,9 +162,8 @@ class Tokens:
         for row in await self._books.read(queries.list_tokens, id_tag, CARD_TYPES, _CLAIMS_MAX):
             party = self._parties.by_name[row.partner]
             token = Token.model_validate_json(row.document)
-            had_begun = (row.valid_from_ms or 0) <= at_ms
-            had_not_ended = token.is_valid_offline or at_ms < (row.valid_until_ms or 0)
-            if had_begun and had_not_ended and self._parties.sent_drivers_at(party, token.owner, at_ms):
+            is_given = consent_at(row, at_ms) is Consent.GIVEN
+            if is_given and self._parties.sent_drivers_at(party, token.owner, at_ms):
                 found.append((party, token))
         return found
 
@@ -136,15 +190,22 @@ class Tokens:
     def _key(self, party: Party, owner: str, token_type: str, uid: str) -> str:
         if not self._parties.acts_for(party, owner.upper()):
             raise Refused(f"this platform doesn't act for {owner[:20]!a}", Status.CLIENT_ERROR, 404)
-        return f"{party.id} {f'{owner} {token_type} {uid}'.upper()}"
+        return _key_of(party.id, owner, token_type, uid)
 
     async def _row(self, party: Party, key: str) -> PushedToken | None:
         row = await self._books.read(queries.find_token, key)
         return row if row is not None and row.registration == party.registration else None
 
-    def _is_older(self, token: Token, former: Token) -> bool:
+    def _mention(self, party: Party, key: str) -> None:
+        for keys in self._mentioned[party.id].values():
+            keys.add(key)
+
+    def _is_overtaken(self, token: Token, former: Token, *, is_patch: bool) -> bool:
+        """Whether a push may be older than the stored token. Within one second, a block beats a whole token."""
         former_ms = time_ms(former.last_updated)
-        return time_ms(token.last_updated) < former_ms <= self._clock.now_ms() + _CLOCK_AHEAD_MS
+        pushed_ms = time_ms(token.last_updated)
+        loses_tie = pushed_ms == former_ms and _blocks(former, token) and not is_patch
+        return (pushed_ms < former_ms or loses_tie) and former_ms <= self._clock.now_ms() + _CLOCK_AHEAD_MS
 
     def _count_one_more(self, name: str) -> None:
         count = self._parties.by_name[name].tokens
@@ -155,7 +216,6 @@ class Tokens:
     def _save(self, party: Party, key: str, token: Token, former_row: PushedToken | None) -> None:
         if former_row is None:
             self._count_one_more(party.id)
-        valid_from_ms, valid_until_ms = _validity(token, former_row, self._clock.now_ms())
         row = PushedToken(
             id=key,
             partner=party.id,
@@ -163,8 +223,7 @@ class Tokens:
             uid=token.uid.upper(),
             type=token.type.upper(),
             document=token.model_dump_json(exclude_none=True),
-            valid_from_ms=valid_from_ms,
-            valid_until_ms=valid_until_ms,
+            history=_history_with(token, former_row, self._clock.now_ms()),
         )
         self._journal.register(row)
 
@@ -183,6 +242,10 @@ class Tokens:
             self._stations.withdrawals.on_card(card, True)
 
 
+def _key_of(name: str, owner: str, token_type: str, uid: str) -> str:
+    return f"{name} {f'{owner} {token_type} {uid}'.upper()}"
+
+
 def _token_in(row: PushedToken | None) -> Token | None:
     return None if row is None else Token.model_validate_json(row.document)
 
@@ -191,13 +254,10 @@ def _blocks(token: Token, former: Token) -> bool:
     return former.valid and not token.valid
 
 
-def _validity(token: Token, former_row: PushedToken | None, now_ms: int) -> tuple[int | None, int | None]:
-    """Return the start and end of the last period in which a token allowed charges without real-time authorisation."""
-    former = _token_in(former_row)
-    was_valid = former is not None and former.is_valid_offline
-    if token.is_valid_offline and not was_valid:
-        return now_ms, None
+def _history_with(token: Token, former_row: PushedToken | None, now_ms: int) -> tuple[ConsentChange, ...]:
+    """Return the history after a push or pull. An unchanged token is no news, and ends no real-time refusal."""
     if former_row is None:
-        return None, None
-    has_ended = was_valid and not token.is_valid_offline
-    return former_row.valid_from_ms, now_ms if has_ended else former_row.valid_until_ms
+        return (ConsentChange(now_ms, consent_in(token)),)
+    if token == _token_in(former_row):
+        return history_of(former_row)
+    return with_consent(former_row, consent_in(token), now_ms).history

@@ -190,6 +190,14 @@ class Authorization:
             return _UNKNOWN_DRIVER + ("none" if first.id_tag is None else canonical_tag(first.id_tag)), False
         return card.driver_id, since_ms is None
 
+    async def was_refused(self, driver_id: str, first: PendingTransaction) -> bool:
+        """Whether a charge from the station's backlog began while the driver's company refused the card."""
+        companies = self._registry.late_payers if self.may_be_backlog(first.began_ms) else []
+        for company in companies:
+            if await company.had_refused(driver_id, first.began_ms):
+                return True
+        return False
+
     async def late_payer(self, point: Point, first: PendingTransaction) -> str | None:
         """Return who pays for a charge from the station's backlog whose card stands for nobody now."""
         if first.id_tag is None or self._station_id is None or not self.may_be_backlog(first.began_ms):

@@ -56,6 +56,9 @@ class LatePayer(Protocol):
     async def payer(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
         """Return the paying driver of a charge that began at ``began_ms``, if any."""
 
+    async def had_refused(self, driver_id: str, began_ms: int) -> bool:
+        """Whether the company refused a driver's card at ``began_ms``, although the card is accepted now."""
+
 
 class StationRegistry:
     """Stations by id, the stations' connectors by point, and cards by identifier."""

@@ -343,7 +343,13 @@ class Transactions:
     ) -> tuple[BeginTransaction, CardAnswer | None]:
         """Return the command that begins a transaction, and whether the transaction's card may charge."""
         driver_id, is_theirs = self._cards.payer(point, known, is_shown=report.card_use is CardUse.SHOWN)
-        if driver_id.startswith(UNKNOWN_DRIVER) and known.refused_driver is None:
+        session = transaction_of(point, self._id, known.id)
+        is_undecided = session is None or session.id_tag is None
+        if is_undecided and known.id_tag is not None and await self._cards.was_refused(driver_id, known):
+            answered = await self._cards.late_payer(point, known)
+            driver_id = answered or UNKNOWN_DRIVER + canonical_tag(known.id_tag)
+            is_theirs = answered is not None
+        elif driver_id.startswith(UNKNOWN_DRIVER) and known.refused_driver is None:
             driver_id = await self._cards.late_payer(point, known) or driver_id
         card = None
         record = None

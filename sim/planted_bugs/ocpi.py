@@ -11,7 +11,6 @@ from sim.planted_bugs.planting import planted_bug
 if TYPE_CHECKING:
     from sqlalchemy import Connection
 
-    from nodes.domain.partners.bills import PartnerBill
     from nodes.ocpi.cards import CardPresentation, Decision, PartyCards
     from nodes.ocpi.client import Client, Reply
     from nodes.ocpi.outbox import Outbox
@@ -39,7 +38,7 @@ async def new_id_on_retry(original: Callable[..., Awaitable[Reply]], outbox: Out
 
     Reported as ``cdr-invented``.
     """
-    if outbox.queues["cdrs"].problem is not None:
+    if outbox.queues["cdrs"].failures:
         entry = replace(stored.entry, id=f"{stored.entry.bill_id} {outbox._parties._clock.now_ms()}")
         stored = stored._replace(entry=entry)
     return await original(outbox, stored)
@@ -115,7 +114,7 @@ def incomplete_refusal_is_silence(original: Callable[..., object], reply: Reply)
 
 @planted_bug("nodes.ocpi.outbox:Outbox._note_failure", "P16", budget_seeds=15, scenario=_PARTY)
 def one_cdr_holds_up_all(
-    _original: Callable[..., Reply], _outbox: Outbox, key: str, entry: PartnerBill, reply: Reply
+    _original: Callable[..., Reply], _outbox: Outbox, key: str, stored: StoredCdr, reply: Reply
 ) -> Reply:
     """A CDR that keeps failing is never set aside, so later CDRs aren't sent. Reported as ``cdr-not-sent``."""
-    return reply._replace(problem=f"{key or entry.bill_id}: {reply.problem}")
+    return reply._replace(problem=f"{key or stored.entry.bill_id}: {reply.problem}")

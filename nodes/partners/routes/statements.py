@@ -109,7 +109,8 @@ def statements_router(handler: RequestHandler, partners: Partners, bills: BillLi
     async def set_dispute(bill_id: str, reason: str | None, issued_ms: int | None, _: str) -> Answer:
         copy = await partners.books.dispute(bill_id, reason, issued_ms)
         if copy is None and reason is None:
-            copy = await partners.books.end_refusal(bill_id)
+            given_up = await partners.outside_parties.current.give_up_cdr(bill_id)
+            copy = await partners.books.end_refusal(bill_id) or given_up
         if copy is None:
             return await _not_disputable(node, partners, bill_id, issued_ms)
         await partners.exchange.catch_up(copy.partner)

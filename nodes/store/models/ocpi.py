@@ -48,6 +48,7 @@ class PushedTokenRow(Row, table=True):
     document: str = Field(sa_type=JSON_TEXT)
     valid_from_ms: int | None = None
     valid_until_ms: int | None = None
+    history: str | None = Field(default=None, sa_type=JSON_TEXT)
 
 
 class PassRow(Row, table=True):

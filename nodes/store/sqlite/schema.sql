@@ -364,6 +364,7 @@ CREATE TABLE ocpi_token (
   document TEXT NOT NULL,
   valid_from_ms BIGINT,
   valid_until_ms BIGINT,
+  history TEXT,
   PRIMARY KEY (id)
 );
 

@@ -59,7 +59,7 @@ ocpi_location: id members evses
 ocpi_party: id state origins digests secret version endpoints roles hub_clients set_aside tariff_ids former_hub_clients
 ocpi_pass: id partner owner uid token_type contract_id auth_method reference id_tag station_id group_id evse_uids connector
 ocpi_session: id partner session_id pass_id
-ocpi_token: id partner uid type document
+ocpi_token: id partner uid type document history
 old_charge: point_id currency
 contract: id partner
 guest_card: id contract_id status charge

@@ -1,0 +1,156 @@
+"""Providers that share a platform, whole lists of tokens, and the history of a card's consent."""
+
+import asyncio
+
+import pytest
+
+from nodes.domain.ocpi import Consent, PushedToken
+from nodes.ocpi import outbox
+from nodes.ocpi.consent_history import consent_at
+from nodes.ocpi.messages import Token
+from nodes.ports import WebResponse
+from tests.nodes.ocpi.party import Platform, envelope
+from tests.nodes.ocpi.quay import QUAY, at_quay
+from tests.nodes.ocpi.steps import DOWN, is_accepted
+from tests.nodes.ocpi.test_imperfect_parties import LATER, report_offline_charge
+
+
+async def with_failing_twin(quay, failure):
+    """Give north a second provider, for which every call fails."""
+    quay.north.other_providers = ["DE-TWO"]
+    await quay.connect(quay.north)
+    quay.north.intercept = lambda asked: asked.headers.get("OCPI-to-party-id") == "TWO" and failure
+
+
+@at_quay
+async def test_a_failing_provider_delays_no_location_of_another(quay):
+    await with_failing_twin(quay, WebResponse(500))
+    for city in ("Gouda", "Delft", "Breda"):
+        await quay.do("PUT", "/v1/locations/quay", QUAY | {"city": city})
+        await asyncio.sleep(1)
+        assert quay.north.objects["locations"]["quay"]["city"] == city
+        await asyncio.sleep(40)
+
+
+@pytest.mark.parametrize("failure", [WebResponse(500), DOWN])
+@at_quay
+async def test_failing_cdrs_hold_up_no_other_provider_and_can_be_given_up(quay, monkeypatch, failure):
+    monkeypatch.setattr(outbox, "_SET_ASIDE_MAX", 1)
+    north = quay.north
+    await with_failing_twin(quay, failure)
+    await quay.push(north, north.token("GONE", owner="DE-TWO"))
+    await quay.push(north, north.token("CARD"))
+    box = await quay.box()
+    for number, tag in enumerate(("GONE", "GONE", "GONE", "CARD")):
+        await quay.charge(box, tag, 2_000 * number)
+    await asyncio.sleep(30)
+    assert [cdr["cdr_token"]["uid"] for cdr in north.cdrs] == ["CARD"]
+    assert [session["status"] for session in north.sessions] == ["COMPLETED"]
+
+    bill_id = quay.node.ocpi.parties.by_name["north"].set_aside[0]
+    await quay.do("DELETE", f"/v1/statements/disputes/{bill_id}")
+    assert (await quay.http("DELETE", f"/v1/statements/disputes/{bill_id}")).status >= 400
+    await quay.restart()
+    north.intercept = lambda _asked: None
+    await asyncio.sleep(60)
+    assert (len(north.cdrs), (await quay.state_of(north))["unconfirmed_cdrs"]) == (3, 0)
+
+
+@at_quay
+async def test_a_renewal_adds_no_provider(quay):
+    quay.north.other_providers = ["DE-TWO"]
+    assert (await quay.call(quay.north, "PUT", "credentials", quay.north.credentials())).code == 2001
+    assert quay.node.ocpi.parties.by_name["north"].providers == ["DE-NOR"]
+
+
+@pytest.mark.parametrize(
+    ("total", "has_flaw", "second_page", "is_kept", "has_alert"),
+    [
+        ("1", False, envelope([]), False, False),
+        ("1", False, WebResponse(404), False, False),
+        ("2", True, envelope([]), True, False),
+        ("2", False, envelope([]), True, True),
+        ("2", False, WebResponse(500), True, True),
+    ],
+)
+@at_quay
+async def test_only_a_complete_list_ends_an_unlisted_card(quay, total, has_flaw, second_page, is_kept, has_alert):
+    north = quay.north
+    await quay.push(north, north.token("CARD"))
+    first_page = envelope([north.token("OTHER"), *[{}] * has_flaw])._replace(total_count=total)
+    north.intercept = lambda asked: asked.method == "GET" and (first_page if "offset=0" in asked.url else second_page)
+    await quay.restart()
+    await asyncio.sleep(4_000)
+    box = await quay.box()
+    assert (await is_accepted(box), await is_accepted(box, "OTHER")) == (is_kept, True)
+    assert ("party_failing" in str(await quay.do("GET", "/v1/alerts"))) is has_alert
+
+    north.intercept = lambda _asked: None
+    north.listed = [north.token("CARD")]
+    await asyncio.sleep(900)
+    assert await is_accepted(box)
+
+
+@at_quay
+async def test_a_card_that_is_pushed_during_a_pull_stays(quay):
+    north = quay.north
+    north.listed = [north.token("OTHER")]
+    north.takes_s = 5
+    await quay.restart()
+    await asyncio.sleep(1)
+    await quay.push(north, north.token("CARD"))
+    await asyncio.sleep(60)
+    assert await is_accepted(await quay.box())
+
+
+@pytest.mark.parametrize(("ago_s", "cdrs"), [(1_500, 1), (900, 0), (300, 1)])
+@at_quay
+async def test_a_charge_during_a_block_is_not_billed_after_the_block(quay, ago_s, cdrs):
+    for members in ({}, {"valid": False}, {"last_updated": LATER}):
+        await quay.push(quay.north, quay.north.token("CARD", **members))
+        await asyncio.sleep(600)
+    await quay.restart()
+    await report_offline_charge(quay, ago_s)
+    assert len(quay.north.cdrs) == cdrs
+
+
+@pytest.mark.parametrize(
+    "answer",
+    [
+        envelope({"allowed": "NO_CREDIT"}),
+        envelope(code=2002),
+        envelope(code=2003),
+        envelope({"allowed": "ALLOWED", "location": {"location_id": "quay", "evse_uids": ["another"]}}),
+    ],
+)
+@at_quay
+async def test_a_real_time_refusal_holds_until_the_provider_allows_the_card(quay, answer):
+    north = quay.north
+    await quay.push(north, north.token("CARD", "ALLOWED_OFFLINE"))
+    north.failures["tokens"] = answer
+    box = await quay.box()
+    assert not await is_accepted(box)
+    box.disconnect()
+    await quay.push(north, north.token("CARD", "ALLOWED_OFFLINE"))
+    north.failures["tokens"] = DOWN
+    await asyncio.sleep(600)
+    assert await report_offline_charge(quay, 590) != "Accepted"
+    assert north.cdrs == []
+
+    box = await quay.box()
+    for north.failures["tokens"] in (envelope({"allowed": "ALLOWED"}), DOWN):
+        assert await is_accepted(box)
+
+
+@at_quay
+async def test_a_whole_token_of_the_same_second_ends_no_block(quay):
+    for valid in (False, True):
+        await quay.push(quay.north, quay.north.token("CARD", valid=valid))
+    assert not await is_accepted(await quay.box())
+
+
+def test_a_token_from_schema_20_keeps_its_period_of_validity():
+    document = Token.model_validate(Platform("north", "DE-NOR").token("CARD", valid=False)).model_dump_json()
+    names = {"id": "key", "partner": "north", "registration": 1, "uid": "CARD", "type": "RFID"}
+    row = PushedToken(**names, document=document, valid_from_ms=10, valid_until_ms=20)
+    assert [consent_at(row, at_ms) for at_ms in (9, 10, 20)] == [Consent.ON_REQUEST, Consent.GIVEN, Consent.REFUSED]
