@@ -103,6 +103,8 @@ def test_a_scenarios_tables_are_copied_under_its_name(folder: Path, source: str)
     assert tables
     assert all(name.startswith("mine.") and name in (folder / "mine.yaml").read_text() for name in tables)
     said = recarga("run", "mine.yaml", "--mode", "model", "--set", "time.duration_s=172800")
-    assert (said.code, "WARNING" in said.out) == (0, False)
+    assert said.code == 0
+    lacks_seasons = source == "workplace"  # two days of its roof stand for no year
+    assert said.out.count("WARNING") == said.out.count("has no figures per year") == lacks_seasons
     (folder / "mine.yaml").unlink()
     assert "exists already" in recarga("init", "mine", "--from", source).err
