@@ -39,7 +39,7 @@ def slowness(trio: Project) -> float:
 def test_no_promise_is_broken_by_kills_and_cut_networks(trio: Project, slowness: float, tmp_path: Path) -> None:
     """Each of them judged by facts that were there to judge, and drivers noticed the faults."""
     with remote_run(trio, tmp_path, duration_s=round(40 * slowness)) as run:
-        run.wait_for_bookings(5)
+        run.wait_for_bookings(2, at="server2")  # a restart shows only between two answers of its node
         kill_and_start(trio, "server2")
         run.wait_for_bookings(3)
         cut_off_and_mend(trio, "server3")

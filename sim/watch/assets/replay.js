@@ -63,7 +63,11 @@ function pause() {
   setText(button, "Play");
 }
 
-document.getElementById("replay").hidden = false;
+const fold = /** @type {HTMLDetailsElement} */ (document.getElementById("replay-fold"));
+fold.hidden = false;
 const showFrames = createView(document.getElementById("watch"), replay, [button, slider, speed, jump]);
 speed.value = matchMedia("(prefers-reduced-motion: reduce)").matches ? FRAMES_PER_S[0] : FRAMES_PER_S[1];
-show(first?.position ?? Math.floor(last / 2));
+slider.value = first?.position ?? Math.floor(last / 2);
+// The map and the charts have a size only while the section is open.
+fold.addEventListener("toggle", () => (fold.open ? show(slider.valueAsNumber) : pause()));
+if (fold.open) show(slider.valueAsNumber);

@@ -37,6 +37,7 @@ def test_a_node_that_is_killed_by_hand_is_in_the_report_and_in_a_virtual_run(chr
         said = running.end()
     assert (said.code, said.err) == (0, ""), said.out
     page.get_by_role("link", name="Open the report").click()
+    page.get_by_role("heading", name="Replay").click()
     page.get_by_text("server2 is dead.").wait_for()
     assert "ended by hand" in page.inner_text("header")
     assert errors == []
