@@ -94,7 +94,8 @@ export function createMap(places) {
       entry(waitingBadge("n", 0), counted(totals[WAITING], "driver waits", "drivers wait")),
       dot("race", "recent race"),
       hasDown && dot("down", "a point's node is down"),
-      shapes.length < sum(places, (place) => place.points) && h("li", {}, "Neighbouring points are drawn as one pie chart."),
+      shapes.length < sum(places, (place) => place.points) &&
+        h("li", {}, "Neighbouring points are drawn as one pie chart."),
     );
   }
 
