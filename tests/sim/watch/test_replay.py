@@ -94,6 +94,8 @@ def test_a_run_without_samples_of_gossip_shows_none(folder):
 def test_without_the_mailbox_the_replay_opens_at_a_double_booking_and_works_by_keyboard(tmp_path):
     assert recarga("run", "contention", "--set", "network.strategy=none", "--out", tmp_path).code == 99
     with opened(tmp_path / "report.html", Window(390)) as page:
+        page.locator("summary:has(#replay-title)").press("Enter")
+        page.locator(".watch-violation").first.wait_for(state="attached")
         assert "“No double booking” was broken at" in page.inner_text(".watch-notices")
         assert page.locator(".watch-violation").count() > 0
         assert page.evaluate("document.documentElement.scrollWidth") == 390
