@@ -1,7 +1,11 @@
 """Steps that several tests at the quay share."""
 
+import asyncio
+
+from nodes.ocpi.messages import time_text
 from nodes.ports import WebResponse
 
+LATER = "2026-05-04T08:00:00Z"
 DOWN = WebResponse(error="no connection")
 
 
@@ -28,3 +32,14 @@ async def invited(quay, platform):
 
 def statuses(platform, location_id="quay"):
     return [evse["status"] for evse in platform.objects["locations"][location_id]["evses"]]
+
+
+async def report_offline_charge(quay, ago_s):
+    """Connect the station again, and report 2 kWh that began so long ago. Returns what the station is told of the card."""
+    box = await quay.box()
+    began = time_text(quay.clock.now_ms() - ago_s * 1000)
+    answer = await box.call("StartTransaction", connectorId=1, idTag="CARD", meterStart=0, timestamp=began)
+    box.transaction = answer["transactionId"]
+    await box.end(2_000)
+    await asyncio.sleep(30)
+    return answer["idTagInfo"]["status"]

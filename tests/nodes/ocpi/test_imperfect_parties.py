@@ -4,25 +4,11 @@ import asyncio
 
 import pytest
 
-from nodes.ocpi.messages import time_text
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import Platform, envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import DOWN, is_accepted, start, statuses, with_card
+from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge, start, statuses, with_card
 from tests.nodes.stations.virtual_site import POINT, SECOND
-
-LATER = "2026-05-04T08:00:00Z"
-
-
-async def report_offline_charge(quay, ago_s):
-    """Connect the station again, and report 2 kWh that began so long ago. Returns what the station is told of the card."""
-    box = await quay.box()
-    began = time_text(quay.clock.now_ms() - ago_s * 1000)
-    answer = await box.call("StartTransaction", connectorId=1, idTag="CARD", meterStart=0, timestamp=began)
-    box.transaction = answer["transactionId"]
-    await box.end(2_000)
-    await asyncio.sleep(30)
-    return answer["idTagInfo"]["status"]
 
 
 async def block(quay):

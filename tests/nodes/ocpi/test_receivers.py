@@ -11,8 +11,7 @@ from nodes.ocpi.messages import Token
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import Platform, envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import DOWN, is_accepted
-from tests.nodes.ocpi.test_imperfect_parties import LATER, report_offline_charge
+from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge
 
 
 async def with_failing_twin(quay, failure):
