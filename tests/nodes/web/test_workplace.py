@@ -133,6 +133,7 @@ def test_a_driver_sees_that_her_reservation_moves_and_then_that_she_waits(park: 
 
 def test_a_manager_books_for_a_visitor_moves_the_reservation_and_cancels_it(park: CarPark, user: BrowserUser) -> None:
     park.book("Rui", 3, (14, 16))
+    park.book("Edu", 3, (14, 16))
     page = park.open_day(user, 3)
     page.get_by_role("button", name="Rui").wait_for()
     press(page, "Book for a visitor")
@@ -144,7 +145,7 @@ def test_a_manager_books_for_a_visitor_moves_the_reservation_and_cancels_it(park
     press(page, "Change time")
     page.get_by_label("End", exact=True).fill(f"{date_in(3)}T15:00")
     press(page, "Save")
-    page.locator("dialog .error:not(:empty)").wait_for()  # Rui has the bay from 14:00
+    page.locator("dialog .error:not(:empty)").wait_for()  # both bays are taken from 14:00
     page.get_by_label("End", exact=True).fill(f"{date_in(3)}T12:00")
     press(page, "Save")
 
