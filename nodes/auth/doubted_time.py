@@ -13,7 +13,7 @@ from nodes.requests.principal import Principal, Role
 
 
 class TokenUse(Enum):
-    """What a caller wants to do with a token."""
+    """The purpose for which a caller shows a token."""
 
     READING = auto()
     CHANGING = auto()

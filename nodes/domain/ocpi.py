@@ -111,7 +111,7 @@ class Party:
 
 
 class Consent(StrEnum):
-    """What a provider has said about the charges of a token."""
+    """The state of a provider's consent to the charges of a token."""
 
     GIVEN = "given"
     """The token may charge even if the provider can't be asked."""

@@ -31,7 +31,7 @@ _ATTEMPTS_IN_ORDER = 5
 _SET_ASIDE_MAX = 200
 """Maximum number of CDRs set aside for a party with one provider. At this number, later CDRs wait."""
 _SET_ASIDE_SHARED_MAX = 10_000
-"""The same for a hub or a platform of several providers, where waiting would hold up the working providers."""
+"""Maximum number of CDRs set aside for all providers of a hub or a shared platform together."""
 
 
 class Outbox:

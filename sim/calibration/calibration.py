@@ -44,7 +44,7 @@ _QUARTILES_IN_SIGMAS = 1.349
 _Totals = list[defaultdict[str, float]]
 """Totals of work and CPU time, with an entry for each pair of a load and a node."""
 _TotalsByLoad = dict[tuple[str, str], defaultdict[str, float]]
-"""The same totals, by the load's name and the node's id."""
+"""Totals of work and CPU time, by the load's name and the node's id."""
 
 
 @dataclass(frozen=True, slots=True)

@@ -55,7 +55,7 @@ class Adapter:
     move: Function | None = None
     """Gives a reservation another window. Returns False after a refusal, and else None or the reservation's new value."""
     calendar: Calendar = FREE_WINDOWS
-    """What the server books, if ``reserve`` takes a window."""
+    """The kind of period that the server books, if ``reserve`` takes a window."""
     calls_login_itself: bool = False
     """Whether the adapter's ``login`` is a private helper, which the run doesn't call."""
     is_route: Callable[[Any, Any], Any] | None = None

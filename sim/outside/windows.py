@@ -41,7 +41,7 @@ class Window:
 
 @dataclass(frozen=True, slots=True)
 class Calendar:
-    """What a server books: free windows, slots or nights. All phases get their windows from the adapter's calendar."""
+    """The kind of period that a server books in all phases of a run: free windows, slots or nights."""
 
     unit: timedelta = HOUR
     """The distance between the usual starts of bookings."""

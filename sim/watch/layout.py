@@ -43,7 +43,7 @@ class Layout:
     def __init__(
         self, node_ids: Sequence[str], locations: Mapping[str, Location], faulty_nodes: Collection[str | None]
     ) -> None:
-        """In a large network, the ``faulty_nodes`` are the first to get a row of their own."""
+        """Lay out a network. In a large one, the ``faulty_nodes`` are the first to get a row of their own."""
         shown = list(node_ids)
         if len(shown) > ROWS_MAX:
             shown = sorted(shown, key=lambda node_id: node_id not in faulty_nodes)[: ROWS_MAX // 2]

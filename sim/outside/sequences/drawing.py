@@ -18,7 +18,7 @@ _FREE_STEPS = 4
 
 
 class Action(StrEnum):
-    """What a step does, in the words of the report's list of missing tests."""
+    """The action of a step, in the words of the report's list of missing tests."""
 
     BOOK = "bookings"
     CANCEL = "cancellations"
