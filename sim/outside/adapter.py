@@ -7,6 +7,7 @@ import traceback
 from collections.abc import Awaitable, Callable, Iterator
 from dataclasses import dataclass
 from datetime import timedelta
+from functools import lru_cache
 from inspect import iscoroutinefunction, isfunction, signature
 from pathlib import Path
 from typing import Any
@@ -79,6 +80,7 @@ class Adapter:
         return self.taken is not None and not self.has_windows
 
 
+@lru_cache  # asked before each request
 def takes_window(function: Function) -> bool:
     """Whether ``reserve`` or ``trip`` has the parameters ``start`` and ``end``."""
     return list(signature(function).parameters)[3:5] == ["start", "end"]

@@ -4,7 +4,11 @@ import re
 
 HIDDEN = "***"
 SECRET_HEADER = re.compile("auth|api|token|cookie|secret|session|password", re.IGNORECASE)
-_NAME = r"(?:[\w-]{0,30}(?:passw|pwd|senha|secret|segredo|token|jwt|credential|api[_-]?key|session)[\w-]{0,30}|pass|pw|pin|key)"
+_IN_NAME = "passw|pwd|senha|secret|segredo|token|jwt|credential|api[_-]?key|session"
+_WHOLE_NAME = "pass|pw|pin|key"
+_NAME = rf"(?:[\w-]{{0,30}}(?:{_IN_NAME})[\w-]{{0,30}}|{_WHOLE_NAME})"
+_HINT = re.compile(f"{_IN_NAME}|{_WHOLE_NAME}")
+"""A quick search in lower case, which spares most texts the two slow searches below."""
 _IN_JSON = re.compile(rf'("{_NAME}"\s*:\s*)("(?:[^"\\]|\\.)*"?|\d+)', re.IGNORECASE)
 _IN_FORM = re.compile(rf"(?<![\w-])({_NAME}=)([^&\s\"]*)", re.IGNORECASE)
 _WORD = re.compile(r"[\w.~+-]{4,}")
@@ -20,8 +24,11 @@ class Secrets:
 
     def hide(self, text: str, *, is_response: bool) -> str:
         """Return a path or a body without secrets. Responses may quote the request."""
-        text = _IN_JSON.sub(lambda found: f'{found[1]}"{self._remember(found[2])}"', text)
-        text = _IN_FORM.sub(lambda found: found[1] + self._remember(found[2]), text)
+        if _HINT.search(text.lower()):
+            text = _IN_JSON.sub(lambda found: f'{found[1]}"{self._remember(found[2])}"', text)
+            text = _IN_FORM.sub(lambda found: found[1] + self._remember(found[2]), text)
+        if not self._words:
+            return text
         shortest = 0 if is_response else _TOKEN_CHARS
         return _WORD.sub(lambda word: HIDDEN if word[0] in self._words and len(word[0]) >= shortest else word[0], text)
 
