@@ -14,16 +14,14 @@ from functools import cache
 from pathlib import Path
 from random import Random
 from types import ModuleType
-from typing import Any, TypeVar
+from typing import TypeVar
 
 import hypothesis.strategies
 import pytest
-from xdist.scheduler import LoadFileScheduling
+from hypothesis.internal.conjecture import providers
 
 from bench.postgres import Postgres, Unavailable, postgres
-from sim.processes.python import usable_cores
 from tests.quick_files import QUICK, has_only_slow_tests
-from tests.workers import available_memory_bytes, worker_count
 
 _MAY_SKIP = (
     "does not apply",
@@ -45,9 +43,12 @@ Report = TypeVar("Report", pytest.TestReport, pytest.CollectReport)
 # Property tests try the same examples in every run, and none fails because the machine is busy.
 hypothesis.settings.register_profile("recarga", derandomize=True, deadline=None)
 hypothesis.settings.load_profile("recarga")
+# Hypothesis would parse all imported modules for constants to try, so a test's examples would depend on the other tests.
+providers.is_local_module_file = lambda _path: False
 
 # With Python's own thresholds a worker spends a quarter of its time on searching modules and test items for garbage.
 gc.set_threshold(50_000, 20, 20)
+os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")  # NumPy's idle threads would spin on the other workers' cores
 os.environ.setdefault("TEXTUAL_ANIMATIONS", "none")  # Textual's pilot waits for them after each key
 
 
@@ -89,39 +90,6 @@ def pytest_itemcollected(item: pytest.Item) -> None:
                     item.add_marker(kind)
     if item.get_closest_marker("nightly"):
         item.add_marker("long")
-
-
-def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Begin with the folders whose files take longest: at the end, other workers would wait for them."""
-    slow = ("/tests/sim/", "/tests/nodes/web/", "/tests/nodes/clients/", "/tests/nodes/runtime/", "/tests/test_")
-    items.sort(key=lambda item: item.path)  # the same order in all workers: see ``_share_first_imports``
-    items.sort(key=lambda item: [folder not in item.path.as_posix() for folder in slow])
-
-
-class _ByFixtures(LoadFileScheduling):
-    """Gives all tests of reports to one worker, because their files share the sample runs; and all tests of containers,
-    which share the image and fixed ports.
-    """
-
-    def _split_scope(self, nodeid: str) -> str:
-        file = super()._split_scope(nodeid)
-        if file.startswith("tests/sim/report/"):
-            return "reports"
-        if file.startswith("tests/deploy/") and file != "tests/deploy/test_chart.py":
-            return "containers"
-        return file
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> LoadFileScheduling | None:
-    """Refine ``--dist loadfile``."""
-    return _ByFixtures(config, log) if config.getvalue("dist") == "loadfile" else None
-
-
-@pytest.hookimpl(optionalhook=True)
-def pytest_xdist_auto_num_workers() -> int:
-    """Answer ``-n auto``."""
-    return worker_count(usable_cores(), available_memory_bytes())
 
 
 @pytest.hookimpl(wrapper=True)

@@ -18,6 +18,8 @@ from nodes.store.schema_version import SCHEMA_VERSION
 from nodes.store.sql_store import SqlStore
 from tests.nodes.store.older_databases import all_rows, write_older
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parents[1]
 FIELD = "Add a field to a record"
 TABLE = "Add a table and an event"
@@ -122,7 +124,6 @@ def use(heading: str, model: str, tmp_path: Path) -> dict:
     return found
 
 
-@pytest.mark.slow
 def test_adding_a_field_to_a_session(tmp_path: Path) -> None:
     found = use(FIELD, "SessionRow", tmp_path)
     for (response, rows), old_sessions in zip(found["nodes"], (0, 1, 2), strict=True):
@@ -198,7 +199,6 @@ asyncio.run(serve())
 """
 
 
-@pytest.mark.slow
 def test_a_new_feature_is_its_package_and_two_lines_of_the_node(tmp_path: Path) -> None:
     changed = follow("Add a feature", tmp_path)
     assert {name for name in changed if not name.startswith("nodes/horizon/")} == {"nodes/node.py"}
@@ -207,7 +207,6 @@ def test_a_new_feature_is_its_package_and_two_lines_of_the_node(tmp_path: Path) 
     assert refused == "{'count': 1}"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("packages", "other"), [(["alerts"], "partners"), (["partners", "ocpi"], "alerts")])
 def test_a_node_serves_without_a_feature_whose_package_and_lines_are_deleted(
     tmp_path: Path, packages: list[str], other: str

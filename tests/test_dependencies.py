@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parent.parent
 _PACKAGES = {"nodes", "sim", "recarga"}
 _OURS = ("test", "dev", "docs")
@@ -25,7 +27,6 @@ def imported(package: str) -> set[str]:
     return found
 
 
-@pytest.mark.slow
 def test_whatever_is_imported_is_a_declared_dependency():
     """What another package happens to bring in here may be missing on a user's machine."""
     project = tomllib.loads((ROOT / "pyproject.toml").read_text())["project"]

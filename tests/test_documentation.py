@@ -76,7 +76,13 @@ def _sources(*, for_contributors: bool) -> dict[Path, str]:
 
 @cache
 def _words(*, for_contributors: bool) -> set[str]:
-    return set(re.findall(r"\w+", " ".join(_sources(for_contributors=for_contributors).values())))
+    distinct = set(" ".join(_sources(for_contributors=for_contributors).values()).split())
+    return set(re.findall(r"\w+", " ".join(distinct)))
+
+
+@cache
+def _classes_in(source: str) -> set[str]:
+    return set(re.findall(r"class (\w+)[:(]", source))
 
 
 def _unknown_names(text: str, *, for_contributors: bool = False) -> set[str]:
@@ -90,7 +96,7 @@ def _unknown_names(text: str, *, for_contributors: bool = False) -> set[str]:
         elif not any(file.name == name for file in sources):
             unknown.add(name)
     for owner, member in set(_MEMBER.findall(text)):
-        homes = [source for source in sources.values() if f"class {owner}:" in source or f"class {owner}(" in source]
+        homes = [source for source in sources.values() if owner in _classes_in(source)]
         if homes and not any(re.search(rf"\b{member}\b", home) for home in homes):
             unknown.add(f"{owner}.{member}")
     return unknown

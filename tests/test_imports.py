@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 ROOT = Path(__file__).parent.parent
 
 _HELP_OF_ALL = """
@@ -37,13 +39,11 @@ def _imported(program: str, *libraries: str) -> set[str]:
     return set(last.removeprefix("imported:").split())
 
 
-@pytest.mark.slow
 def test_help_imports_nothing_that_only_the_commands_work_needs():
     needless = "aiohttp", "aiomqtt", "fastapi", "jwt", "pydantic", "ruamel.yaml", "sqlalchemy", "uvicorn"
     assert _imported(_HELP_OF_ALL, *needless) == set()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("mode", "needless"),
     [
@@ -63,7 +63,6 @@ with suppress(SystemExit):
     assert _imported(program, *needless) == set()
 
 
-@pytest.mark.slow
 def test_checking_a_scenario_imports_neither_requests_nor_readers_of_points():
     program = f"""
 import sys

@@ -5,8 +5,9 @@ import pytest
 from bench import compare_commands
 from bench.result import Options
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 def test_commands_are_measured_without_a_release_that_is_missing(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(compare_commands, "RELEASE", "no-such-commit")
     monkeypatch.setattr(compare_commands, "COMMANDS", {"--help": ""})

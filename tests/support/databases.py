@@ -23,11 +23,11 @@ _first_starts: dict[tuple, Recovered] = {}
 
 @cache
 def empty_database() -> bytes:
-    """Return a database file with all tables of a node, and no rows."""
+    """Return a database file with all tables of a node, and no rows. Small pages are quick to copy and to commit."""
     with TemporaryDirectory() as folder:
         path = Path(folder) / "empty.db"
         with closing(sqlite3.connect(path)) as connection:
-            connection.executescript(";".join([*FLEETING, schema_sql()]))
+            connection.executescript(";".join(["PRAGMA page_size = 1024", *FLEETING, schema_sql()]))
         return path.read_bytes()
 
 

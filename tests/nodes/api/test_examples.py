@@ -11,6 +11,8 @@ from nodes.requests.principal import Role
 from tests.nodes.attacks.network import network
 from tests.nodes.running import Client, running_node
 
+pytestmark = pytest.mark.slow
+
 IDS = {"reservation": "server1.centro-01.r2-17", "session": "server1.centro-01.s2-18", "trip": "server1.trip.t2-5"}
 """Ids that nodes give, as they are in the examples."""
 ORDER = """
@@ -54,7 +56,6 @@ There is no second point to relocate to, and the invited party hasn't registered
 The stop is confirmed by then, a node doesn't remove itself, and no station is connected or has reported anything."""
 
 
-@pytest.mark.slow
 async def test_every_example_works_as_it_is(client: Client) -> None:
     document = (await client.get("/openapi.json")).body
     documented = {
@@ -95,7 +96,6 @@ def example_at(path: str, document: dict[str, Any]) -> Any:
     return document["paths"][path]["post"]["requestBody"]["content"]["application/json"]["example"]
 
 
-@pytest.mark.slow
 async def test_the_examples_name_free_points_of_the_node(tmp_path: Path) -> None:
     async with running_node(tmp_path, "north") as client:
         await client.create("a", name="Cais", location={"lat": 1.5, "lon": 2.5})
@@ -109,7 +109,6 @@ async def test_the_examples_name_free_points_of_the_node(tmp_path: Path) -> None
             assert (await client.post("/v1/reservations", body, headers=new_key())).status == status
 
 
-@pytest.mark.slow
 async def test_a_node_without_points_names_the_points_that_its_examples_create(tmp_path: Path) -> None:
     async with running_node(tmp_path, "server-1") as client:
         document = (await client.get("/openapi.json")).body
@@ -118,7 +117,6 @@ async def test_a_node_without_points_names_the_points_that_its_examples_create(t
             assert reply.status in (200, 201), (path, reply.body)
 
 
-@pytest.mark.slow
 async def test_a_node_with_keys_names_its_points_only_to_a_caller_with_a_token(tmp_path: Path) -> None:
     async with network(tmp_path) as net:
         for path in ("/openapi.json", "/docs/drivers.json"):

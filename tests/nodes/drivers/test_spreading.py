@@ -8,10 +8,11 @@ from nodes.drivers.blocks import Blocks
 from tests.nodes.drivers.companies import companies
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 NODES = [f"server{number}" for number in range(1, 7)]
 
 
-@pytest.mark.slow
 async def test_each_node_passes_a_block_on_to_two_others(tmp_path, monkeypatch):
     sent = Counter()
     send = Blocks._send

@@ -10,8 +10,9 @@ from sim.cli import app
 from tests.cli_runner import CliRunner
 from tests.nodes.partners.rivals import A, B, charge, driver
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 async def test_two_operators_agree_settle_and_dispute(net, tmp_path):
     async def recarga(at, line, *more, role=Role.OPERATOR, code=0):
         (tmp_path / "token").write_text(net.token(role, "ana", at))

@@ -21,6 +21,8 @@ from tests.nodes.forked import Forked
 from tests.nodes.node_process import started
 from tests.nodes.running import running_node
 
+pytestmark = pytest.mark.slow
+
 SECRET = "s3cret-pass/word"
 POINT = {"id": "a", "name": "A", "max_power_w": 1, "price_per_kwh_minor": 1}
 NODE = ("node", "--id", "server1", "--port", "0", "--log-level", "debug")
@@ -65,7 +67,6 @@ async def test_what_it_acknowledged_the_next_process_knows(new_database: Callabl
             assert b"Traceback" not in errors
 
 
-@pytest.mark.slow
 async def test_it_stops_when_its_session_is_ended_though_nobody_asks_anything(
     postgres_server: Postgres, new_database: Callable[[], str]
 ) -> None:

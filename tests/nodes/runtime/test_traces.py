@@ -13,6 +13,8 @@ from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTrace
 from tests import refusing
 from tests.nodes.running import MINUTE, Client, running_node
 
+pytestmark = pytest.mark.slow
+
 PARENT = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 
 
@@ -57,7 +59,6 @@ async def plan(clients: list[Client]) -> Any:
     return await clients[0].post("/v1/trips", {"driver_id": "ana", "stops": stops}, headers=headers)
 
 
-@pytest.mark.slow
 async def test_one_trace_shows_a_trip_across_three_nodes(tmp_path: Path, spans: list[tuple[str, Any]]) -> None:
     """It hangs under the span that the caller's own trace was in, and every node's part under whoever asked it."""
     async with AsyncExitStack() as stack:
@@ -89,7 +90,6 @@ async def test_one_trace_shows_a_trip_across_three_nodes(tmp_path: Path, spans: 
         assert {each.key: each.value.string_value for each in asking.attributes}["recarga.peer"] == node
 
 
-@pytest.mark.slow
 async def test_a_collector_that_is_away_hinders_nobody(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Requests are answered, and the node stops within the time that it has."""
     monkeypatch.setenv("OTEL_EXPORTER_OTLP_ENDPOINT", refusing.URL)

@@ -26,6 +26,8 @@ from tests.nodes.small_file_system import small_file_system
 from tests.nodes.store.postgres_stores import store_at
 from tests.support.waiting import until
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.fixture(scope="module")
 def own_server() -> Iterator[Postgres]:
@@ -36,7 +38,6 @@ def own_server() -> Iterator[Postgres]:
         yield server
 
 
-@pytest.mark.slow
 async def test_a_server_without_fsync_is_refused(own_server: Postgres) -> None:
     """It acknowledges what a power loss takes back."""
     url = make_url(own_server.new_database("no_fsync"))
@@ -75,7 +76,6 @@ async def test_a_server_that_dies_stops_the_store_and_has_all_that_was_acknowled
     await store.close()
 
 
-@pytest.mark.slow
 async def test_a_server_that_hangs_is_waited_for_like_a_disk(own_server: Postgres) -> None:
     """It still holds the lock for us: nobody else can write, and nothing is lost by waiting."""
     url = make_url(own_server.new_database("hang"))
@@ -95,7 +95,6 @@ async def test_a_server_that_hangs_is_waited_for_like_a_disk(own_server: Postgre
     await store.close()
 
 
-@pytest.mark.slow
 async def test_a_commit_without_the_synchronous_standby_is_not_acknowledged(own_server: Postgres) -> None:
     """PostgreSQL only warns when somebody cancels the wait for it. The same holds for the commit that opens a database."""
 
@@ -147,7 +146,6 @@ def small_disk(own_server: Postgres) -> Iterator[Path]:
         own_server.sql("drop tablespace if exists small")
 
 
-@pytest.mark.slow
 async def test_a_full_disk_fails_the_append_and_keeps_what_was_durable(own_server: Postgres, small_disk: Path) -> None:
     """Nothing that was acknowledged may be lost by running out of space."""
     own_server.sql(f"create tablespace small location '{small_disk / 'space'}'")

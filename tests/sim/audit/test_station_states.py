@@ -10,8 +10,9 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 def test_a_point_that_is_free_although_its_station_is_not_ready_is_found(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -9,11 +9,12 @@ import pytest
 from sim.cli.demo_history import write_history
 from sim.cli.up import _city, _stations
 
+pytestmark = pytest.mark.slow
+
 NOW_MS = 1_793_620_800_000
 DAY_MS = 86_400_000
 
 
-@pytest.mark.slow
 def test_every_charge_of_the_week_is_over_and_has_readings_and_one_bill(tmp_path: Path) -> None:
     city = _city(1, 4)
     count = write_history(city, tmp_path / "data", _stations(city, {"server1": ""}), NOW_MS)

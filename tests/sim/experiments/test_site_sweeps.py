@@ -7,6 +7,8 @@ import pytest
 import recarga
 from sim.experiments.page import read_sweep
 
+pytestmark = pytest.mark.slow
+
 YARD = """
 name: yard
 time: {start: 2026-06-01 00:00, time_zone: Europe/Berlin, duration_s: 86400}
@@ -24,7 +26,6 @@ slo: [energy_share >= 99 %]
 """
 
 
-@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore:.*name no time zone")
 def test_it_names_the_cheapest_setting_that_is_enough_and_each_warning_once(tmp_path):
     (tmp_path / "yard.yaml").write_text(YARD)
@@ -56,7 +57,6 @@ slo: [payback_years <= 8]
 """
 
 
-@pytest.mark.slow
 def test_a_setting_has_no_year_if_only_its_quiet_replications_have_one(tmp_path):
     (tmp_path / "shop.yaml").write_text(SHOP)
     counts = {"network.sites.0.chargers.count": [6, 40]}

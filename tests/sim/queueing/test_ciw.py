@@ -12,6 +12,8 @@ import pytest
 from sim.runs.model_run import ModelRun
 from tests.sim.queueing.walk_ins import HALF_AND_HALF, Site, at_a_site, plans_of, play, scenario
 
+pytestmark = pytest.mark.slow
+
 ciw = pytest.importorskip("ciw", reason="ciw is not installed")
 
 VEHICLES = 300
@@ -44,7 +46,6 @@ def by_ciw(plans: list[tuple[float, float]], points: int, *, queues: bool) -> li
     return waits
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("site", "seed"),
     [
@@ -73,7 +74,6 @@ def test_every_vehicle_waits_as_long_as_ciw_says(site: Site, seed: int, tmp_path
     assert not site.queues or max(waited) > 100 * max(off), "what is compared is large, next to that"
 
 
-@pytest.mark.slow
 def test_who_comes_to_a_site_waits_as_long_as_ciw_says(tmp_path: Path) -> None:
     """M/M/4. Without nodes no request takes time, so the waits are the same but for rounding."""
     loaded = at_a_site(scenario(Site(4, 3.4), 6, 1_000))

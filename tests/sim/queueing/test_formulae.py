@@ -19,6 +19,8 @@ from sim.statistics.estimate import Estimate, estimate
 from tests.sim.queueing import formulas
 from tests.sim.queueing.walk_ins import HALF_AND_HALF, SERVICE_S, UNIFORM, Site, Visit, play, scenario
 
+pytestmark = pytest.mark.slow
+
 VEHICLES = int(os.environ.get("RECARGA_QUEUEING_VEHICLES", "400"))
 REPLICATIONS = 8
 WARM_UP = 0.2
@@ -129,7 +131,6 @@ def test_a_longer_service_in_the_model_itself_is_noticed(world: World, tmp_path:
     assert not found[waits].holds(case.of(waits))
 
 
-@pytest.mark.slow
 def test_the_formulas_agree_with_published_values_and_each_other() -> None:
     """A wrong formula would make a wrong model right."""
     assert formulas.erlang_b(5, 3) == pytest.approx(0.1101, abs=5e-5)

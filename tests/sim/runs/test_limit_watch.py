@@ -11,6 +11,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
 
+pytestmark = pytest.mark.slow
+
 SMOKE = Path("scenarios/smoke.yaml").absolute()
 
 
@@ -20,7 +22,6 @@ def _played(tmp_path: Path, limit: str) -> tuple[Report, str]:
     return build_report(tmp_path, audit(tmp_path).to_json()), result.trace_hash
 
 
-@pytest.mark.slow
 def test_a_run_ends_when_a_limit_fails_after_its_time(tmp_path: Path) -> None:
     """Before ``abort_after_s`` the limit may fail, as in a slow start."""
     report, trace = _played(tmp_path / "one", "limit: reserve.refused < 20, abort_after_s: 600")
@@ -36,7 +37,6 @@ def test_a_run_ends_when_a_limit_fails_after_its_time(tmp_path: Path) -> None:
     assert _played(tmp_path / "two", "limit: reserve.refused < 20, abort_after_s: 600")[1] == trace
 
 
-@pytest.mark.slow
 def test_a_limit_that_holds_ends_nothing(tmp_path: Path) -> None:
     report, _ = _played(tmp_path / "run", "limit: reserve.refused < 100000, abort_after_s: 1")
     assert (report.verdict, report.run.aborted_by, report.generator.unfinished) == ("PASS", None, 0)

@@ -10,6 +10,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import scenario_from_data
 
+pytestmark = pytest.mark.slow
+
 HOUR = 3_600
 
 
@@ -27,7 +29,6 @@ def report_of(world, path, power, kind=None, **more):
     return report
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("power", "kind"),
     [
@@ -47,7 +48,6 @@ def test_model_and_nodes_deliver_the_same_energy(tmp_path, power, kind):
     assert nodes.energy_wh == pytest.approx(model.energy_wh, rel=0.03)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("walk_up_share", [1, 0])
 def test_a_users_scheduler_gets_stated_needs_and_its_failure_is_a_warning(tmp_path, walk_up_share):
     (tmp_path / "own.py").write_text("def plan(situation):\n    raise KeyError(situation.cars[0].needed_wh)\n")

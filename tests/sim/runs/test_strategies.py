@@ -9,6 +9,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
 
+pytestmark = pytest.mark.slow
+
 SCENARIO = Path("scenarios/strategies.yaml").absolute()
 SHORT = ["time.duration_s=300", "time.drain_s=900", "fleet.vehicles=6"]
 BROKEN = ["random_faults.crash.per_hour=60", "virtual.crash_at_commit_share=0.01", "virtual.repeat_share=0.2"]
@@ -20,7 +22,6 @@ def play(folder: Path, strategy: str, *changes: str) -> AuditResult:
     return audit(folder)
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("strategy", ["mailbox", "row_lock", "optimistic"])
 def test_strategies_with_concurrency_control_keep_every_promise(tmp_path: Path, strategy: str) -> None:
     """Also with crashes, torn writes and repeated requests."""
@@ -28,7 +29,6 @@ def test_strategies_with_concurrency_control_keep_every_promise(tmp_path: Path, 
     assert found.verdict is Verdict.PASS, found.to_json()
 
 
-@pytest.mark.slow
 def test_without_concurrency_control_the_audit_finds_double_bookings(tmp_path: Path) -> None:
     """Also across restarts, with double bookings in the database."""
     found = play(tmp_path / "run", "none", *BROKEN)

@@ -14,6 +14,8 @@ from sim.runs.run_folder import RunFolder
 from sim.runs.virtual_run import VirtualRun
 from sim.scenario.load import load_scenario
 
+pytestmark = pytest.mark.slow
+
 EXPLORATION = Path("scenarios/exploration.yaml").absolute()
 _PLAY = """
 import sys, orjson
@@ -55,7 +57,6 @@ def test_seeds_with_faults_pass_and_repeat_in_another_process(seed: int, tmp_pat
     assert again.stdout.strip() == result.trace_hash
 
 
-@pytest.mark.slow
 def test_a_run_through_the_http_api_passes(tmp_path: Path) -> None:
     """With validation, headers and problem details."""
     changes = ["virtual.through_api=true", "fleet.vehicles=25"]
@@ -64,7 +65,6 @@ def test_a_run_through_the_http_api_passes(tmp_path: Path) -> None:
     assert audit(folder.path).verdict is Verdict.PASS
 
 
-@pytest.mark.slow
 def test_another_python_gives_the_same_trace_hash(tmp_path: Path) -> None:
     """A seed that fails in one place must fail everywhere, whatever the versions of Python and of all dependencies."""
     python = os.environ.get("RECARGA_OTHER_PYTHON")

@@ -17,6 +17,8 @@ from nodes.domain.tariffs.pricing.tariff import (
     weekday_of,
 )
 
+pytestmark = pytest.mark.slow
+
 small = st.integers(0, 4)
 hours = small.map(lambda quarter: quarter * DAY_S // 4)
 bounds = st.builds(Bounds, st.none() | small, st.none() | small).filter(lambda b: None in b or b.low < b.high)
@@ -39,7 +41,6 @@ def hold(each, moment):
     )
 
 
-@pytest.mark.slow
 @given(st.lists(restrictions, min_size=1, max_size=12), st.lists(moments, min_size=10, max_size=10))
 def test_the_elements_that_hold_are_found(all_restrictions, tried):
     price = Component("ENERGY", Fraction(1))
