@@ -145,7 +145,10 @@ def _fail_if_skipped(report: Report) -> Report:
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_makereport() -> Generator[None, pytest.TestReport, pytest.TestReport]:
     """Look at each test and its fixtures."""
-    return _fail_if_skipped((yield))
+    report = _fail_if_skipped((yield))
+    if report.passed:
+        report.keywords = {}  # nothing reads them, and they are a third of what a worker has to send
+    return report
 
 
 @pytest.hookimpl(wrapper=True)

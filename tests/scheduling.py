@@ -11,6 +11,7 @@ from tests.workers import available_memory_bytes, worker_count
 
 _FIRST = (
     "tests/nodes/store/",
+    "tests/nodes/stations/",
     "tests/recarga/",
     "tests/sim/",
     "tests/nodes/web/",
@@ -21,21 +22,7 @@ _FIRST = (
 """The folders whose files take longest. At the end of a run, the other workers would wait for these files."""
 _LAST = "tests/nodes/domain/"
 """The tests of pure rules are short and never wait, so they keep all cores busy until the end."""
-_SHARED = {
-    "the sample runs": ("tests/sim/report/",),
-    "the image and fixed ports": ("tests/deploy/",),
-}
-"""The tests that run in one worker, by what they share."""
-_SHARED_BY_QUICK_TESTS = {
-    "a PostgreSQL server": (
-        "tests/nodes/store/",
-        "tests/nodes/contracts/test_store",
-        "tests/nodes/runtime/test_standby",
-    ),
-    "the import of pandas": ("tests/recarga/",),
-}
-"""Further such tests. The slow tests of these folders take too long for one worker."""
-_WITHOUT_CONTAINERS = "tests/deploy/test_chart.py"
+_WITH_POSTGRES = ("tests/nodes/store/", "tests/nodes/contracts/test_store", "tests/nodes/runtime/test_standby")
 
 
 @pytest.hookimpl(trylast=True)
@@ -48,21 +35,39 @@ def _rank(file: str) -> tuple[bool, list[bool], str]:
     return file.startswith(_LAST), [not file.startswith(folder) for folder in _FIRST], file
 
 
-class _ByFixtures(LoadFileScheduling):
-    """Gives all files that share something expensive to one worker."""
+class _ByFolders(LoadFileScheduling):
+    """Gives the quick tests of a folder to one worker, because they share late imports, compiled statements and schemas.
+
+    Only one worker has to start a PostgreSQL server.
+    """
 
     def _split_scope(self, nodeid: str) -> str:
         file = super()._split_scope(nodeid)
-        groups = _SHARED | _SHARED_BY_QUICK_TESTS if self.config.getoption("markexpr") == QUICK else _SHARED
-        for shared, paths in groups.items():
-            if file.startswith(paths) and file != _WITHOUT_CONTAINERS:
-                return shared
+        if file.startswith(_WITH_POSTGRES):
+            return "postgres"
+        return file if file.startswith(_LAST) else file.rpartition("/")[0]
+
+
+class _ByFixtures(LoadFileScheduling):
+    """Gives all tests of reports to one worker, because their files share the sample runs; and all tests of containers,
+    which share the image and fixed ports.
+    """
+
+    def _split_scope(self, nodeid: str) -> str:
+        file = super()._split_scope(nodeid)
+        if file.startswith("tests/sim/report/"):
+            return "reports"
+        if file.startswith("tests/deploy/") and file != "tests/deploy/test_chart.py":
+            return "containers"
         return file
 
 
 def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> LoadFileScheduling | None:
     """Refine ``--dist loadfile``."""
-    return _ByFixtures(config, log) if config.getvalue("dist") == "loadfile" else None
+    if config.getvalue("dist") != "loadfile":
+        return None
+    scheduling = _ByFolders if config.getoption("markexpr") == QUICK else _ByFixtures
+    return scheduling(config, log)
 
 
 def pytest_xdist_auto_num_workers() -> int:

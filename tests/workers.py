@@ -7,7 +7,7 @@ from pathlib import Path
 WORKER_BYTES = 1_000_000_000
 """Memory for one worker of the quick tests. Each of two workers grows to nearly this size, and more workers stay smaller."""
 WORKERS_MAX = 12
-"""Each worker collects all tests, and the tests of reports run in one worker, so further workers gain nothing."""
+"""Each worker collects all tests, and the tests of a folder run in one worker, so further workers gain nothing."""
 
 
 def worker_count(cores: int, memory_bytes: int) -> int:
