@@ -13,6 +13,10 @@ _FIRST = (
     "tests/nodes/store/",
     "tests/nodes/stations/",
     "tests/recarga/",
+    "tests/sim/outside/",
+    "tests/sim/measure/",
+    "tests/sim/report/",
+    "tests/nodes/contracts/",  # these tests mostly wait, so they run beside simulations, which never do
     "tests/sim/",
     "tests/nodes/web/",
     "tests/nodes/clients/",
