@@ -38,6 +38,8 @@ _TURN_S = 0.8
 """Length of a load's turn. Turns are short and repeated, because a machine's speed varies."""
 _CONNECTIONS = 32
 _JOURNAL = {"recarga_journal_commits_total": "batch", "recarga_journal_records_total": "record"}
+_ALWAYS_CACHED = ("wake", "search_point", "response_kb", "row")
+"""Work that costs no more in a mix: all requests wake by the same code, and the other kinds repeat within one request."""
 _FSYNCS = 200
 _QUARTILES_IN_SIGMAS = 1.349
 """Distance between the quartiles of a normal distribution, in standard deviations."""
@@ -82,7 +84,7 @@ def calibrate(
     profile = CpuProfile(
         version=PROFILE_VERSION,
         name=f"{_processor()}, Python {platform.python_version()}",
-        loop_us=LoopCosts(**_in_us(scaled_to(_times(mixes, "loop_s"), loop_s))),
+        loop_us=LoopCosts(**_in_us(scaled_to(_times(mixes, "loop_s"), loop_s, _ALWAYS_CACHED))),
         writer_us=WriterCosts(**_in_us(scaled_to(_times(mixes, "writer_s"), writer_s))),
         fsync_ms=fsync_ms,
     )
@@ -193,7 +195,7 @@ class _Meter:
             counters = self._loads.work[node_id] | {
                 "loop_s": process_cpu_s(pid),
                 "writer_s": sum(map(process_cpu_s, self._writers[node_id])),
-                "wake": 0 if load.has_reads else wakes(pid),
+                "wake": 0 if load.has_reads and node_id == LOCKING else wakes(pid),
             }
             for name, value in counters.items():
                 self.totals[load.name, node_id][name] += sign * value

@@ -1,6 +1,6 @@
 """Finds the cost of each kind of work from the CPU time of different mixes."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 Observation = tuple[Mapping[str, float], float]
 """The amount of each kind of work that a process has done, and the CPU seconds used."""
@@ -28,14 +28,19 @@ def fit_costs(observations: Sequence[Observation], kinds: Sequence[str]) -> dict
     return dict(zip(kinds, costs, strict=True))
 
 
-def scaled_to(mixes: Sequence[Observation], costs: Mapping[str, float]) -> dict[str, float]:
+def scaled_to(
+    mixes: Sequence[Observation], costs: Mapping[str, float], unscaled: Collection[str] = ()
+) -> dict[str, float]:
     """Return the costs, scaled by a common factor to match the total CPU time of ``mixes``.
 
-    Repeated work stays in the processor's caches. Among other work the same request takes about a quarter longer.
+    Repeated work stays in the processor's caches, so the same request takes longer among other work.
+    The kinds in ``unscaled`` keep their costs.
     """
-    fitted_s = sum(work.get(kind, 0) * costs[kind] for work, _ in mixes for kind in costs)
-    factor = sum(cpu_s for _, cpu_s in mixes) / fitted_s
-    return {kind: cost_s * factor for kind, cost_s in costs.items()}
+    fitted_s = {kind: sum(work.get(kind, 0) * cost_s for work, _ in mixes) for kind, cost_s in costs.items()}
+    unscaled_s = sum(fitted_s[kind] for kind in unscaled)
+    measured_s = sum(cpu_s for _, cpu_s in mixes)
+    factor = max(0.0, measured_s - unscaled_s) / (sum(fitted_s.values()) - unscaled_s)
+    return {kind: cost_s if kind in unscaled else cost_s * factor for kind, cost_s in costs.items()}
 
 
 def misfit(observations: Sequence[Observation], costs: Mapping[str, float]) -> float:

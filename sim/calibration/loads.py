@@ -62,9 +62,9 @@ class Load:
     clients: int
     step: Callable[[int], Awaitable[object]]
     has_reads: bool = False
-    """Whether the load uses the reader thread.
+    """Whether the load uses the reader thread of the node ``LOCKING``.
 
-    The event loop then also sleeps for the interpreter lock, which is no ``wake``.
+    That node's event loop then also sleeps for the interpreter lock, which is no ``wake``.
     """
     is_mix: bool = False
     """Whether the load mixes the steps of other loads, as real traffic does."""

@@ -32,6 +32,11 @@ def test_costs_are_raised_to_what_mixed_work_takes() -> None:
     assert scaled_to(mixes, {"request": 0.2, "row": 0.1}) == pytest.approx({"request": 0.25, "row": 0.125})
 
 
+def test_work_that_stays_in_the_caches_keeps_its_cost_in_a_mix() -> None:
+    mixes = [({"request": 10, "row": 20}, 5.0)]
+    assert scaled_to(mixes, {"request": 0.2, "row": 0.1}, ["row"]) == pytest.approx({"request": 0.3, "row": 0.1})
+
+
 @pytest.mark.parametrize(
     ("name", "message"),
     [("missing/machine.yaml", "there is no folder"), (".", "is a folder"), ("mine.yaml", "is no CPU profile")],
