@@ -58,6 +58,18 @@ def compose(
         lines = [f"Wrote {out / 'compose.yaml'}: {count(len(urls), 'node')} with {count(len(city.points), 'point')}."]
         if checkout() is None:
             lines.append(f"The project needs the image recarga:{tag}; {build_advice(tag)}")
-        lines.append(f"Start it: cd {shlex.quote(str(out))} && docker compose up -d")
+        lines.append(f"Start it: cd {shlex.quote(str(out))} && {_compose_command()} up -d")
         lines.append(f"Then open {first}/docs or {first}/ui/. The first lines of compose.yaml say how to sign in.")
         console().print("\n".join(lines), soft_wrap=True)
+
+
+def _compose_command() -> str:
+    """Return the command of Docker Compose on this machine. Without Docker, return the command of Compose 2."""
+    import asyncio
+
+    from sim.worlds.containers.docker import DockerError, find_compose
+
+    try:
+        return shlex.join(asyncio.run(find_compose()))
+    except DockerError:
+        return "docker compose"

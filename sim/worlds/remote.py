@@ -48,6 +48,15 @@ async def read_head(session: aiohttp.ClientSession, url: str) -> Json:
     return head
 
 
+def _check_schema(url: str, head: Json) -> None:
+    """Raise ``RemoteError`` unless the audit can read the node's export."""
+    if head.get("schema_version") != SCHEMA_VERSION:
+        raise RemoteError(
+            f"{url}: has schema {head.get('schema_version')}; this version needs schema {SCHEMA_VERSION}. "
+            "Update the node, or run the scenario with the node's version of Recarga"
+        )
+
+
 async def save_export(session: aiohttp.ClientSession, url: str, path: Path) -> Json:
     """Write a node's exported database into a new SQLite file, as a local run leaves it. Returns the first line of
     the export. Raises ``RemoteError``.
@@ -63,8 +72,7 @@ async def save_export(session: aiohttp.ClientSession, url: str, path: Path) -> J
 
 async def _write(connection: Connection, url: str, lines: AsyncIterator[Json]) -> Json:
     head = await anext(lines)
-    if head["schema_version"] != SCHEMA_VERSION:
-        raise RemoteError(f"{url}: has schema {head['schema_version']}; this version needs schema {SCHEMA_VERSION}")
+    _check_schema(url, head)
     name = ""
     rows = list[Json]()
     count = 0
@@ -183,6 +191,7 @@ class RemoteWorld:
         async with self._session() as session:
             first = await self._heads(session)
             for url, (head, _) in first.items():
+                _check_schema(url, head)
                 if (other := self.urls.get(head["node"])) is not None:
                     raise RemoteError(f"{url} and {other} are the same node, {head['node']}")
                 self.urls[head["node"]] = url

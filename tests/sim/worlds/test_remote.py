@@ -9,6 +9,7 @@ import pytest
 from aiohttp import web
 from aiohttp.test_utils import TestServer
 
+from nodes.store.schema_version import SCHEMA_VERSION
 from sim.worlds.credentials import Credentials
 from sim.worlds.remote import RemoteError, RemoteWorld, read_head, save_export
 
@@ -47,7 +48,7 @@ async def test_a_slow_first_response_does_not_falsify_the_rate_of_a_clock(tmp_pa
     delays_s = [0.6]
 
     async def export(_: web.Request) -> web.Response:
-        head = {"node": "server1", "ver": 1, "at_ms": time.monotonic() * 1000}
+        head = {"node": "server1", "schema_version": SCHEMA_VERSION, "ver": 1, "at_ms": time.monotonic() * 1000}
         await asyncio.sleep(delays_s.pop() if delays_s else 0)
         return web.json_response(head)
 
@@ -57,3 +58,14 @@ async def test_a_slow_first_response_does_not_falsify_the_rate_of_a_clock(tmp_pa
         world = RemoteWorld([str(server.make_url(""))], tmp_path, Credentials())
         await world.discover()
     assert world.time.rate == 1
+
+
+async def test_a_node_of_another_schema_is_refused_before_the_run(tmp_path: Path) -> None:
+    async def export(_: web.Request) -> web.Response:
+        return web.json_response({"node": "server1", "schema_version": 20, "ver": 1, "at_ms": 0})
+
+    app = web.Application()
+    app.add_routes([web.get("/v1/export/{table}", export)])
+    async with TestServer(app) as server:
+        with pytest.raises(RemoteError, match="has schema 20; this version needs"):
+            await RemoteWorld([str(server.make_url(""))], tmp_path, Credentials()).discover()
