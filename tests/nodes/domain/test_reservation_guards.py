@@ -5,7 +5,7 @@ from dataclasses import replace
 from nodes.domain.calendar import Window
 from nodes.domain.commands import Cancel, Reserve
 from nodes.domain.refusals import PointRestricted, TooLateToCancel, TooMuchReserved, WindowInPast
-from nodes.domain.reservation_rules import cancel, is_neighbour, over_limit_with, reserve
+from nodes.domain.reservation_rules import cancel, is_neighbour, over_limit, over_limit_with, reserve
 from tests.nodes.domain.examples import HOUR_MS, at, new_point, spec
 from tests.nodes.domain.waiting.two_bays import held, two_bays, wanted
 
@@ -38,6 +38,15 @@ def test_a_late_cancellation_succeeds_only_if_it_may_ignore_the_deadline():
 def test_the_reserved_time_is_limited_even_if_the_number_of_reservations_is_not():
     point = new_point(spec(max_reservations=0, max_reserved_s=3_600)).point
     assert over_limit_with(point, "ana", Window(at(0), at(120)), at(0)) == TooMuchReserved(2 * HOUR_MS, 3_600)
+
+
+def test_a_reservation_that_is_replaced_at_another_point_does_not_count_for_the_limit():
+    first, second = two_bays()
+    second.spec = spec(max_reserved_s=7_200)
+    old = held(first, 60, 120)
+    longer = wanted(second, 60, 150)
+    assert isinstance(over_limit(second, [longer], at(0)), TooMuchReserved)
+    assert over_limit(second, [replace(longer, replaces=old.id)], at(0)) is None
 
 
 def test_a_point_without_a_site_is_its_only_neighbour():

@@ -10,6 +10,7 @@ from nodes.cluster.gossip.view import NodeView
 from nodes.cluster.roaming import NoRoaming
 from nodes.config import Limits
 from nodes.domain.cluster import NodeState
+from nodes.domain.commands import PlugIn
 from nodes.drivers.directory.calls import DirectoryReply
 from nodes.drivers.directory.ring import mark_of
 from nodes.drivers.directory.service import BookingDirectory
@@ -131,6 +132,22 @@ async def test_only_a_complete_handover_spares_an_owner_and_only_a_failed_one_is
     assert await rig.owners_of(9) == ([A] if is_always_named else [])
 
 
+async def test_no_handover_is_pulled_from_a_dead_owner(rig):
+    rig.set_state(A, NodeState.DEAD)
+    await rig.directory.prepare()
+    assert rig.sent == [("pull", B), ("pull", ME)]
+
+
+async def test_a_round_of_pulls_ends_when_the_network_becomes_small(rig):
+    page = rig.replies[A] = asyncio.Future()
+    pulling = rig.directory.calls.spawn(rig.directory.prepare())
+    await run_ready_tasks()
+    rig.set_state(B, NodeState.REMOVED)
+    page.set_result(reply_of(marks=[]))
+    await pulling
+    assert rig.sent == [("pull", A)]
+
+
 async def test_a_page_from_before_a_revocation_doesnt_complete_the_next_handover(rig):
     outdated = rig.replies[A] = asyncio.Future()
     first = rig.directory.calls.spawn(rig.directory.prepare())
@@ -216,3 +233,17 @@ async def test_a_read_doesnt_wait_for_a_revocation(rig):
     waiting = rig.directory.calls.spawn(rig.directory.confirmed(Request("me.p", ReadPoint())))
     await run_ready_tasks()
     assert waiting.done()
+
+
+async def test_a_forwarded_read_does_not_displace_the_owner_of_a_forwarded_booking(rig, monkeypatch):
+    monkeypatch.setattr("nodes.drivers.directory.service._FORWARDED_MAX", 1)
+    rig.directory.on_forwarded(Request("a.p", PlugIn("ana")), A)
+    rig.directory.on_forwarded(Request("b.p", ReadPoint()), B)
+    assert await rig.directory.locate("ana", None) == {ME, A}
+
+
+async def test_a_node_of_a_small_network_remembers_no_forwarded_booking(rig):
+    rig.set_state(B, NodeState.REMOVED)
+    rig.directory.on_forwarded(Request("a.p", PlugIn("ana")), A)
+    rig.set_state(B, NodeState.ALIVE)
+    assert await rig.directory.locate("ana", None) == {ME}

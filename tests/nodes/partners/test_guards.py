@@ -65,6 +65,8 @@ def test_two_partners_are_one_company_only_if_each_names_the_other():
     silent = Partner(id="two", theirs=Terms())
     assert one.is_of_company(Partner(id="two", theirs=both))
     assert not one.is_of_company(silent)
+    assert not silent.is_of_company(one)
+    assert not one.is_of_company(Partner(id="two"))
     assert silent.is_of_company(silent)
 
 

@@ -11,7 +11,7 @@ from nodes.partners.card_search import Blinding
 from nodes.partners.contracts import CONTRACT_TOKEN
 from nodes.partners.roaming import PartnerRoaming
 from nodes.requests.principal import Caller, Principal, Role
-from nodes.requests.request import ReadReservation, Request
+from nodes.requests.request import AskPartner, ReadReservation, Request
 from tests.nodes.partners.examples import BOOKED, HOME, OWNER
 from tests.nodes.partners.rig import Rig
 
@@ -50,6 +50,14 @@ def test_a_node_with_the_name_of_an_outside_party_brings_no_guest(rig, roaming):
     rig.agreements.change(OWNER, is_outside=True)
     with pytest.raises(NoAgreement, match="outside party"):
         roaming.guest_of(CONTRACT_TOKEN + contract, OWNER)
+
+
+async def test_a_node_with_the_name_of_an_outside_party_neither_books_nor_checks_cards(rig):
+    rig.agreements.change(OWNER, is_outside=True)
+    with pytest.raises(NoAgreement, match="outside party"):
+        await rig.partners.check_agreement(OWNER, "key")
+    with pytest.raises(NoAgreement, match="outside party"):
+        await rig.partners.answer(AskPartner("VouchCard", {"id_tag": "CARD"}), OWNER)
 
 
 async def test_no_index_of_cards_is_built_for_a_node_without_an_agreement(rig):

@@ -9,8 +9,10 @@ from nodes.billing.lists import BillQuery
 from nodes.domain.partners.bills import PartnerBill
 from nodes.domain.partners.contract import contract_id
 from nodes.partners.driver_items import PartnerItems
-from tests.nodes.partners.examples import HOME, NOW_MS, OWNER, bill_of
-from tests.nodes.partners.rig import Rig
+from nodes.partners.routes.statements import _of_driver
+from nodes.partners.schemas import StatementParameters
+from tests.nodes.partners.examples import HOME, MONTH, NOW_MS, OWNER, bill_of
+from tests.nodes.partners.rig import DOWN, Rig
 from tests.nodes.partners.rivals import A, B, driver, ok, operator, put, settled
 
 
@@ -73,6 +75,14 @@ async def test_a_driver_gets_no_receipt_of_a_refused_bill():
 
     items = PartnerItems(HOME, SimpleNamespace(statements=SimpleNamespace(find=find)), None, 0)
     assert await items.receipt("owner.b1", "ana") is None
+
+
+async def test_a_driver_whose_only_node_is_down_gets_its_error_instead_of_a_statement():
+    async def page(*_):
+        return DOWN
+
+    node = SimpleNamespace(check_history=lambda: None, fan_out=SimpleNamespace(nodes_of=lambda _: [OWNER]))
+    assert await _of_driver(node, SimpleNamespace(page=page), "ana", None, StatementParameters(month=MONTH)) == DOWN
 
 
 @pytest.mark.slow

@@ -6,7 +6,7 @@ from dataclasses import replace
 import pytest
 
 from nodes.cluster.guests import Guests
-from nodes.domain.commands import Cancel, PlugIn, PrepareStop, Reserve
+from nodes.domain.commands import Cancel, PlugIn, PrepareStop, Reserve, ReserveAny
 from nodes.domain.partners.agreement import Terms
 from nodes.domain.partners.contract import Authorization, Contract, contract_id
 from nodes.domain.stations.station import Card, CardStatus
@@ -70,7 +70,12 @@ def test_only_the_companys_own_people_reach_its_partners(rig, who, usable, with_
 
 @pytest.mark.parametrize(
     ("who", "point_id", "coordinator"),
-    [(ANA_OF_BOTH, POINT, SIBLING), (ANA_OF_BOTH, f"{HOME}.p", HOME), (None, POINT, HOME)],
+    [
+        (ANA_OF_BOTH, POINT, SIBLING),
+        (ANA_OF_BOTH, f"{HOME}.p", HOME),
+        (None, POINT, HOME),
+        (caller(SIBLING, HOME, name=GUEST), POINT, HOME),
+    ],
 )
 def test_the_companys_first_node_coordinates_a_trip_to_a_partner(rig, who, point_id, coordinator):
     plan = trip_to(point_id)
@@ -142,6 +147,19 @@ async def test_a_read_makes_neither_a_contract_nor_an_authorization(rig):
     assert (await rig.stored(Contract), await rig.stored(Authorization)) == ([], [])
 
 
+async def test_a_home_sends_no_request_for_any_point_to_a_partner(rig):
+    rig.replies["ReserveAny"] = CONFIRMED
+    with pytest.raises(NoAgreement, match="one named point"):
+        await forward(rig, ReserveAny("ana", "owner.yard"))
+
+
+async def test_under_an_agreement_plugging_in_starts_no_further_reservation(rig):
+    rig.replies["PlugIn"] = rig.replies["StartReservation"] = CONFIRMED
+    rig.replies["ReadBookings"] = answer_of({"items": [{"start_ms": NOW_MS, "id": BOOKED.id}]})
+    assert (await forward(rig, PlugIn("ana"))).status == 201
+    assert rig.sent == [("PlugIn", OWNER)]
+
+
 async def test_a_partners_401_doesnt_sign_the_driver_out(rig):
     rig.replies["ReadReservation"] = answer_of({}, 401)
     assert (await forward(rig, READ)).status == 504
@@ -179,6 +197,7 @@ async def test_after_an_agreements_end_nothing_starts_without_a_reservation(rig,
         (NOW_MS, {"released_ms": 1, "start_ms": 1}, []),
         (NOW_MS, {"released_ms": 2, "start_ms": 1}, [NOW_MS]),
         (NOW_MS, {}, [NOW_MS]),
+        (NOW_MS, {"released_ms": 1, "start_ms": "soon"}, [NOW_MS]),
         (NOW_MS + 2 * HOUR_MS, {"released_ms": 2, "start_ms": 1}, []),
         (None, {}, []),
     ],
@@ -204,6 +223,7 @@ def home_of_booking(action, sender, key=None):
         (STOP, "b", None, None),
         (STOP, None, None, None),
         (trip_to("a.p"), "b", None, None),
+        (ReserveAny("ana", "a.yard"), "b", None, None),
         (ReadPoint(), HOME, None, None),
     ],
 )
@@ -223,6 +243,11 @@ def test_an_owner_knows_under_whose_contract_a_request_books(action, sender, key
 def test_a_node_uses_no_contract_name_or_key_of_another(action, sender, key, reason):
     with pytest.raises(Forbidden, match=reason):
         home_of_booking(action, sender, key)
+
+
+def test_an_owner_chooses_no_point_for_a_partners_driver():
+    with pytest.raises(NoAgreement, match="one named point"):
+        home_of_booking(ReserveAny(CONTRACT, "a.yard"), HOME)
 
 
 async def test_after_an_agreements_end_an_owner_only_repeats_its_responses(rig):

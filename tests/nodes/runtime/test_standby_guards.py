@@ -54,7 +54,8 @@ def lock(tmp_path, monkeypatch):
     return won
 
 
-async def test_without_the_lease_a_process_answers_as_a_standby(tmp_path, lock):
+async def test_without_the_lease_a_process_answers_as_a_standby(tmp_path, lock, monkeypatch):
+    monkeypatch.setattr(Election, "is_able", True)  # as just after a takeover
     paths = ("/healthz", "/readyz", "/availablez", "/v1/points", "/v1/nodes", "/v1/stations")
     async with running_node(tmp_path, **STANDBY) as client:
         assert [(await client.get(path)).status for path in paths] == [200] * 6
@@ -79,6 +80,14 @@ async def test_a_frame_that_was_queued_with_the_lease_is_not_sent_without_it(tmp
 def standby_at(url=None):
     config = NodeConfig("server1", limits=PATIENT)
     return Standby(Settings(config, database=make_url(NOWHERE), url=url), lambda: PointsFile([], ""))
+
+
+@pytest.mark.parametrize(("is_able", "status"), [(True, 200), (False, 503)])
+async def test_a_waiting_process_is_available_only_if_it_could_take_over(monkeypatch, is_able, status):
+    monkeypatch.setattr(Election, "is_able", is_able)
+    sent = asyncio.Queue()
+    await standby_at()({"type": "http", "method": "GET", "path": "/availablez"}, None, sent.put)
+    assert sent.get_nowait()["status"] == status
 
 
 def stop_requested():

@@ -44,3 +44,20 @@ def test_samples_replace_a_register_that_stands_still():
 )
 def test_doubtful_readings_prove_nothing(seconds, taken_wh, more):
     assert after(seconds, taken_wh, **more) == (Verdict.UNCLEAR, False)
+
+
+@pytest.mark.parametrize(
+    ("phases", "samples", "shown_w"),
+    [
+        (3, {"total_a": 9}, pytest.approx(LIMIT_W, rel=0.05)),
+        (3, {"total_a": 60}, 13_800),
+        (3, {"total_a": 9, "power_w": 2_070}, 2_070),
+        (3, {"total_a": 9, "current_a": 3}, 2_070),
+        (1, {"total_a": 9}, 2_070),
+    ],
+)
+def test_the_register_overrules_only_a_lower_current_that_may_be_the_mean_of_the_phases(phases, samples, shown_w):
+    usage = Usage(230 * phases, phases, 22_000)
+    usage.read(0, Reading(0, 1), LIMIT_W, LIMIT_W)
+    usage.read(60, Reading(60_000, 101, **samples), LIMIT_W, LIMIT_W)
+    assert usage.shown.power_w == shown_w
