@@ -21,7 +21,7 @@ def history_of(row: PushedToken) -> tuple[ConsentChange, ...]:
     if row.history:
         return row.history
     present = consent_in(Token.model_validate_json(row.document))
-    if present is Consent.GIVEN or row.valid_until_ms is None:
+    if row.valid_until_ms is None:
         return (ConsentChange(row.valid_from_ms or 0, present),)
     return ConsentChange(row.valid_from_ms or 0, Consent.GIVEN), ConsentChange(row.valid_until_ms, present)
 

@@ -150,8 +150,8 @@ class LocationPushes:
     async def _delete_unused(self, party: Party) -> Reply:
         """Delete the tariffs that no connector names, once the party has all locations in their present state."""
         for tariff_id in self._unused_tariff_ids():
-            is_sending = self._locations_on_the_way or not self.locations.is_idle
-            if is_sending or self.locations.failures or self.locations.refused:
+            is_sending = self._locations_on_the_way or not self.locations.is_idle  # a failed location is queued again
+            if is_sending or self.locations.refused:
                 break
             for known in self._known.values():
                 known.prices = {price for price in known.prices if price.id != tariff_id}

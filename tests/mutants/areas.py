@@ -17,6 +17,7 @@ PROTECTED = {
         "nodes/domain/partners",
         "nodes/domain/tariffs/rules.py",
         "nodes/ocpi/cards.py",
+        "nodes/ocpi/consent_history.py",
         "nodes/ocpi/late_consent.py",
         "nodes/ocpi/location_pushes.py",
         "nodes/ocpi/outbox.py",

@@ -206,6 +206,21 @@ def test_a_fault_that_flaps_is_one_alert(tmp_path: Path) -> None:
     play(tmp_path, story)
 
 
+def test_an_alert_waits_for_the_end_of_the_pause_after_a_message(tmp_path: Path) -> None:
+    async def story(place: VirtualSite) -> None:
+        receiver = _Receiver()
+        await place.ask(ReportFault("cable"))
+        place.node.alerts.start([receiver])
+        await asyncio.sleep(1)
+        await place.ask(ReportFault("cable"), ELSEWHERE)
+        await asyncio.sleep(20)
+        assert receiver.heard() == [("alert.opened", POINT)]
+        await asyncio.sleep(20)
+        assert receiver.heard()[1:] == [("alert.opened", ELSEWHERE)]
+
+    play(tmp_path, story)
+
+
 def test_messages_wait_for_a_receiver_across_a_restart_and_hold_up_no_other(tmp_path: Path) -> None:
     async def story(place: VirtualSite) -> None:
         down = _Receiver(outcome=_DOWN)

@@ -43,3 +43,17 @@ async def report_offline_charge(quay, ago_s):
     await box.end(2_000)
     await asyncio.sleep(30)
     return answer["idTagInfo"]["status"]
+
+
+def hold(platform, is_held):
+    """Delay the platform's responses to some requests until the returned event is set."""
+    released = asyncio.Event()
+    serve = platform.serve
+
+    async def serve_later(asked):
+        if is_held(asked):
+            await released.wait()
+        return await serve(asked)
+
+    platform.serve = serve_later
+    return released

@@ -5,6 +5,7 @@ import asyncio
 import pytest
 
 from nodes.ocpi import cards
+from nodes.ocpi.messages import Token
 from tests.nodes.ocpi.party import Platform, envelope
 from tests.nodes.ocpi.quay import at_quay
 from tests.nodes.ocpi.steps import invited, is_accepted
@@ -84,6 +85,44 @@ async def test_a_later_push_ends_a_block(quay):
 
 
 @at_quay
+async def test_a_block_that_is_dated_far_in_the_future_ends_with_the_next_push(quay):
+    await quay.push(quay.north, quay.north.token("CARD", valid=False, last_updated="2099-01-01T00:00:00Z"))
+    await quay.push(quay.north, quay.north.token("CARD"))
+    assert await is_accepted(await quay.box())
+
+
+@at_quay
+async def test_an_overtaken_push_ends_no_block_after_a_list_without_the_card(quay):
+    ocpi = quay.node.ocpi
+    party = ocpi.parties.by_name["north"]
+    await quay.push(quay.north, quay.north.token("CARD", valid=False))
+    ocpi.tokens.begin_comparison(party, quay.north.owner)
+    await ocpi.tokens.end_comparison(party, quay.north.owner, party.providers)
+    await quay.push(quay.north, quay.north.token("CARD"))
+    assert not await is_accepted(await quay.box())
+
+
+@at_quay
+async def test_neither_a_list_nor_an_answer_brings_back_a_token_that_was_deleted_meanwhile(quay):
+    ocpi = quay.node.ocpi
+    party = ocpi.parties.by_name["north"]
+    token = quay.north.token("CARD")
+    await quay.push(quay.north, token)
+    ocpi.tokens.begin_comparison(party, quay.north.owner)
+    ocpi.parties.change("north", registration=party.registration + 1)
+    await asyncio.gather(ocpi.tokens.end_comparison(party, quay.north.owner, party.providers), ocpi.tokens.sweep())
+    await ocpi.tokens.note_answer(party, Token.model_validate(token), is_allowed=False)
+    assert not await ocpi.tokens.is_refused(party, quay.north.owner, "RFID", "CARD")
+
+
+@at_quay
+async def test_an_allowance_without_a_token_is_not_enough_for_a_card_that_needs_an_answer(quay):
+    await quay.push(quay.north, quay.north.token("CARD", "NEVER"))
+    quay.north.failures["tokens"] = envelope({"allowed": "ALLOWED"})
+    assert not await is_accepted(await quay.box())
+
+
+@at_quay
 async def test_only_a_hub_with_clients_acts_for_others_than_its_own_providers(quay):
     hub = Platform("hub", "NL-HUB", "HUB")
     hub.other_providers = ["FR-OWN"]
@@ -132,3 +171,19 @@ async def test_an_invited_platform_may_bring_a_provider_whose_agreement_was_ende
     await quay.do("DELETE", "/v1/partners/south")
     heir = await invited(quay, Platform("heir", quay.south.owner))
     assert (await quay.call(heir, "POST", "credentials", heir.credentials())).code == 1000
+
+
+@at_quay
+async def test_a_hubs_renewal_may_name_any_provider_but_a_new_one_whose_agreement_was_ended(quay):
+    async def renewal_with(provider):
+        hub.other_providers = [provider]
+        return await quay.call(hub, "PUT", "credentials", hub.credentials())
+
+    hub = Platform("hub", "NL-HUB", "HUB")
+    await quay.connect(hub)
+    quay.node.ocpi.parties.allow_hub_clients("hub", ("FR-ONE",))
+    await quay.do("DELETE", "/v1/partners/south")
+    assert (await renewal_with("FR-TWO")).code == 1000
+    assert (await renewal_with(quay.south.owner)).code == 2001
+    await quay.connect(hub)
+    assert (await renewal_with(quay.south.owner)).code == 1000

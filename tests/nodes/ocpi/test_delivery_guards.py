@@ -76,6 +76,15 @@ async def test_a_cdr_is_set_aside_at_once_only_if_the_fault_may_be_its_own(
     assert len(quay.node.ocpi.parties.by_name["north"].set_aside) == set_aside
 
 
+@pytest.mark.parametrize(("status", "times"), [(500, 1), (400, 0)])
+@at_quay
+async def test_a_failing_cdr_is_given_up_once_and_a_refused_cdr_never(quay, status, times):
+    quay.north.failures["cdrs"] = WebResponse(status)
+    await quay.charge(await with_card(quay), "CARD")
+    bills = await asyncio.gather(*(quay.node.ocpi.give_up_cdr("server1.b1") for _ in range(2)))
+    assert sum(bill is not None for bill in bills) == times
+
+
 @at_quay
 async def test_delivered_sessions_and_cdrs_leave_nothing_to_send(quay):
     await quay.charge(await with_card(quay), "CARD")

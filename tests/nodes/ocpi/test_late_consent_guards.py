@@ -3,7 +3,7 @@
 import asyncio
 from dataclasses import replace
 
-from nodes.domain.partners.contract import home_of
+from nodes.domain.partners.contract import contract_id, home_of
 from nodes.ocpi.messages import Token
 from nodes.ocpi.tokens import LATE_REPORT_MS
 from tests.nodes.ocpi.quay import at_quay
@@ -61,3 +61,15 @@ async def test_a_payer_is_named_only_when_the_pass_is_on_disk(quay):
         await asyncio.sleep(2)
         assert not asking.done()
     assert home_of(await asking) == "north"
+
+
+@at_quay
+async def test_a_block_counts_only_against_the_pass_of_the_blocked_card(quay):
+    async def had_refused(pass_id):
+        return await quay.node.ocpi.late_consent.had_refused(pass_id, quay.clock.now_ms())
+
+    await quay.push(quay.north, quay.north.token("CARD", valid=False))
+    assert await had_refused(await stored_pass(quay))
+    assert not await had_refused(await stored_pass(quay, auth_method="COMMAND"))
+    assert not await had_refused(await stored_pass(quay, uid="NEVER-PUSHED"))
+    assert not await had_refused(contract_id(bytes(12), "north"))

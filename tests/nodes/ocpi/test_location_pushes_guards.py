@@ -6,6 +6,7 @@ import pytest
 
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.quay import QUAY, at_quay
+from tests.nodes.ocpi.steps import hold
 from tests.nodes.stations.virtual_site import POINT
 
 
@@ -88,17 +89,7 @@ async def test_a_repeated_location_waits_for_the_disk(quay):
 
 
 def hold_locations(platform):
-    """Delay the platform's responses to locations until the returned event is set."""
-    released = asyncio.Event()
-    serve = platform.serve
-
-    async def serve_later(asked):
-        if "/locations/" in asked.url:
-            await released.wait()
-        return await serve(asked)
-
-    platform.serve = serve_later
-    return released
+    return hold(platform, lambda asked: "/locations/" in asked.url)
 
 
 @pytest.mark.parametrize("location", ["queued", "being repeated"])

@@ -11,14 +11,18 @@ from nodes.ocpi.messages import Token
 from nodes.ports import WebResponse
 from tests.nodes.ocpi.party import Platform, envelope
 from tests.nodes.ocpi.quay import QUAY, at_quay
-from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge
+from tests.nodes.ocpi.steps import DOWN, LATER, hold, is_accepted, report_offline_charge
+
+
+def is_for_twin(asked):
+    return asked.headers.get("OCPI-to-party-id") == "TWO"
 
 
 async def with_failing_twin(quay, failure):
     """Give north a second provider, for which every call fails."""
     quay.north.other_providers = ["DE-TWO"]
     await quay.connect(quay.north)
-    quay.north.intercept = lambda asked: asked.headers.get("OCPI-to-party-id") == "TWO" and failure
+    quay.north.intercept = lambda asked: is_for_twin(asked) and failure
 
 
 @at_quay
@@ -53,6 +57,48 @@ async def test_failing_cdrs_hold_up_no_other_provider_and_can_be_given_up(quay, 
     north.intercept = lambda _asked: None
     await asyncio.sleep(60)
     assert (len(north.cdrs), (await quay.state_of(north))["unconfirmed_cdrs"]) == (3, 0)
+
+
+@at_quay
+async def test_a_provider_that_has_left_its_platform_is_sent_nothing_again(quay):
+    north = quay.north
+    north.failures |= {"locations": DOWN, "tariffs": DOWN}
+    await with_failing_twin(quay, DOWN)
+    assert any(map(is_for_twin, north.requests))
+    north.other_providers = []
+    await quay.connect(north)
+    north.requests.clear()
+    await asyncio.sleep(40)
+    assert [asked.url for asked in north.requests if is_for_twin(asked)] == []
+
+
+@at_quay
+async def test_a_hubs_client_that_hangs_delays_no_session_or_cdr_of_another(quay):
+    hub = Platform("hub", "NL-HUB", "HUB")
+    await quay.connect(hub)
+    quay.node.ocpi.parties.allow_hub_clients("hub", ("DE-ONE", "DE-TWO"))
+    await quay.push(hub, hub.token("GONE", owner="DE-TWO"))
+    await quay.push(hub, hub.token("CARD", owner="DE-ONE"))
+    hub.intercept = lambda asked: is_for_twin(asked) and WebResponse(500)
+    box = await quay.box()
+    await quay.charge(box, "GONE", 0)
+    hold(hub, is_for_twin)
+    await quay.charge(box, "GONE", 2_000)
+    await quay.charge(box, "CARD", 4_000)
+    assert [sent["cdr_token"]["uid"] for sent in (*hub.sessions, *hub.cdrs)] == ["CARD", "CARD"]
+
+
+@at_quay
+async def test_cdrs_of_a_shared_platform_are_set_aside_only_after_failures_and_up_to_the_limit(quay, monkeypatch):
+    monkeypatch.setattr(outbox, "_SET_ASIDE_SHARED_MAX", 1)
+    ocpi = quay.node.ocpi
+    await with_failing_twin(quay, DOWN)
+    await quay.push(quay.north, quay.north.token("GONE", owner="DE-TWO"))
+    box = await quay.box()
+    await quay.charge(box, "GONE", 0)
+    assert ocpi.parties.by_name["north"].set_aside == ()
+    await quay.charge(box, "GONE", 2_000)
+    assert ocpi.parties.by_name["north"].set_aside == ("server1.b1",)
 
 
 @at_quay
@@ -137,6 +183,7 @@ async def test_a_real_time_refusal_holds_until_the_provider_allows_the_card(quay
     assert north.cdrs == []
 
     box = await quay.box()
+    assert not await is_accepted(box)
     for north.failures["tokens"] in (envelope({"allowed": "ALLOWED"}), DOWN):
         assert await is_accepted(box)
 
@@ -153,3 +200,5 @@ def test_a_token_from_schema_20_keeps_its_period_of_validity():
     names = {"id": "key", "partner": "north", "registration": 1, "uid": "CARD", "type": "RFID"}
     row = PushedToken(**names, document=document, valid_from_ms=10, valid_until_ms=20)
     assert [consent_at(row, at_ms) for at_ms in (9, 10, 20)] == [Consent.ON_REQUEST, Consent.GIVEN, Consent.REFUSED]
+    never_valid = PushedToken(**names, document=document)
+    assert consent_at(never_valid, 10) is Consent.REFUSED
