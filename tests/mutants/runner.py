@@ -190,8 +190,10 @@ class Runner:
 
 @cache
 def _key(item):
-    """Return a name for a test that changes with its function."""
-    return f"{item.nodeid} {digest(inspect.getsource(item.function))}"
+    """Return a name for a test that changes with its function, also inside a decorator such as ``at_quay``."""
+    wrapped = filter(inspect.isfunction, inspect.getclosurevars(item.function).nonlocals.values())
+    source = "".join(map(inspect.getsource, (item.function, *wrapped)))
+    return f"{item.nodeid} {digest(source)}"
 
 
 def _load_instead(code_by_path):
