@@ -268,7 +268,7 @@ UNLOCKED := $(VENV)/.unlocked
 install = @echo "installing $(1) into $(VENV)"; \
 	rm -f $(UNLOCKED); \
 	$(call install_with,--constraint $(LOCK) --only-binary :all: -e '$(1)') || { \
-	  echo "The tested versions in $(LOCK) can't be installed here. Trying the newest versions that pyproject.toml allows." >&2; \
+	  echo "The tested versions in $(LOCK) can't be installed here. Trying other versions that pyproject.toml allows." >&2; \
 	  touch $(UNLOCKED); \
 	  $(call install_with,--only-binary cryptography -e '$(1)'); }
 DEV := .[test,dev]

@@ -39,6 +39,8 @@ def main() -> int:
         print(f"tests/mutants/accepted.txt names a guard that is gone\n    {name}")
     counts = Counter(runner.verdicts.values())
     print(f"{len(runner.guards)} guards:", ", ".join(f"{counts[verdict]} {verdict}" for verdict in Verdict))
+    if missed:
+        print('"Test a guard" in CONTRIBUTING.md says what to do with each of these guards.')
     return 1 if missed or gone else 0
 
 

@@ -95,13 +95,13 @@ class Runner:
                 self.verdicts[guard] = self._judge(guard, tried)
             open_guards = [guard for guard in open_guards if self.verdicts[guard] is not Verdict.KILLED]
         self._save()
-        print(f"{source}: no test misses {len(open_guards)} of its guards", file=sys.stderr)
+        print(f"\n{source}: {len(open_guards)} guards without a test", file=sys.stderr)
 
     def _trace(self, source, items):
         """Run the tests with all guards, and note which fire. A source file whose guards changed is traced again."""
         new = [item for item in items if self._versions[source] not in self._trace_of(item)["versions"]]
         if new:
-            print(f"{source}: running {len(new)} tests with all guards", file=sys.stderr)
+            print(f"\n{source}: running {len(new)} tests with all guards", file=sys.stderr)
         names = {guard.name for guard in self.guards}
         with closing(self._forked(new, None)) as runs:
             for item, passes, trace in runs:
