@@ -60,6 +60,7 @@ def compose(
             lines.append(f"The project needs the image recarga:{tag}; {build_advice(tag)}")
         lines.append(f"Start it: cd {shlex.quote(str(out))} && {_compose_command()} up -d")
         lines.append(f"Then open {first}/docs or {first}/ui/. The first lines of compose.yaml say how to sign in.")
+        lines.append("Test it under load, in that folder: recarga run remote_rush --compose compose.yaml")
         console().print("\n".join(lines), soft_wrap=True)
 
 

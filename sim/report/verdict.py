@@ -412,7 +412,9 @@ def failed_words(limit: LimitVerdict) -> str:
     """Return a limit that failed, with the reason."""
     if limit.verdict == NO_DATA:
         return f"{limit.limit} has no data"
-    return f"{limit.limit} does not hold: it was {limit_value(limit, limit.figure)}"
+    has_measured_bound = "*" in limit.limit
+    bound = f", and the bound was {limit_value(limit, limit.bound)}" if has_measured_bound else ""
+    return f"{limit.limit} does not hold: it was {limit_value(limit, limit.figure)}{bound}"
 
 
 def limit_value(limit: LimitVerdict, value: float | None) -> str:

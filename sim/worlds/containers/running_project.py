@@ -40,7 +40,7 @@ class RunningProject:
             if container.state == "running" and _is_service_of(container, file):
                 by_name[container.labels[PROJECT_LABEL]].append(container)
         if not by_name:
-            raise DockerError(f"no container of {file} is running; start them with: docker compose -f {file} up -d")
+            raise DockerError(f"no container of {file} is running; start the project with Docker Compose first")
         name = os.environ.get("COMPOSE_PROJECT_NAME") or next(iter(by_name))
         if name not in by_name or (len(by_name) > 1 and not os.environ.get("COMPOSE_PROJECT_NAME")):
             raise DockerError(f"{file} runs as {listed(sorted(by_name))}; choose one project with COMPOSE_PROJECT_NAME")
