@@ -1,0 +1,130 @@
+"""The state that the steps of a recognition share."""
+
+from collections.abc import Sequence
+from contextlib import suppress
+from datetime import tzinfo
+from math import isnan
+from typing import Any, NamedTuple
+
+from nodes.documents.problems import DocumentError, found
+from nodes.documents.table_cells import is_value
+from nodes.documents.tables import Row, Table
+from nodes.series.columns import Candidates, Numbers, index_of, layout_of
+from nodes.series.layouts import (
+    PRICE,
+    Quantity,
+)
+from nodes.series.series_file import Column, SeriesFile
+from nodes.series.sources import rows_of
+from nodes.series.times import TIME
+from nodes.series.units import is_unit
+
+
+class Doubt(NamedTuple):
+    """A key whose value the user has to confirm, the reason, and the column concerned."""
+
+    key: str
+    reason: str
+    column: int | None
+
+
+class Draft:
+    """A table, its ``SeriesFile`` as far as it is filled in, and the doubts so far. Methods raise ``DocumentError``."""
+
+    def __init__(self, table: Table, given: SeriesFile, quantity: Quantity, zone: tzinfo) -> None:
+        self.table = table
+        self.given = given
+        self.file = given
+        self.quantity = quantity
+        self.zone = zone
+        self.layout = layout_of(table, quantity)
+        self.titles = [cell for cells in table.titles for cell in cells if cell]
+        self.doubts: list[Doubt] = []
+        self.alternatives: dict[str, list[object]] = {}
+        """Other values that the filled keys may have."""
+        self.notes = list(table.warnings)
+        """Notes for the user about assumptions."""
+        self.rows = rows_of(table, self.layout, given.footer_rows or 0)
+        """The rows that are to be read."""
+        self.row_count = len(self.rows)
+        self.empty_cells(given.missing or [])
+        self.unit_row = None
+        while self.rows[1:] and _has_no_values(self.rows[0]):
+            self.unit_row = self.rows.pop(0)
+        self.listed: list[int] = []
+        """The columns that may be meant."""
+        self.currency = ""
+        if not self.rows:
+            raise self.error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
+        self.keep_rows(given.rows or {})
+        self.candidates = Candidates(table, self.rows)
+        self.unit_columns = [at for at in range(len(table.header)) if self._has_units(at)]
+
+    def answers(self) -> dict[str, Any]:
+        """Return the given keys, the column and the unit, and the likeliest answer to each doubt."""
+        keys = {"column", "unit", *self.given.model_fields_set, *(doubt.key for doubt in self.doubts)}
+        return self.file.model_dump(include=keys, exclude_none=True)
+
+    def fill(
+        self, key: str, best: object, doubt: str = "", alternatives: Sequence[object] = (), column: int | None = None
+    ) -> None:
+        """Set a member of the record, unless the user has set it.
+
+        A ``doubt`` causes the file to be refused in the end.
+        """
+        if getattr(self.given, key) is None:
+            self.file = self.file.model_copy(update={key: best})
+            if doubt:
+                self.doubts.append(Doubt(key, doubt, column))
+                self.alternatives[key] = [other for other in alternatives if other != best]
+
+    def suggest(self, key: str, value: object, reason: str) -> None:
+        """Note that a key may need another value. ``recarga show`` tries the value."""
+        self.alternatives[key] = [value]
+        self.notes.append(f"{reason}; recarga show prints what {key} would change")
+
+    def empty_cells(self, texts: list[str]) -> None:
+        """Empty the cells that have one of the texts."""
+        if texts:
+            self.rows = [Row(line, ["" if cell in texts else cell for cell in cells]) for line, cells in self.rows]
+
+    def all_numbers(self, column: int) -> list[float]:
+        """Return a column's numbers for a comparison, or ``[0]`` if a cell is not a number."""
+        with suppress(DocumentError):
+            return self.numbers(column, self.rows)
+        return [0]
+
+    def keep_rows(self, texts: dict[str, str]) -> None:
+        """Keep the rows whose cells equal or begin with the texts, which are given by column."""
+        for name, text in texts.items():
+            at = index_of(self.table, name)
+            self.rows = [row for row in self.rows if f"{row.cells[at]} ".startswith(f"{text} ")]
+            if not self.rows:
+                raise self.error(f"rows: no row has {found(text)} in this column", at)
+
+    def _has_units(self, at: int) -> bool:
+        """Whether a column holds units, judging by the column's name or first cell."""
+        first = "".join(self.candidates.cells[at][:1])
+        if not first:
+            return False
+        if self.candidates.is_named(at, "units?|(mass)?einheit|unidade?|uom"):
+            return True
+        return len(first) > 1 and is_unit(first, is_price=self.quantity is PRICE)
+
+    def numbers(self, column: int, rows: list[Row]) -> list[float]:
+        """Return a column's numbers in some rows, or ``[0]`` if there are none."""
+        numbers = Numbers(self.table, rows, column, is_watts=not self.candidates.words[column].isdisjoint({"w", "wh"}))
+        return [number for number in map(numbers.of, rows) if not isnan(number)] or [0]
+
+    def name(self, at: int) -> Column:
+        """Return a column as a ``SeriesFile`` names it: by name if the name is unique, otherwise by number."""
+        name = self.table.header[at]
+        return name if name and not name.isdecimal() and self.table.header.count(name) == 1 else at + 1
+
+    def error(self, message: str, column: int | None = None) -> DocumentError:
+        """Return an error at the header."""
+        return self.table.error(self.table.header_line, column, message)
+
+
+def _has_no_values(row: Row) -> bool:
+    return not any(is_value(cell) or TIME.match(cell) for cell in row.cells)

@@ -1,0 +1,146 @@
+"""Recognises which columns and rows of a table hold the series."""
+
+import re
+from itertools import takewhile
+
+from nodes.documents.problems import DocumentError, found
+from nodes.series.columns import index_of, indices_of
+from nodes.series.labels import telling_labels
+from nodes.series.layouts import (
+    AREAS,
+    OTHER_MEDIA,
+    PVWATTS,
+)
+from nodes.series.recognition.draft import Draft
+from nodes.series.stacked import rival_tables
+from nodes.series.sums import parts_with, without_double_counting
+from nodes.series.times import TIME, time_text
+
+
+def choose_value_column(draft: Draft, currency: str) -> int:
+    """Return the column with the values."""
+    table = draft.table
+    candidates = draft.candidates
+    if draft.given.column is not None:
+        value = index_of(table, draft.given.column)
+        if not candidates.cells[value]:
+            raise draft.error("the column has no values", value)
+        return value
+    if not draft.layout.value and table.find("T2m") is not None and table.find("WS10m") is not None:
+        raise draft.error(
+            "expected PVGIS's hourly data with PV power, found only the weather; download it with PV power"
+        )
+    area_hint = AREAS.get(str(draft.zone), "")
+    currency_hint = f".*{re.escape(currency.lower())}" if currency else ""
+    hints = (area_hint, currency_hint)
+    columns = candidates.values(draft.quantity, draft.layout, hints, has_unit=bool(draft.unit_columns))
+    if not columns:
+        raise _missing_columns(draft)
+    value = columns[0]
+    rivals = candidates.rivals(value, draft.quantity, draft.layout)
+    doubt = ""
+    if columns[1:] and candidates.words[value].isdisjoint(OTHER_MEDIA):
+        doubt = f"several columns may be the {draft.quantity.name}: {', '.join(table.header[at] for at in columns[:4])}"
+    elif candidates.words[value] & OTHER_MEDIA:
+        raise draft.error("this column doesn't seem to be about electricity; if it is, name it in column", value)
+    elif candidates.words[value] & draft.quantity.other_words:
+        draft.notes.append(f"the column {found(table.header[value])} is read as the {draft.quantity.name}")
+    elif rivals and not candidates.is_named(value, draft.quantity.own_column):
+        draft.notes.append(f"the column {found(table.header[value])} is read, not {found(table.header[rivals[0]])}")
+    draft.listed = list(dict.fromkeys(columns + rivals))
+    draft.fill("column", draft.name(value), doubt, [draft.name(at) for at in draft.listed])
+    return value
+
+
+def choose_time_columns(draft: Draft, value: int) -> list[int]:
+    """Return the one to three columns with the time."""
+    ways, end = draft.candidates.times(value)
+    if draft.given.time_column is not None:
+        ways = [indices_of(draft.table, draft.given.time_column)]
+    elif draft.layout is PVWATTS:
+        ways = [indices_of(draft.table, ["Month", "Day", "Hour"])]
+    if not ways:
+        raise _missing_columns(draft)
+    names = [[draft.name(at) for at in way] if way[1:] else draft.name(way[0]) for way in ways]
+    is_open = bool(ways[1:]) and not draft.layout.value
+    draft.fill("time_column", names[0], "several columns may be the time" if is_open else "", names)
+    is_found_start = ways[0] in draft.candidates.times(value)[0] and draft.given.time_is != "end"
+    if end is not None and is_found_start:
+        draft.fill("end_column", draft.name(end))
+    return ways[0]
+
+
+def drop_footer(draft: Draft, times: list[int]) -> None:
+    """Leave out the rows at the end that have a text in place of a time."""
+    footer = list(takewhile(lambda row: not _may_be_time(time_text(row, times)), reversed(draft.rows)))
+    if footer and len(footer) < len(draft.rows) and draft.given.footer_rows is None:
+        del draft.rows[-len(footer) :]
+        draft.notes.append(f"its rows from {draft.table.place(footer[-1].line)} on have no time, and are left out")
+
+
+def choose_table(draft: Draft, value: int, times: list[int]) -> None:
+    """Ask which table to read if several tables have values for the same times."""
+    tables = rival_tables(draft.table, draft.rows, times, value)
+    if not tables:
+        return
+    totals = {line: sum(draft.numbers(value, rows)) for line, rows in tables.items()}
+    chosen = max(totals, key=totals.__getitem__) if draft.given.header_line is None else min(tables)
+    listed = ", ".join(f"{total:,.1f} below {draft.table.place(line)}" for line, total in totals.items())
+    doubt = f"it has several tables for the same times, which add up to {listed}"
+    draft.fill("header_line", chosen, doubt, list(tables))
+    draft.rows = tables[chosen]
+    draft.notes.append(f"of its tables for the same times, the one below {draft.table.place(chosen)} is read")
+
+
+def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
+    """Ask which rows to read if the times repeat, and another column distinguishes the rows."""
+    chosen: dict[str, str] = {}
+    while labels := telling_labels(draft.rows, [time_text(row, times) for row in draft.rows], value):
+        name = draft.table.header[labels.column]
+        if (
+            text := (draft.file.rows or {}).get(name)
+        ) is not None:  # it is the beginning of another label, as in "Hall East"
+            draft.rows = [row for row in draft.rows if row.cells[labels.column] == text] or draft.rows
+            return
+        if draft.given.rows is not None:
+            return
+        alternatives = [chosen | {name: kind} for kind in labels.kinds]
+        chosen = chosen | {name: labels.likeliest(draft.quantity)}
+        doubt = f"each time has several rows, which differ in {found(name)}"
+        draft.fill("rows", chosen, doubt, alternatives, labels.column)
+        draft.keep_rows({name: chosen[name]})
+
+
+def add_parts(draft: Draft, value: int) -> int:
+    """Propose adding the columns of further rates or phases.
+
+    Returns the main column, to which the others are added.
+    """
+    given = draft.given
+    parts = parts_with(value, draft.table, draft.candidates.numbers)
+    if given.plus is not None or draft.layout.value or len(parts) == 1:
+        return value
+    first, *others = without_double_counting(parts, draft.all_numbers)
+    if given.column is not None:
+        if others:
+            names = [draft.name(at) for at in parts if at != value]
+            draft.suggest("plus", names, "only one column is read, without the other rates or phases")
+        return value
+    draft.listed = list(dict.fromkeys(parts + draft.listed))
+    draft.fill("column", draft.name(first))
+    if others:
+        doubt = "its columns seem to be rates or phases, which have to be added"
+        draft.fill("plus", [draft.name(at) for at in others], doubt, [[]], first)
+    return first
+
+
+def _missing_columns(draft: Draft) -> DocumentError:
+    there = ", ".join(filter(None, draft.table.header))
+    return draft.error(
+        f"expected columns with the time and the {draft.quantity.name}, with values in them; there are {there}. "
+        "Set time_column and column beside file, or header_line if the names are in another line"
+    )
+
+
+def _may_be_time(text: str) -> bool:
+    return text[:1].isdigit() or TIME.match(text) is not None

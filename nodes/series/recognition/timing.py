@@ -1,0 +1,92 @@
+"""Recognises how the times of a series are meant."""
+
+import re
+from contextlib import suppress
+from datetime import datetime, time, timedelta
+from itertools import pairwise
+
+from nodes.documents.problems import DocumentError, found
+from nodes.series.layouts import (
+    PRICE,
+)
+from nodes.series.recognition.draft import Draft
+from nodes.series.times import Times, order_of_dates, time_text, zone_in
+
+_SHORTEST_DAY = timedelta(hours=23)
+_ROWS_TIMED = 100
+
+
+def find_zone_and_order(draft: Draft, times: list[int]) -> None:
+    """Fill in the time zone, and the order of day and month."""
+    zone = zone_in(" ".join(draft.table.header[at] for at in times)) or draft.layout.zone
+    if len(times) == 3:  # a typical year has no summer time
+        winter = datetime(2023, 1, 1, tzinfo=draft.zone)
+        standard = (winter.utcoffset() or timedelta()) - (winter.dst() or timedelta())
+        zone = f"{'-' if standard < timedelta() else '+'}{datetime.min + abs(standard):%H:%M}"  # noqa: DTZ901 - a duration
+    draft.fill("time_zone", zone or None)
+
+    texts = [time_text(row, times) for row in draft.rows]
+    order = draft.given.date_order or draft.layout.order or order_of_dates(texts)
+    if order is None and not draft.given.time_format and re.match(r"\d\d?([-/])\d\d?\1", texts[0]):
+        likeliest = "mdy" if texts[0].upper().endswith("M") else "dmy"
+        doubt = f"{found(texts[0])} may begin with the day or the month"
+        draft.fill("date_order", likeliest, doubt, ["dmy", "mdy"], times[0])
+    else:
+        draft.fill("date_order", order)
+
+
+def refuse_days(draft: Draft, times: list[int]) -> None:
+    """Raise an error if the rows are days or months, before the user is asked anything else."""
+    reader = Times(draft.table, draft.rows[0], times, draft.file, draft.zone)
+    if reader.typical_days:
+        return
+    written: set[datetime] = set()
+    for row in draft.rows[:_ROWS_TIMED]:
+        with suppress(DocumentError):  # how the times are meant isn't settled yet, so errors come later
+            written.update(time.replace(tzinfo=None) for time in reader.written(row))
+    steps = sorted(after - before for before, after in pairwise(sorted(written)))
+    if steps[1:] and steps[len(steps) // 2] >= _SHORTEST_DAY:
+        raise draft.error(
+            "its values are for days or longer, which is too coarse, because sums of days hide the peaks; export the "
+            "energy of each quarter of an hour, or at least of each hour",
+            times[0],
+        )
+
+
+def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: bool) -> None:
+    """Decide whether a row's time is the start or the end of its interval."""
+    if draft.given.time_is is not None:
+        return
+    if draft.candidates.is_end(times[-1]):
+        draft.fill("time_is", "end")
+        return
+    if len(times) == 2 and draft.candidates.counts_hours(times[1]):
+        is_from_zero = any(int(cell) == 0 for cell in draft.candidates.cells[times[1]])
+        draft.fill("time_is", "start" if is_from_zero else "end")
+        return
+
+    # No name tells it. But a meter's export of whole days that runs from 00:15 to 00:00 is stamped at the ends.
+    rows = draft.rows
+    reader = Times(draft.table, rows[0], times, draft.file, draft.zone)
+    outer = sorted({stamp.replace(tzinfo=None) for row in rows[:2] + rows[-2:] for stamp in reader.written(row)})
+    last = reader.written(rows[-1])[0].replace(tzinfo=None)
+    is_rising = rows[2:] and reader.written(rows[0])[0].time() < reader.written(rows[1])[0].time()
+    if is_rising and not reader.typical_days and last == datetime.combine(outer[-1], time()) < outer[-1]:
+        # The last row has the midnight that ends its day, with the date of that day.
+        outer.remove(last)
+        outer.append(last + timedelta(days=1))
+    first = outer[0]
+    midnight = time()
+    begins_after_a_step = False
+    if outer[1:] and first.time() != midnight:
+        step = outer[1] - first
+        begins_after_a_step = (first - step).time() == midnight
+    is_export = draft.quantity is not PRICE and not draft.candidates.is_named(value, draft.quantity.own_column)
+    has_end = draft.file.end_column is not None
+    ends_whole_days = is_export and not has_end and begins_after_a_step and outer[-1].time() == midnight
+    is_end = draft.layout.is_stamped_at_end or ends_whole_days
+    draft.fill("time_is", "end" if is_end else "start")
+    if is_end:
+        draft.notes.append("each time is read as the end of its interval")
+    elif is_energy and not has_end and first.time() != midnight:
+        draft.suggest("time_is", "end", "each time is read as the start of its interval")

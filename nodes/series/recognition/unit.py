@@ -1,0 +1,168 @@
+"""Recognises the unit of a series, and of a price's fees."""
+
+from itertools import pairwise
+from statistics import median
+
+from nodes.documents.problems import found
+from nodes.series.columns import MISSING
+from nodes.series.layouts import (
+    OTHER_MEDIA,
+    POWER_WORDS,
+    PRICE,
+    SUM_WORDS,
+)
+from nodes.series.recognition.draft import Draft
+from nodes.series.registers import only_rises
+from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
+
+_PER_KWH_MAX = 10.0
+"""Highest typical price that a column just called ``price`` is taken to have per kWh, in a currency of low value.
+
+Above this price, the user is asked for the unit.
+"""
+_USUAL_PER_KWH_MAX = 2.0
+"""Typical price above which the user gets a note that the column is read as per kWh."""
+_CENTS_PER_KWH_MIN = 3.0
+"""Typical price above which the user is asked whether the prices are in cents. Not for ``_SMALL_CURRENCIES``."""
+_SMALL_CURRENCIES = ("SEK", "NOK", "DKK", "CZK", "HUF", "JPY", "INR", "MXN", "ZAR")
+_UNSTATED_MAX = {"kW": 2_000, "kWh": 500}
+"""Largest plausible number in each unit. Larger whole numbers without a unit are more likely in W or Wh."""
+_PEAK_W_MIN = 1_000
+"""Lowest plausible peak in a column ``power_w``.
+
+Below this peak, the user is asked whether the values are kilowatts.
+"""
+_ROWS_COMPARED = 3_000
+_PLAIN_PRICE = "(energy)?price|preis|preco|prix|prijs|precio|pris"
+
+
+def find_unit(draft: Draft, value: int) -> None:
+    """Fill in the unit, with a doubt unless the file states the unit."""
+    is_price = draft.quantity is PRICE
+    unit, doubt = _stated_unit(draft, value)
+    if draft.given.unit is not None:
+        given = given_unit(draft.table, draft.given.unit, is_price=is_price)
+        if unit is not None and not doubt and (unit.factor, unit.is_energy) != (given.factor, given.is_energy):
+            draft.notes.append(f"the file says {unit.text}, and is read as {given.text}")
+        return
+    if is_price:
+        _price_unit(draft, value, Stated(unit, doubt))
+        return
+    is_labelled_power = not {"ac_power", "power"}.isdisjoint(draft.rows[0].cells)  # as in exports of databases
+    best = "kW" if draft.candidates.words[value] & POWER_WORDS or is_labelled_power else "kWh"
+    is_own_watts = draft.candidates.is_named(value, "powerw|w|watts")
+    peak_w = max(draft.numbers(value, draft.rows)) if is_own_watts else 0
+    if unit is None and not OTHER_MEDIA.isdisjoint(words_of(" ".join(_unit_cells(draft, value)))):
+        raise draft.error("its unit is one of gas or water; expected electrical power or energy", value)
+    if unit is None:
+        doubt = doubt or "is it power or energy? The column names no unit"
+        mentioned = stated_unit([*draft.titles, *draft.rows[0].cells], is_price=False).unit
+        best = _by_size(draft, best, value) if mentioned is None else mentioned.text
+    elif not doubt and 0 < peak_w < _PEAK_W_MIN:
+        doubt = f"the peak is {peak_w:g} W; are these kilowatts?"
+        best = "kW"
+    else:
+        best = unit.text
+    draft.fill("unit", best, doubt, ["kWh", "kW", "Wh", "W"], value)
+
+
+def _by_size(draft: Draft, unit: str, value: int) -> str:
+    """Return a smaller unit in place of kW or kWh if the numbers would otherwise amount to megawatts."""
+    numbers = draft.numbers(value, draft.rows[:_ROWS_COMPARED])
+    is_register = only_rises(numbers)
+    if is_register:
+        numbers = [after - before for before, after in pairwise(numbers)]
+    if max(numbers) <= _UNSTATED_MAX[unit]:
+        return unit
+    if all(number % 1 == 0 for number in numbers):
+        return unit.removeprefix("k")
+    # Meters count whole watt-hours, so large fractions are rather averages of watts.
+    return "W" if not is_register and max(numbers) > _UNSTATED_MAX["kW"] else unit
+
+
+def _price_unit(draft: Draft, value: int, stated: Stated) -> None:
+    if stated.unit is not None and not stated.doubt:
+        draft.fill("unit", stated.unit.text)
+        return
+    typical = median(map(abs, draft.numbers(value, draft.rows)))
+    cells = [draft.table.header[value], *_unit_cells(draft, value)]
+    per_kwh = stated_unit([*cells, "per kWh"], is_price=True).unit
+    assert per_kwh is not None
+    doubt = stated.doubt
+    if not doubt and not draft.candidates.is_named(value, _PLAIN_PRICE):
+        doubt = "is it per kWh or per MWh? The file names no unit"
+    elif not doubt and typical > (_PER_KWH_MAX if draft.currency in _SMALL_CURRENCIES else _CENTS_PER_KWH_MIN):
+        doubt = f"a typical price is {typical:g}, which is much for a kWh"
+    elif not doubt and typical > _USUAL_PER_KWH_MAX:
+        draft.suggest("unit", "ct/kWh", f"a typical price of {typical:g} is read as per kWh, and not taken for cents")
+    # The size of the numbers only orders what the user is offered.
+    per_mwh = per_kwh.text.replace("kWh", "MWh")
+    if stated.unit is not None and (stated.unit.factor < 1 or typical < 3):
+        best = stated.unit.text
+    elif not doubt or typical < 3:
+        best = per_kwh.text
+    elif typical > 45 and stated.unit is None:
+        best = per_mwh
+    else:
+        best = "ct/kWh"
+    draft.fill("unit", best, doubt, [per_kwh.text, per_mwh, "ct/kWh"], value)
+
+
+def _stated_unit(draft: Draft, column: int) -> Stated:
+    """Return the unit stated in a column's name and unit cells.
+
+    The fallback is the layout's unit, or a unit above the header.
+    """
+    is_price = draft.quantity is PRICE
+    names = [draft.table.header[column], "" if draft.unit_row is None else draft.unit_row.cells[column]]
+    cells = _unit_cells(draft, column)
+    stated = stated_unit(names, cells, is_price=is_price)
+    if stated.unit is not None or stated.doubt:
+        return stated
+    titles = [cell for cell in draft.titles if is_unit(cell, is_price=is_price)]
+    fallback = [draft.layout.unit] if draft.layout.unit else titles
+    return stated_unit(names, [*cells, *fallback], is_price=is_price)
+
+
+def _unit_cells(draft: Draft, value: int) -> list[str]:
+    """Return the texts of the column of units, and of a column ``currency``.
+
+    Of several columns of units, the next after the value counts, or else the last.
+    """
+    columns = [at for at in draft.unit_columns if at > value][:1] or draft.unit_columns[-1:]
+    if draft.quantity is PRICE and (currency := draft.table.find("currency")) is not None:
+        columns.append(currency)
+    cells: list[str] = []
+    for at in columns:
+        texts = list(dict.fromkeys(row.cells[at] for row in draft.rows if row.cells[at] not in MISSING))
+        if texts[1:]:
+            raise draft.error(
+                f"expected one unit, found {found(texts[0])} and {found(texts[1])}; choose one with rows", at
+            )
+        cells += texts
+    return cells
+
+
+def find_fees(draft: Draft, value: int) -> None:
+    """Find the columns that are added to the price, and their units."""
+    candidates = draft.candidates
+    is_plain = _stated_unit(draft, value).unit is None or bool(draft.unit_columns)
+    fees = {}
+    doubt = ""
+    doubtful = None
+    for at in candidates.fees(value):
+        name = draft.table.header[at]
+        unit, unit_doubt = stated_unit(
+            [name, "" if draft.unit_row is None else draft.unit_row.cells[at]], is_price=True
+        )
+        fees[name] = draft.file.unit if unit is None else unit.text
+        if unit is None and not is_plain:
+            unit_doubt = "is this fee per kWh or per MWh?"
+        if unit_doubt or not candidates.is_fee(at):
+            doubt = unit_doubt or "is this column added to the price?"
+            doubtful = at
+    including_words = SUM_WORDS - {"excl", "exc", "exkl", "excluding", "without", "ohne"}
+    if fees and candidates.words[value] & including_words:
+        draft.fill("fees", {}, "does it include the fees beside it?", [fees], value)
+    else:
+        draft.fill("fees", fees, doubt, [{}], doubtful)
