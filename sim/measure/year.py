@@ -177,6 +177,9 @@ class Year:
         if dates_s := self._log.site.get("timetable_s"):
             weeks = ceil((dates_s[1] - dates_s[0]) / WEEK_S)
             yield self._sentence("the timetable covers only a part of the run", dates_s[0], weeks * WEEK_S)
+        replay = self._log.scenario.fleet.replay
+        if replay is not None and (replay.from_ or replay.to) and self.until_s - self.from_s < WEEK_S:
+            yield self._sentence("fleet.replay.from and to must include all weekdays of the recording", 0, WEEK_S)
         if self._missing_hours:
             day, hour = divmod(min(self._missing_hours), 24)
             yield self._sentence(f"no part of the run is known to be like {_WEEKDAYS[day]} at {hour:02}:00", 0, WEEK_S)

@@ -82,6 +82,14 @@ def test_a_recorded_day_warns_that_it_stands_for_all_weekdays(tmp_path):
     assert any("all seven weekdays" in warning for warning in report.warnings)
 
 
+def test_one_day_out_of_a_longer_recording_gives_no_year(tmp_path):
+    stays = [("2026-06-01 10:00", "2026-06-01 12:00", 10), ("2026-06-06 10:00", "2026-06-06 12:00", 1)]
+    replay = {"path": "stays.csv", "site": "Yard", "time_zone": "Europe/Berlin", "to": "2026-06-02 00:00"}
+    (site,) = play(tmp_path, {"power": {"prices": 0.3}}, stays=stays, fleet={"replay": replay}).power
+    assert site.bill_per_year_minor is None
+    assert "all weekdays of the recording" in site.why_no_year
+
+
 def test_the_busiest_day_has_the_peak_of_quieter_days(tmp_path):
     (site,) = yard(tmp_path, "saturday.csv", {"demand_charge_per_kw": 10}, start="2026-06-06 00:00").power
     assert site.bill_per_year_minor == pytest.approx(130 * 30 * 365 / 7 + 12 * 20 * 10_00, abs=1)
