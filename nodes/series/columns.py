@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import pairwise
 from math import isfinite, nan
 
 from nodes.documents.columns import named_column
@@ -29,12 +30,15 @@ from nodes.series.units import UNIT_WORDS, stated_unit, words_of
 
 MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None")
 """The texts that downloads have in place of a missing value."""
-_END_WORDS = word_set("end ende ending until bis to tot fim fin")
+_END_WORDS = word_set("end ende ending until bis to tot fim fin til till slut")
 _JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
 _WEATHER_WORDS = word_set("temperature temperatur temperatura temperatuur buitentemperatuur irradiance")
+_REACTIVE_WORDS = word_set("react reactive reaktiv reattiva reactiva reativa blindleistung blindarbeit blindenergie")
+_OTHER_UNIT = re.compile(r"[(\[]([km]?(v|a|va|varh?|\u03a9)|hz|%|°c|\u2103)[)\]]", re.IGNORECASE)
+"""Matches the unit of another quantity that inverters and meters log, such as ``(V)``."""
 _HOUR_WORDS = word_set("hour hours hora ora stunde heure uur")
 _START_WORDS = word_set(
-    "start from von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
+    "start from fra fran von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
 )
 _TIME_WORDS = (
     _START_WORDS | _END_WORDS | word_set("time timestamp datetime date datum data zeit zeitstempel unix epoch")
@@ -167,6 +171,8 @@ class Candidates:
         columns = narrowed(
             self.numbers,
             lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
+            lambda at: self.has_unit(at, quantity) or not _OTHER_UNIT.search(self._table.header[at]),
+            lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS),
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),
             lambda at: not self.words[at] & (quantity.other_words | REGISTER_WORDS),
@@ -206,7 +212,7 @@ class Candidates:
         """
         header = self._table.header
         # Of tables side by side with the same header, only the value's own counts.
-        begins = [at for at in self._times if header[at] == header[self._times[0]]]
+        begins = [at for at in self._times if header[at] == header[self._times[0]] and at - 1 not in self._times]
         begin = max((at for at in begins[1:] if at < value), default=0)
         stop = min((at for at in begins[1:] if at > value), default=len(header))
         columns = [at for at in self._times if begin <= at < stop and at != value]
@@ -219,6 +225,7 @@ class Candidates:
             [at for at in starts or ends if at not in clocks],
             lambda at: re.search(r"\d", self.cells[at][0]),
             lambda at: self.varies(at) or clocks,
+            lambda at: not clocks or not self._is_coarser(at, clocks[0]),
             self._has_clock,
             lambda at: "utc" in self.words[at],
             lambda at: self.words[at] & _START_WORDS,
@@ -268,6 +275,10 @@ class Candidates:
     def _has_clock(self, at: int) -> bool:
         return any(_WITH_CLOCK.search(cell) for cell in self.cells[at][:3])
 
+    def _is_coarser(self, at: int, clock: int) -> bool:
+        """Whether a column has whole times that change far more rarely than a time of day, as a time of revision does."""
+        return self._has_clock(at) and 2 * _changes(self.cells[at]) < _changes(self.cells[clock])
+
     def _has_times(self, at: int) -> bool:
         first = self.cells[at][0]
         if _TIME_AS_NUMBER.fullmatch(first):
@@ -276,6 +287,10 @@ class Candidates:
             with suppress(ValueError):
                 return bool(weekdays(first))
         return TIME.match(first) is not None or self.counts_hours(at)
+
+
+def _changes(cells: list[str]) -> int:
+    return sum(before != after for before, after in pairwise(cells))
 
 
 def _bare(text: str) -> str:

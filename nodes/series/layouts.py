@@ -33,12 +33,14 @@ class Quantity:
 POWER_WORDS = word_set("power leistung wirkleistung potencia puissance load last demand")
 _AMOUNT = POWER_WORDS | word_set("energy energie energia wirkenergie energiemenge menge value wert messwert")
 _TAKEN = word_set(
-    "netzlast load last lastgang verbrauch stromverbrauch gesamtverbrauch consumption consumed consumo consommation verbruik usage"
+    "netzlast load last lastgang verbrauch stromverbrauch gesamtverbrauch consumption consumed consumo consommation verbruik usage "
+    "forbrug forbruk forbrukning kulutus"
 )
 _IMPORTED = word_set("bezug netzbezug restnetzbezug restverbrauch import imported afname levering offtake purchased")
 _GENERATED = word_set(
     "photovoltaik photovoltaic photovoltaics "
-    "solar pv erzeugung gesamterzeugung ertrag yield production produktion produced generation generated geracao"
+    "solar pv erzeugung gesamterzeugung ertrag yield production produktion produced generation generated geracao "
+    "pac produzione produccion producao productie opbrengst produksjon tuotanto"
 )
 _EXPORTED = word_set(
     "einspeisung netzeinspeisung einspeiser export exported feed injectie injection teruglevering returned invoeding"
@@ -116,6 +118,7 @@ LAYOUTS = {
     "Octopus consumption": Layout("intervalstart", "consumption", unit="kWh", quantity=LOAD),
     "Energinet": Layout("(hour|time)(utc|dk)", "(spot|dayahead)price(dkk|eur)", ".*dkk", "/MWh", "Europe/Copenhagen"),
     "PVGIS": Layout("hsun|gi", "p", unit="W", has_footer=True, quantity=SOLAR),
+    "Enedis": Layout("horodate", is_stamped_at_end=True),
     "a meter's readings": Layout("(mess|ablese)zeitpunkt", is_stamped_at_end=True),
 }
 

@@ -112,11 +112,17 @@ class Reader:
             return DocumentError([problem])
         others = list(self._other_trials(file, recognition))
         key = self.quantity.key
-        if best.summary.is_never_dark and any(doubt.key in _SELECTING for doubt in doubts):
-            lines = [f"Choose one of these readings, if any is the site's {key}:"]
+        how = (
+            f"paste it as the key {key} of the site"
+            if self.has_site
+            else "pass its keys with --set, or paste it into a site"
+        )
+        is_no_plant = best.summary.is_never_dark and any(doubt.key in _SELECTING for doubt in doubts)
+        if is_no_plant or recognition.is_unit_open:
+            lines = [f"Choose the reading whose total and peak are right, if there is one, and {how}:"]
             lines += (self._comment({}, trial) for trial in (best, *others))
         else:
-            lines = [f"Check this reading, and paste it in place of the site's {key}:", self._line(best)]
+            lines = [f"Check the total and the peak of this reading, and {how}:", self._line(best)]
             lines.append(f"# gives {best.summary}")
             lines += (self._comment(best.keys, other) for other in others)
         return UncertainFileError([replace(problem, message="\n".join([problem.message, *lines]))])

@@ -36,7 +36,7 @@ class SeriesFile(BaseModel):
     signed: bool | None = None
     """Whether a load's values below 0 are power that the site's existing solar plant feeds in. Only for a load."""
     negative: Literal["standby", "generation"] | None = None
-    """What solar power below 0 is: the inverter's own use, which counts as 0, or the generated power. Only for solar power."""
+    """The meaning of solar power below 0: the inverter's own use, which counts as 0, or the generated power. Only for solar power."""
     unit: str | None = None
     """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh`` per interval; or such as ``EUR/MWh`` and
     ``ct/kWh``.

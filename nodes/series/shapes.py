@@ -11,6 +11,7 @@ from nodes.documents.tables import Row, Table
 from nodes.series.columns import indices_of
 from nodes.series.series_file import SeriesFile
 from nodes.series.times import CLOCK, CLOCKS, TIME
+from nodes.series.units import stated_unit
 
 _TIME_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d|1\d{9}(\d{3})?")
 _MIDNIGHT = re.compile(r"[ T]+(00?:00(:00)?|12:00(:00)? ?AM)$")
@@ -94,6 +95,7 @@ def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
         if file.day_columns is not None:
             raise table.error(table.header_line, None, "day_columns: expected a column with the date before these")
         return table
+    unit, doubt = stated_unit([table.header[columns[0]]], is_price=False)
     return _DaysTable(
         table.path,
         ["date", "start", "value", "label"],
@@ -102,7 +104,7 @@ def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
         table.encoding,
         b"",
         warnings=(*table.warnings, f"each row is read as a day of {len(columns)} intervals"),
-        titles=table.titles,
+        titles=table.titles if unit is None or doubt else (*table.titles, [unit.text]),
         days=table,
         date_column=date_column,
         interval_columns=columns,

@@ -6,11 +6,7 @@ Otherwise ``reader`` refuses the file. All doubts are collected first, so that t
 from nodes.documents.problems import DocumentError
 from nodes.documents.tables import Row
 from nodes.series.columns import MISSING
-from nodes.series.layouts import (
-    LOAD,
-    PRICE,
-    SOLAR,
-)
+from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.recognition import selection, timing, unit, values
 from nodes.series.recognition.draft import Draft
 from nodes.series.times import TIME, time_text

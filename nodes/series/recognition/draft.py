@@ -10,10 +10,7 @@ from nodes.documents.problems import DocumentError, found
 from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row, Table
 from nodes.series.columns import Candidates, Numbers, index_of, layout_of
-from nodes.series.layouts import (
-    PRICE,
-    Quantity,
-)
+from nodes.series.layouts import PRICE, Quantity
 from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
 from nodes.series.times import TIME
@@ -40,6 +37,8 @@ class Draft:
         self.layout = layout_of(table, quantity)
         self.titles = [cell for cells in table.titles for cell in cells if cell]
         self.doubts: list[Doubt] = []
+        self.is_unit_open = False
+        """Whether nothing in the file makes one unit likelier than another."""
         self.alternatives: dict[str, list[object]] = {}
         """Other values that the filled keys may have."""
         self.notes = list(table.warnings)
@@ -48,7 +47,7 @@ class Draft:
         """The rows that are to be read."""
         self.row_count = len(self.rows)
         self.empty_cells(given.missing or [])
-        self.unit_row = None
+        self.unit_row: Row | None = None
         while self.rows[1:] and _has_no_values(self.rows[0]):
             self.unit_row = self.rows.pop(0)
         self.listed: list[int] = []

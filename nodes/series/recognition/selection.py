@@ -6,11 +6,7 @@ from itertools import takewhile
 from nodes.documents.problems import DocumentError, found
 from nodes.series.columns import index_of, indices_of
 from nodes.series.labels import telling_labels
-from nodes.series.layouts import (
-    AREAS,
-    OTHER_MEDIA,
-    PVWATTS,
-)
+from nodes.series.layouts import AREAS, OTHER_MEDIA, PVWATTS
 from nodes.series.recognition.draft import Draft
 from nodes.series.stacked import rival_tables
 from nodes.series.sums import parts_with, without_double_counting

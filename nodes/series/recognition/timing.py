@@ -6,9 +6,7 @@ from datetime import datetime, time, timedelta
 from itertools import pairwise
 
 from nodes.documents.problems import DocumentError, found
-from nodes.series.layouts import (
-    PRICE,
-)
+from nodes.series.layouts import PRICE
 from nodes.series.recognition.draft import Draft
 from nodes.series.times import Times, order_of_dates, time_text, zone_in
 
@@ -48,7 +46,7 @@ def refuse_days(draft: Draft, times: list[int]) -> None:
     if steps[1:] and steps[len(steps) // 2] >= _SHORTEST_DAY:
         raise draft.error(
             "its values are for days or longer, which is too coarse, because sums of days hide the peaks; export the "
-            "energy of each quarter of an hour, or at least of each hour",
+            "energy of each quarter of an hour, or at least of each hour. If the file has such values, set time_column",
             times[0],
         )
 
@@ -88,5 +86,5 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
     draft.fill("time_is", "end" if is_end else "start")
     if is_end:
         draft.notes.append("each time is read as the end of its interval")
-    elif is_energy and not has_end and first.time() != midnight:
+    elif (is_energy or (is_export and begins_after_a_step)) and not has_end and first.time() != midnight:
         draft.suggest("time_is", "end", "each time is read as the start of its interval")

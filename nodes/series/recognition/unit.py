@@ -5,12 +5,7 @@ from statistics import median
 
 from nodes.documents.problems import found
 from nodes.series.columns import MISSING
-from nodes.series.layouts import (
-    OTHER_MEDIA,
-    POWER_WORDS,
-    PRICE,
-    SUM_WORDS,
-)
+from nodes.series.layouts import OTHER_MEDIA, POWER_WORDS, PRICE, SUM_WORDS
 from nodes.series.recognition.draft import Draft
 from nodes.series.registers import only_rises
 from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
@@ -25,6 +20,7 @@ _USUAL_PER_KWH_MAX = 2.0
 _CENTS_PER_KWH_MIN = 3.0
 """Typical price above which the user is asked whether the prices are in cents. Not for ``_SMALL_CURRENCIES``."""
 _SMALL_CURRENCIES = ("SEK", "NOK", "DKK", "CZK", "HUF", "JPY", "INR", "MXN", "ZAR")
+_ENERGY_WORDS = frozenset({"energy", "energie", "energia"})
 _UNSTATED_MAX = {"kW": 2_000, "kWh": 500}
 """Largest plausible number in each unit. Larger whole numbers without a unit are more likely in W or Wh."""
 _PEAK_W_MIN = 1_000
@@ -58,6 +54,10 @@ def find_unit(draft: Draft, value: int) -> None:
         doubt = doubt or "is it power or energy? The column names no unit"
         mentioned = stated_unit([*draft.titles, *draft.rows[0].cells], is_price=False).unit
         best = _by_size(draft, best, value) if mentioned is None else mentioned.text
+        # Small numbers are nearly always kWh, but large whole numbers are watts as often as watt-hours.
+        is_named_as_energy = not draft.candidates.words[value].isdisjoint(_ENERGY_WORDS | draft.quantity.words)
+        is_register = only_rises(draft.numbers(value, draft.rows[:_ROWS_COMPARED]))
+        draft.is_unit_open = mentioned is None and best == "Wh" and not (is_named_as_energy or is_register)
     elif not doubt and 0 < peak_w < _PEAK_W_MIN:
         doubt = f"the peak is {peak_w:g} W; are these kilowatts?"
         best = "kW"

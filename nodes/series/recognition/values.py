@@ -4,9 +4,7 @@ import re
 from itertools import pairwise
 
 from nodes.series.columns import MISSING
-from nodes.series.layouts import (
-    REGISTER_WORDS,
-)
+from nodes.series.layouts import REGISTER_WORDS
 from nodes.series.recognition.draft import Draft
 from nodes.series.registers import only_rises
 from nodes.series.units import words_of

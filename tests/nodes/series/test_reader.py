@@ -108,7 +108,7 @@ def test_a_markets_residual_load_is_never_advised_as_solar_power(read, paste):
     )
     text = day(header, "{a};5{v};3{v};{v}", usual=0, hour=12)
     assert paste(text, SOLAR, "several columns").file.column.startswith("Photovoltaik")
-    with pytest.raises(DocumentError, match="Choose one") as refusal:
+    with pytest.raises(DocumentError, match="Choose the reading") as refusal:
         read(text.replace("Photovoltaik", "Pumpspeicher"), SOLAR)
     assert "\nsolar: " not in str(refusal.value)
 

@@ -1,0 +1,58 @@
+"""Invented files with the oddities of utilities' and inverters' exports."""
+
+from datetime import datetime, timedelta
+
+import pytest
+
+from nodes.series.layouts import LOAD, SOLAR
+from nodes.series.recognition import UncertainFileError
+from tests.nodes.series.exports import BERLIN
+
+
+def export(header, row, first_hour=0):
+    """Return 47 hourly rows. ``{n}`` is 5 in the rows of 13:00, and otherwise 1."""
+    times = (datetime.fromisoformat("2026-06-15") + timedelta(hours=first_hour + hour) for hour in range(47))
+    return "\n".join([header, *(row.format(at=at, n=5 if at.hour == 13 else 1) for at in times)])
+
+
+def total_and_peak_hour(series):
+    peak = max(series.entries, key=lambda entry: entry.value)
+    return sum(entry.value for entry in series.entries) / 1000, datetime.fromtimestamp(peak.from_s, BERLIN).hour
+
+
+@pytest.mark.parametrize(
+    ("text", "hour"),
+    [
+        (export("Date,Time,kWh", "{at:%d/%m/%Y},{at:%I %p},{n}").replace("AM", "a.m.").replace("PM", "p.m."), 13),
+        (export("date,revision date,start time,kWh", "{at:%F},{at:%F} 23:18:33,{at:%R},{n}"), 13),
+        (export("bis;bis;kW", "{at:%F};{at:%R};{n}", first_hour=1), 12),
+        (export("Horodate;Valeur (W)", "{at:%FT%T}+02:00;{n}000", first_hour=1), 12),
+    ],
+    ids=["hours without minutes", "a time of revision", "one name for date and time", "Enedis"],
+)
+def test_odd_columns_of_times_keep_the_peak_in_its_hour(read, text, hour):
+    assert total_and_peak_hour(read(text)) == (55, hour)
+
+
+def test_an_inverters_other_quantities_are_no_solar_power(read):
+    text = export("Time,PV (V),PV reactive (kW),Inverter (kW)", "{at},{n}00,{n}0,{n}")
+    assert total_and_peak_hour(read(text, SOLAR)) == (55, 13)
+
+
+def test_power_that_begins_one_step_after_midnight_gets_a_warning(read):
+    assert "time_is" in str(read(export("time,Wert (kW)", "{at},{n}", first_hour=1)).notes)
+    assert "time_is" not in str(read(export("time,Wert (kW)", "{at},{n}", first_hour=5)).notes)
+
+
+def test_neither_watts_nor_watt_hours_are_advised_without_a_hint(read, paste):
+    with pytest.raises(UncertainFileError, match="Choose the reading") as refusal:
+        read(export("time,value", "{at},{n}000"))
+    assert "\nload:" not in str(refusal.value)
+    assert all(f"unit: {unit}}}" in str(refusal.value) for unit in ("W", "Wh"))
+    assert paste(export("time,energy", "{at},{n}000"), LOAD, "names no unit").unit.text == "Wh"
+
+
+def test_a_table_of_days_has_the_unit_of_its_columns(read):
+    header = ",".join(f"kW_{number}" for number in range(1, 49))
+    series = read(f"date,{header}\n2026-06-15{',2' * 48}\n2026-06-16{',3' * 48}", day_columns=[2, 49])
+    assert series.unit.text == "kW"
