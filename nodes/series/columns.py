@@ -36,6 +36,8 @@ _WEATHER_WORDS = word_set("temperature temperatur temperatura temperatuur buiten
 _REACTIVE_WORDS = word_set("react reactive reaktiv reattiva reactiva reativa blindleistung blindarbeit blindenergie")
 _OTHER_UNIT = re.compile(r"[(\[]([km]?(v|a|va|varh?|\u03a9)|hz|%|°c|\u2103)[)\]]", re.IGNORECASE)
 """Matches the unit of another quantity that inverters and meters log, such as ``(V)``."""
+_CODES_MAX = 60
+"""Number of distinct values up to which a column may be a part of the time, a rate or a status."""
 _HOUR_WORDS = word_set("hour hours hora ora stunde heure uur")
 _START_WORDS = word_set(
     "start from fra fran von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
@@ -188,9 +190,11 @@ class Candidates:
             """Return how many cells aren't zero; 0 for a constant column."""
             return sum(bool(cell.strip("0.,")) for cell in self.cells[at]) if self.varies(at) else 0
 
-        def rank(at: int) -> tuple[bool, int]:
-            is_named_so = bool(self.words[at] & quantity.words)
-            return is_named_so and self.varies(at), telling_cells(at)
+        def rank(at: int) -> tuple[bool, bool, int]:
+            """Prefer a fitting name, and then measurements to codes such as a month's number."""
+            is_named_so = bool(self.words[at] & quantity.words) and self.varies(at)
+            is_measured = len(set(self.cells[at])) > _CODES_MAX
+            return is_named_so, is_measured, telling_cells(at)
 
         return sorted(columns, key=rank, reverse=True)
 

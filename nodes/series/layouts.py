@@ -31,7 +31,9 @@ class Quantity:
 
 
 POWER_WORDS = word_set("power leistung wirkleistung potencia puissance load last demand")
-_AMOUNT = POWER_WORDS | word_set("energy energie energia wirkenergie energiemenge menge value wert messwert")
+_AMOUNT = POWER_WORDS | word_set(
+    "energy energie energia energija energi wirkenergie energiemenge menge value wert messwert"
+)
 _TAKEN = word_set(
     "netzlast load last lastgang verbrauch stromverbrauch gesamtverbrauch consumption consumed consumo consommation verbruik usage "
     "forbrug forbruk forbrukning kulutus"

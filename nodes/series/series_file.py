@@ -38,7 +38,7 @@ class SeriesFile(BaseModel):
     negative: Literal["standby", "generation"] | None = None
     """The meaning of solar power below 0: the inverter's own use, which counts as 0, or the generated power. Only for solar power."""
     unit: str | None = None
-    """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh`` per interval; or such as ``EUR/MWh`` and
+    """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh``, ``Ws`` per interval; or such as ``EUR/MWh`` and
     ``ct/kWh``.
     """
     rows: dict[str, str] | None = None

@@ -13,7 +13,8 @@ from nodes.series.series_file import SeriesFile
 from nodes.series.times import CLOCK, CLOCKS, TIME
 from nodes.series.units import stated_unit
 
-_TIME_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d|1\d{9}(\d{3})?")
+_DATE_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d")
+_UNIX_TIME = re.compile(r"1\d{9}(\d{3})?")
 _MIDNIGHT = re.compile(r"[ T]+(00?:00(:00)?|12:00(:00)? ?AM)$")
 _DAY_MINUTES = 1_440
 _INTERVALS_PER_DAY = (24, 48, 96, 144, 288)
@@ -21,7 +22,12 @@ _FIRST_ROWS = 20
 
 
 def _is_time(cell: str) -> bool:
-    return bool(TIME.match(cell) or _TIME_AS_NUMBER.fullmatch(cell))
+    return _is_date(cell) or bool(_UNIX_TIME.fullmatch(cell))
+
+
+def _is_date(cell: str) -> bool:
+    """Whether a cell may be a day. A meter's number of ten digits would pass as a Unix time."""
+    return bool(TIME.match(cell) or _DATE_AS_NUMBER.fullmatch(cell))
 
 
 def numbered_header(rows: list[Row]) -> Row | None:
@@ -90,7 +96,7 @@ def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
                 f"day_columns: expected columns for equal intervals of a day, such as 24 or 96, found {len(columns)}"
             )
             raise table.error(table.header_line, first, message)
-    date_column = next((at for row in rows for at in range(columns.start) if _is_time(row.cells[at])), None)
+    date_column = next((at for row in rows for at in range(columns.start) if _is_date(row.cells[at])), None)
     if date_column is None:
         if file.day_columns is not None:
             raise table.error(table.header_line, None, "day_columns: expected a column with the date before these")

@@ -191,6 +191,7 @@ def _written(text: str, order: DateOrder | None) -> datetime:
     if of_pvgis := _OF_PVGIS.fullmatch(text):
         return datetime.strptime(of_pvgis[1] + of_pvgis[2], "%Y%m%d%H").replace(tzinfo=UTC)
     start = re.split(r"\s(?:-|\u2013|to|bis)\s", text)[0]  # ENTSO-E writes "start (CEST) - end"
+    start = start.removesuffix(" DST")  # marks summer time, and names no zone
     start = re.sub(r" [A-Z]{3,4}(?=[-+]\d{4}$)", " ", start)  # of "CEST+0200", the offset says it all
     return written_time(re.sub(r"(?<=:\d\d) \(([A-Z]+)\)$", r" \1", start), order)
 

@@ -19,8 +19,11 @@ _WATTS = re.compile(
 """Matches a unit of power or energy in any spelling, such as ``K Wh``, ``energyKWh`` and ``kilowatt-hours``."""
 _BRACKETS = re.compile(r"[(\[]([^)\]]*)[)\]]")
 _SIGNS = {"c€": "eurocent", "R$": "brl", "US$": "usd", "$": "dollar", "€": "eur", "£": "gbp", "¢": "cent", "/": "per"}
+_DIRECTED = re.compile(r"\b[APRQ][-+](?![^\W_])")
+"""Matches a meter's code for active or reactive energy or power, with its direction."""
+_DIRECTIONS = {"A+": "import", "P+": "import", "A-": "export", "P-": "export"}
 _SYNONYMS = {"euro": "eur", "euros": "eur", "pro": "per", "je": "per", "por": "per"}
-_POWER_UNITS = {name.lower(): name for name in ("W", "kW", "MW", "Wh", "kWh", "MWh")}
+_POWER_UNITS = {name.lower(): name for name in ("W", "kW", "MW", "Wh", "kWh", "MWh", "Ws")}
 _CURRENCIES = word_set("eur usd brl gbp chf sek nok dkk pln czk cad aud nzd huf ron bgn jpy inr mxn zar")
 _CENTS = word_set("ct cts cent cents eurocent eurocents eurct centavo centavos centimes pence øre ore rp rappen")
 _MONEY = _CURRENCIES | _CENTS | word_set("dollar dollars kr")
@@ -71,6 +74,7 @@ def words_of(name: str) -> list[str]:
         return f" {(watts['prefix'] or '')[:1].lower()}w{'h' if watts['hours'] else ''} "
 
     text = _WATTS.sub(unit_word, unicodedata.normalize("NFC", name))
+    text = _DIRECTED.sub(lambda code: f" {_DIRECTIONS.get(code[0], 'reactive')} ", text)
     for sign, word in _SIGNS.items():
         text = text.replace(sign, f" {word} ")
     spaced = re.sub(r"(?<=[a-z])(?=[A-Z])", " ", text)
@@ -114,8 +118,9 @@ def _power_unit(parts: list[_Part]) -> Stated:
     for words, is_strict in parts:
         for at, word in enumerate(words):
             is_letter = word == "w" and not is_strict and (has_brackets or at + 1 < len(words))  # as in "Hall W"
+            is_wind_speed = word == "ws" and not is_strict
             is_of_price = "per" in words[:at][-1:]
-            if word not in _POWER_UNITS or is_letter or is_of_price:
+            if word not in _POWER_UNITS or is_letter or is_wind_speed or is_of_price:
                 continue
             names.append(_POWER_UNITS[word])
             nearby = words if is_strict else words[max(0, at - 1) : at + 2]
@@ -126,6 +131,8 @@ def _power_unit(parts: list[_Part]) -> Stated:
                 unknown += [other for other in words if other not in _KNOWN and not other.isdigit()]
     if not names:
         return Stated(None)
+    if names[-1] == "Ws":
+        return Stated(Unit(1 / 3_600, "Ws", is_energy=True), _doubt(unknown, names))
     factor = {"k": 1e3, "M": 1e6}.get(names[-1][0], 1)
     return Stated(Unit(factor, names[-1], is_energy=names[-1].endswith("h")), _doubt(unknown, names))
 

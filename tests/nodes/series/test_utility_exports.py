@@ -27,8 +27,9 @@ def total_and_peak_hour(series):
         (export("date,revision date,start time,kWh", "{at:%F},{at:%F} 23:18:33,{at:%R},{n}"), 13),
         (export("bis;bis;kW", "{at:%F};{at:%R};{n}", first_hour=1), 12),
         (export("Horodate;Valeur (W)", "{at:%FT%T}+02:00;{n}000", first_hour=1), 12),
+        (export("Start Time,Energy [Ws]", "{at} DST,{n}x").replace("1x", "3600000").replace("5x", "18000000"), 13),
     ],
-    ids=["hours without minutes", "a time of revision", "one name for date and time", "Enedis"],
+    ids=["hours without minutes", "a time of revision", "one name for date and time", "Enedis", "DST and watt-seconds"],
 )
 def test_odd_columns_of_times_keep_the_peak_in_its_hour(read, text, hour):
     assert total_and_peak_hour(read(text)) == (55, hour)
@@ -54,5 +55,14 @@ def test_neither_watts_nor_watt_hours_are_advised_without_a_hint(read, paste):
 
 def test_a_table_of_days_has_the_unit_of_its_columns(read):
     header = ",".join(f"kW_{number}" for number in range(1, 49))
-    series = read(f"date,{header}\n2026-06-15{',2' * 48}\n2026-06-16{',3' * 48}", day_columns=[2, 49])
+    series = read(f"meter,date,{header}\n1234567890,2026-06-15{',2' * 48}", day_columns=[3, 50])
     assert series.unit.text == "kW"
+
+
+def test_measurements_are_advised_before_codes(paste):
+    rows = [f"2026-06-15 {n // 4:02}:{n % 4 * 15:02},{n % 3 + 1},{n * 7 % 96},kWh" for n in range(96)]
+    assert paste("\n".join(["time,Block,Netz,unit", *rows]), LOAD, "several columns").file.column == "Netz"
+
+
+def test_a_meters_export_is_not_added_to_its_import(read):
+    assert total_and_peak_hour(read(export("time,A- (kWh),A+ (kWh)", "{at},{n}0,{n}"))) == (55, 13)
