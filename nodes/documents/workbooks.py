@@ -78,7 +78,7 @@ def parse_workbook(content: bytes, name: str, sheet: str | None, fits: Callable[
     return replace(taken, is_alone=False, warnings=(warning,))
 
 
-def tables_in(content: bytes, name: str) -> Sequence[Table]:
+def tables_in(content: bytes, name: str) -> Sequence[_Sheet]:
     """Return the tables of all visible sheets. Raises ``DocumentError``."""
     return _tables(content, name, None, "")
 

@@ -28,7 +28,7 @@ from nodes.series.series_file import Column
 from nodes.series.times import CLOCKS, TIME, weekdays
 from nodes.series.units import UNIT_WORDS, stated_unit, words_of
 
-MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None")
+MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None", "No Data")
 """The texts that downloads have in place of a missing value."""
 _END_WORDS = word_set("end ende ending until bis to tot fim fin til till slut")
 _JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
@@ -113,7 +113,8 @@ class Numbers:
         try:
             value = number(_bare(text), self._mark)
         except ValueError as error:
-            raise self._table.error(row.line, self._column, str(error)) from None
+            hint = "" if re.search(r"\d", text) else "; if that stands for no value, list it in missing beside file"
+            raise self._table.error(row.line, self._column, f"{error}{hint}") from None
         if not isfinite(value):
             raise self._table.error(row.line, self._column, f"expected a number, found {found(text)}")
         return value
@@ -191,9 +192,9 @@ class Candidates:
             return sum(bool(cell.strip("0.,")) for cell in self.cells[at]) if self.varies(at) else 0
 
         def rank(at: int) -> tuple[bool, bool, int]:
-            """Prefer a fitting name, and then measurements to codes such as a month's number."""
+            """Prefer a fitting name, and then measurements to codes, and to a day's total that each row repeats."""
             is_named_so = bool(self.words[at] & quantity.words) and self.varies(at)
-            is_measured = len(set(self.cells[at])) > _CODES_MAX
+            is_measured = len(set(self.cells[at])) > _CODES_MAX and 10 * _changes(self.cells[at]) > telling_cells(at)
             return is_named_so, is_measured, telling_cells(at)
 
         return sorted(columns, key=rank, reverse=True)

@@ -8,6 +8,8 @@ from nodes.series.layouts import OTHER_MEDIA, PRICE, Quantity
 from nodes.series.units import is_unit, words_of
 
 _KINDS_MAX = 200
+_LABEL_WORDS = (1, 2, 3, None)
+"""How many of a cell's words may be its label, or None for all. "Meter 7 day" and "Meter 7 night" take turns."""
 _REPEATS_MIN = 30
 _REPEATED_SHARE = 0.02
 """Share of repeated times that the end of summer time can explain.
@@ -55,8 +57,10 @@ def telling_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Lab
 def _all_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Iterator[Labels]:
     for at in range(len(rows[0].cells)):
         cells = [row.cells[at] for row in rows]
-        first_words = [cell.partition(" ")[0] for cell in cells]  # "Import day" and "Import night" take turns
-        for labels in (first_words, cells):
+        distinct = set(cells)
+        for words in _LABEL_WORDS:
+            beginnings = {cell: " ".join(cell.split(" ")[:words]) for cell in distinct}
+            labels = [beginnings[cell] for cell in cells]
             kinds = list(dict.fromkeys(labels))
             if at != value and len(kinds) <= min(_KINDS_MAX, len(times) / 2):
                 yield Labels(at, kinds, len(set(zip(times, labels, strict=True))))

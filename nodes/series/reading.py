@@ -1,6 +1,6 @@
 """Reads a file into intervals with a value each, as a complete ``SeriesFile`` says."""
 
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from datetime import datetime, time, timedelta, tzinfo
@@ -112,6 +112,8 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
         raise table.error(table.header_line, columns.time[0], f"its times don't exist in {times.zone}; check time_zone")
     if unit.is_energy and not file.running_total:
         stamped = _without_spacer_rows(stamped, notes)
+    if file.repeats is not None:
+        stamped = _without_repeats(stamped, times, notes, keeps_last=file.repeats == "last")
     if file.time_is == "end":
         entries = _by_ends(table, columns, times, stamped)
     else:
@@ -231,6 +233,19 @@ def _with_autumn_in_order(stamped: _Stamped, times: Times) -> _Stamped:
     return ordered
 
 
+def _without_repeats(stamped: _Stamped, times: Times, notes: list[str], *, keeps_last: bool) -> _Stamped:
+    """Keep one row with a value for each time, except in the hour that is repeated when summer time ends."""
+    lines: dict[datetime, list[int]] = defaultdict(list)
+    for row, written, value in stamped:
+        if not isnan(value) and not times.is_repeated(written):
+            lines[written].append(row.line)
+    choose = max if keeps_last else min
+    kept_lines = {written: choose(rivals) for written, rivals in lines.items()}
+    kept = [(row, written, value) for row, written, value in stamped if kept_lines.get(written, row.line) == row.line]
+    notes.append(f"repeats leaves out {len(stamped) - len(kept):,} of its {len(stamped):,} rows")
+    return kept
+
+
 def _without_spacer_rows(stamped: _Stamped, notes: list[str]) -> _Stamped:
     """Leave out the empty rows of a column with longer intervals than the table, such as hours beside quarters of
     an hour.
@@ -290,7 +305,7 @@ def _by_starts(
 
 
 def _contradiction(table: Table, columns: Columns, line: int, other_line: int, when: str) -> DocumentError:
-    advice = "keep one of them, or check rows, time_zone and time_column"
+    advice = "check rows, time_zone and time_column, or keep one of them with repeats: first or last"
     return table.error(line, columns.value, f"{table.place(other_line)} has another value for {when}; {advice}")
 
 

@@ -52,6 +52,10 @@ class SeriesFile(BaseModel):
     """Number of rows at the end that are left out."""
     missing: Annotated[list[str], Field(max_length=100)] | None = None
     """Texts that stand for a missing value, besides the usual texts such as ``NaN``."""
+    repeats: Literal["first", "last"] | None = None
+    """The row that counts if several rows have different values for the same time. Without this key, such rows are an error."""
+    sheet: Annotated[str, Field(min_length=1)] | None = None
+    """Sheet of a workbook. Default: the only sheet with a table of times."""
     records: str | None = None
     """Path to the list of rows in a JSON file, such as ``energy.values``."""
     day_columns: Annotated[list[Column], Field(min_length=2, max_length=2)] | None = None

@@ -42,8 +42,8 @@ _HOURS = 24
 _LISTS_SHOWN = 10
 _METER_ID_CHARS_MIN = 22
 """Number of characters from which a number counts as a column's name, such as a meter's id. No value is so long."""
-_TIME_FORMAT = re.compile(r"\W*($|dd|yy|mm\W|tt\W|hh)", re.IGNORECASE)
-"""Matches the cell that a row of units has in the column of times: nothing, or a format such as ``dd.mm.yyyy``."""
+_TIME_FORMAT = re.compile(r"\W*($|dd|yy|mm\W|tt\W|hh|[\w/]+ \([-+]\d\d:\d\d\)$)", re.IGNORECASE)
+"""Matches the cell that a row of units has in the column of times: nothing, a format such as ``dd.mm.yyyy``, or a zone."""
 
 
 def table_of(file: str | SeriesFile) -> Table:
@@ -67,7 +67,7 @@ def _parsed(file: SeriesFile) -> Table:
     if is_json(content):
         return _from_json(content, path, file.records)
     if is_workbook(content):
-        return _from_workbook(content, path, _header_finder(file))
+        return _from_workbook(content, file)
     beginning = content[:1000].lstrip(b"\xef\xbb\xbf \t\r\n")
     if beginning.startswith((b"<?xml", b"<Publication_MarketDocument", b"<feed")):
         return _as_table(path, b"", (), _from_xml(content, path))
@@ -121,7 +121,7 @@ def _header_above_times(rows: list[Row]) -> Row | None:
     timed_runs = (list(run) for is_timed, run in groupby(rows, has_time) if is_timed)
     longest = max(timed_runs, key=len, default=[])
     if not longest:
-        return None
+        return next(filter(_names_intervals, rows), None)  # the days may be numbers, such as 20260615
     rows_from_run = rows[rows.index(longest[0]) :]
     if 3 * sum(map(has_time, rows_from_run)) < len(rows_from_run):  # a date in a title
         return None
@@ -138,10 +138,16 @@ def _names_intervals(row: Row) -> bool:
     return sum(bool(CLOCKS.fullmatch(cell)) for cell in row.cells) >= _HOURS
 
 
-def _from_workbook(content: bytes, path: str, find_header: _FindHeader) -> Table:
-    table = parse_workbook(content, path, None, bool, "your spreadsheet program, by saving that sheet alone")
-    rows = list(islice(replace(table, header=[], header_line=0).rows(), _FIRST_ROWS))
-    header = find_header(rows) or Row(table.header_line, table.header)
+def _from_workbook(content: bytes, file: SeriesFile) -> Table:
+    def first_rows(sheet: Table) -> list[Row]:
+        return list(islice(replace(sheet, header=[], header_line=0).rows(), _FIRST_ROWS))
+
+    def has_series(sheet: Table) -> bool:
+        return _header_above_times(first_rows(sheet)) is not None
+
+    table = parse_workbook(content, file.file, file.sheet, has_series, "sheet")
+    rows = first_rows(table)
+    header = _header_finder(file)(rows) or Row(table.header_line, table.header)
     titles = tuple(row.cells for row in rows if row.line < header.line)
     return replace(table, header=header.cells, header_line=header.line, titles=titles)
 

@@ -12,6 +12,8 @@ NumbersOf = Callable[[int], list[float]]
 """Returns the numbers in a column."""
 _OBIS_QUANTITY = re.compile(r"\b[1-4]\.\d+\.(?=\d)")
 """Matches ``1.8.`` of a meter's code ``1.8.2``, whose last number is the rate."""
+_SOLAR_FLOW = re.compile("(pv|solar) to ", re.IGNORECASE)
+"""Matches the beginning of a name for one of a plant's flows, such as "PV to battery"."""
 _TOTAL_TOLERANCE = 0.02
 
 
@@ -26,6 +28,8 @@ def parts_with(value: int, table: Table, columns: Sequence[int]) -> list[int]:
 
 
 def _stem(name: str) -> list[str]:
+    if flow := _SOLAR_FLOW.match(name):
+        return [flow[0]]
     words = [word for word in words_of(_OBIS_QUANTITY.sub("", name)) if word not in PART_WORDS and not word.isdecimal()]
     return [*_OBIS_QUANTITY.findall(name), *words]
 

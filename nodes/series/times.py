@@ -15,12 +15,12 @@ from nodes.series.layouts import ZONES
 from nodes.series.series_file import SeriesFile
 
 _HALF_DAY = r"\s?[AaPp]\.?[Mm]\b\.?"
-CLOCK = re.compile(rf"(?:\d\d?:\d\d(:\d\d)?({_HALF_DAY})?|\d\d?{_HALF_DAY})")
+CLOCK = re.compile(rf"(?:\d\d?:\d\d(:\d\d(\.\d+)?)?({_HALF_DAY})?|\d\d?{_HALF_DAY})")
 """Matches a time of day, such as ``13:00``, ``1:00 PM`` or ``1 p.m.``."""
 CLOCKS = re.compile(rf"(?P<clock>{CLOCK.pattern})( ?[-\u2013] ?{CLOCK.pattern})?")
 """Matches a time of day, or a range of two times."""
 TIME = re.compile(
-    r"\d{4}([-/.])\d\d?\1\d|[^\W\d]{2,12}\.?,? [\d./-]{6,10} \d\d?:\d\d|\d\d?([-/.])\d\d?\2\d\d|\d{8}[:T]\d|\D{0,30}\d\d?:\d\d"
+    r"\d{4}([-/.])\d\d?\1\d|[^\W\d]{2,12}\.?,? [\d./-]{6,10} \d\d?:\d\d|\d\d?([-/.])\d\d?\2\d\d|\d{8}[:T]\d|[^\d(]{0,30}\d\d?:\d\d"
     r"|(\w+\.?,? )?(\d\d?\.?[-/ ](de )?[^\W\d]{3,9}\.?[-/ ](de )?\d\d|[^\W\d]{3,9}\.? \d\d?,? \d{4}\b)"
     rf"|\d\d?{_HALF_DAY}$"
 )

@@ -37,6 +37,7 @@ _SERIES_KEYS = (
     "plus",
     "minus",
     "records",
+    "repeats",
     "header_line",
     "day_columns",
 )
@@ -85,13 +86,13 @@ def _kind_of(path: Path) -> _Kind:
     from nodes.documents.tables import encoding_of, read_content
     from nodes.documents.workbooks import is_workbook
 
-    if path.suffix.lower() not in (".yaml", ".yml") and _is_series(path):
-        return "series"
     content = read_content(str(path))
-    if content.lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<?xml"):  # only series are read from XML
-        return "series"
     if is_workbook(content):
         return _kind_of_workbook(path)
+    if path.suffix.lower() not in (".yaml", ".yml") and _is_series(path):
+        return "series"
+    if content.lstrip(b"\xef\xbb\xbf \t\r\n").startswith(b"<?xml"):  # only series are read from XML
+        return "series"
     text = content.decode(encoding_of(content, str(path))) if content else ""
     keys = _json_keys(text) if is_json(content) else set(re.findall(r"(?m)^['\"]?(\w+)['\"]?\s*:", text))
     if keys & _POINTS_KEYS and not keys & _SCENARIO_KEYS:
@@ -105,14 +106,15 @@ def _kind_of(path: Path) -> _Kind:
     return _kind_of_table(path)
 
 
-def _is_series(path: Path) -> bool:
+def _is_series(path: Path, sheet: str | None = None) -> bool:
     """Whether a file is a known download of prices or power, or has rows at regular times that aren't sessions."""
     from nodes.documents import DocumentError
+    from nodes.series.series_file import SeriesFile
     from nodes.series.sources import table_of
     from sim.cli.shown_series import has_series
 
     try:
-        return has_series(table_of(str(path)))
+        return has_series(table_of(SeriesFile(file=str(path), sheet=sheet)))
     except DocumentError:
         return False
 
@@ -135,9 +137,13 @@ def _kind_of_workbook(path: Path) -> _Kind:
     from sim.scenario.schema import ReplayColumns
 
     tables = tables_in(read_content(str(path)), str(path))
+    if len(tables) == 1 and _is_series(path):
+        return "series"
     if any(has_sessions(table, ReplayColumns()) for table in tables):
         return "sessions"
     likely = [table for table in tables if has_places(table)] or tables
+    if not any(map(has_places, tables)) and any(_is_series(path, table.name) for table in tables):
+        return "series"
     return "points" if any(_kind_of_rows(table) == "points" for table in likely) else "sessions"
 
 

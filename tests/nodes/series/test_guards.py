@@ -7,6 +7,7 @@ from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.reader import read_series
 from nodes.series.recognition import UncertainFileError
+from nodes.series.series_file import SeriesFile
 from tests.nodes.series.exports import BERLIN, QUARTERS, START, quarters, spans_of, values_of
 
 
@@ -254,3 +255,23 @@ def test_a_price_that_is_likely_in_cents_is_asked_about(paste):
 def test_a_price_that_may_be_in_cents_is_noted(read, price, is_noted):
     series = read(f"time,price\n2026-06-01 00:00,{price}", PRICE, time_zone="UTC")
     assert any("for cents" in note for note in series.notes) is is_noted
+
+
+def test_of_several_sheets_the_one_with_times_is_read_or_sheet_chooses(tmp_path):
+    path = str(tmp_path / "meters.xlsx")
+    book = Workbook()
+    for row in (["name", "value"], ["customer", 7], ["meter", 8], ["rate", 9]):
+        book.active.append(row)
+
+    def add_meter(name, power_kw):
+        sheet = book.create_sheet(name)
+        for row in (["time", "kW"], ["2026-06-15 00:00", power_kw], ["2026-06-15 01:00", power_kw]):
+            sheet.append(row)
+        book.save(path)
+
+    add_meter("Hall", 2)
+    assert read_series(path, BERLIN, LOAD).entries[0].value == 2_000
+    add_meter("Yard", 3)
+    with pytest.raises(DocumentError, match="'Hall', 'Yard' all have such a table; choose one with sheet"):
+        read_series(path, BERLIN, LOAD)
+    assert read_series(SeriesFile(file=path, sheet="Yard"), BERLIN, LOAD).entries[0].value == 3_000

@@ -4,6 +4,7 @@ from datetime import datetime, timedelta
 
 import pytest
 
+from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD, SOLAR
 from nodes.series.recognition import UncertainFileError
 from tests.nodes.series.exports import BERLIN
@@ -24,7 +25,7 @@ def total_and_peak_hour(series):
     ("text", "hour"),
     [
         (export("Date,Time,kWh", "{at:%d/%m/%Y},{at:%I %p},{n}").replace("AM", "a.m.").replace("PM", "p.m."), 13),
-        (export("date,revision date,start time,kWh", "{at:%F},{at:%F} 23:18:33,{at:%R},{n}"), 13),
+        (export("date,revision date,start time,kWh", "{at:%F},{at:%F} 23:18:33,{at:%T}.000,{n}"), 13),
         (export("bis;bis;kW", "{at:%F};{at:%R};{n}", first_hour=1), 12),
         (export("Horodate;Valeur (W)", "{at:%FT%T}+02:00;{n}000", first_hour=1), 12),
         (export("Start Time,Energy [Ws]", "{at} DST,{n}x").replace("1x", "3600000").replace("5x", "18000000"), 13),
@@ -66,3 +67,44 @@ def test_measurements_are_advised_before_codes(paste):
 
 def test_a_meters_export_is_not_added_to_its_import(read):
     assert total_and_peak_hour(read(export("time,A- (kWh),A+ (kWh)", "{at},{n}0,{n}"))) == (55, 13)
+
+
+def test_a_meters_rates_in_rows_are_read_together(paste):
+    text = export("time,meter,kWh", "{at},Meter 7 rate {n},{n}\n{at},Meter 8 rate {n},0")
+    assert total_and_peak_hour(paste(text, LOAD, "several rows")) == (55, 13)
+
+
+def test_a_plants_flows_are_added_below_a_row_with_the_zone_and_the_units(paste):
+    text = export("timestamp,PV to grid,PV to battery\nEurope/Berlin (+02:00),kWh,kWh", "{at},{n},{n}").replace(
+        ",1,1", ",0,0"
+    )
+    assert total_and_peak_hour(paste(text, SOLAR, "have to be added")) == (20, 13)
+
+
+def test_a_days_total_in_each_row_is_not_advised(paste):
+    times = [datetime.fromisoformat("2026-06-01") + timedelta(hours=hour) for hour in range(24 * 62)]
+    rows = [f"{at},{at:%j},{number % 70},kWh" for number, at in enumerate(times)]
+    assert paste("\n".join(["time,Daily,Hourly,unit", *rows]), LOAD, "several columns").file.column == "Hourly"
+
+
+def test_days_may_be_numbers_below_a_header_of_times(read):
+    header = ",".join(f"{hour}:00" for hour in range(24))
+    assert total_and_peak_hour(read(f"Date,{header}\n20260615{',1' * 23},2", unit="kWh")) == (25, 23)
+
+
+@pytest.mark.parametrize(("repeats", "total"), [("first", 55), ("last", 59)])
+def test_a_time_with_two_values_is_refused_until_one_is_chosen(read, repeats, total):
+    text = export("time,kWh", "{at},{n}") + "\n2026-06-15 13:00,9\n2026-06-15 13:00,"
+    with pytest.raises(DocumentError, match="repeats: first or last"):
+        read(text)
+    assert total_and_peak_hour(read(text, repeats=repeats)) == (total, 13)
+
+
+def test_repeats_keeps_both_hours_at_the_end_of_summer_time(read):
+    rows = [f"2026-10-25 0{hour}:00,1" for hour in (0, 1, 2, 2, 3, 4)]
+    assert len(read("\n".join(["time,kWh", *rows]), repeats="first").entries) == 6
+
+
+def test_a_word_among_the_numbers_names_the_key_for_missing_values(read):
+    with pytest.raises(DocumentError, match="list it in missing"):
+        read(export("time,kWh", "{at},{n}").replace(",5", ",offline"))
