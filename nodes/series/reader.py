@@ -118,7 +118,7 @@ class Reader:
             else "pass its keys with --set, or paste it into a site"
         )
         is_no_plant = best.summary.is_never_dark and any(doubt.key in _SELECTING for doubt in doubts)
-        if is_no_plant or recognition.is_unit_open:
+        if is_no_plant or recognition.is_guess:
             lines = [f"Choose the reading whose total and peak are right, if there is one, and {how}:"]
             lines += (self._comment({}, trial) for trial in (best, *others))
         else:

@@ -18,7 +18,17 @@ _WATTS = re.compile(
 )
 """Matches a unit of power or energy in any spelling, such as ``K Wh``, ``energyKWh`` and ``kilowatt-hours``."""
 _BRACKETS = re.compile(r"[(\[]([^)\]]*)[)\]]")
-_SIGNS = {"c€": "eurocent", "R$": "brl", "US$": "usd", "$": "dollar", "€": "eur", "£": "gbp", "¢": "cent", "/": "per"}
+_SIGNS = {
+    "°C": "celsius",
+    "c€": "eurocent",
+    "R$": "brl",
+    "US$": "usd",
+    "$": "dollar",
+    "€": "eur",
+    "£": "gbp",
+    "¢": "cent",
+    "/": "per",
+}
 _DIRECTED = re.compile(r"\b[APRQ][-+](?![^\W_])")
 """Matches a meter's code for active or reactive energy or power, with its direction."""
 _DIRECTIONS = {"A+": "import", "P+": "import", "A-": "export", "P-": "export"}

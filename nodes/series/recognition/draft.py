@@ -37,8 +37,8 @@ class Draft:
         self.layout = layout_of(table, quantity)
         self.titles = [cell for cells in table.titles for cell in cells if cell]
         self.doubts: list[Doubt] = []
-        self.is_unit_open = False
-        """Whether nothing in the file makes one unit likelier than another."""
+        self.is_guess = False
+        """Whether nothing in the file makes one unit or column likelier than another."""
         self.alternatives: dict[str, list[object]] = {}
         """Other values that the filled keys may have."""
         self.notes = list(table.warnings)

@@ -7,6 +7,7 @@ import pytest
 from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD, SOLAR
 from nodes.series.recognition import UncertainFileError
+from nodes.series.units import stated_unit
 from tests.nodes.series.exports import BERLIN
 
 
@@ -108,3 +109,35 @@ def test_repeats_keeps_both_hours_at_the_end_of_summer_time(read):
 def test_a_word_among_the_numbers_names_the_key_for_missing_values(read):
     with pytest.raises(DocumentError, match="list it in missing"):
         read(export("time,kWh", "{at},{n}").replace(",5", ",offline"))
+
+
+def test_no_column_is_advised_if_neither_a_name_nor_a_unit_tells(read, paste):
+    with pytest.raises(UncertainFileError, match="Choose the reading"):
+        read(export("time,north,south", "{at},{n},1{n}"))
+    assert paste(export("time,import north,import south", "{at},{n},0"), LOAD, "several").file.column == "import north"
+
+
+def test_a_single_column_is_advised_as_solar_power_although_it_never_stops(paste):
+    assert "doesn't stop at night" in str(paste(export("time,value", "{at},{n}"), SOLAR, "names no unit").notes)
+
+
+@pytest.mark.parametrize(("name", "is_price"), [("air (°C)", True), ("WS", False)])
+def test_the_weather_has_no_unit_of_a_series(name, is_price):
+    assert stated_unit([name], is_price=is_price).unit is None
+
+
+def test_a_whole_time_is_preferred_to_a_date_with_a_time_of_day(read):
+    assert read(export("date,time,stamp,kWh", "{at:%F},{at:%R},{at}+02:00,{n}")).file.time_column == "stamp"
+
+
+def test_a_constant_column_is_not_advised_for_its_name(paste):
+    assert paste(export("time,usage limit (kW),hall (kW)", "{at},9,{n}"), LOAD, "several").file.column == "hall (kW)"
+
+
+def test_a_number_that_looks_like_a_serial_date_may_be_a_value(read):
+    assert total_and_peak_hour(read(export("time,hall", "{at},4{n}000"), unit="W")) == (47 * 41 + 8, 13)
+
+
+def test_a_table_without_a_header_may_have_unix_times(read):
+    rows = [f"{1_781_474_400 + 3_600 * hour},2" for hour in range(5)]
+    assert total_and_peak_hour(read("\n".join(rows), unit="kW")) == (10, 0)
