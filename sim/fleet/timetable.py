@@ -262,9 +262,11 @@ class Timetable:
             days = [day for day in days if day.weekday() in numbers]
         for day in days:
             out, back = (self._on(day, self._cell(row, key)) for key in ("out", "back"))
-            if back < out and _CLOCK.fullmatch(self._cell(row, "back")):
+            has_date = not _CLOCK.fullmatch(self._cell(row, "back"))
+            if back < out and not has_date:
                 back += timedelta(days=1)
-            if back <= out:
+            # A trip across the yard may take under a minute. Without dates, equal times may also mean a whole day.
+            if back < out or (back == out and not has_date):
                 raise ValueError("expected a time after the vehicle has left")
             yield out, back
 

@@ -209,3 +209,9 @@ def test_keys_name_a_timetables_columns_and_units(tmp_path, amount, keys):
 def test_a_refused_timetable_names_the_key_that_helps(tmp_path, keys, advice):
     with pytest.raises(DocumentError, match=advice):
         wanted_wh(tmp_path, 50, **keys)
+
+
+def test_a_dated_trip_may_end_in_the_minute_in_which_it_begins(tmp_path):
+    assert warnings_of(tmp_path, "vehicle,out,back,kwh\n7,2026-06-01 06:00,2026-06-01 06:00,1\n") == []
+    with pytest.raises(DocumentError, match="after the vehicle has left"):
+        warnings_of(tmp_path, "vehicle,out,back,kwh\n7,06:00,06:00,1\n")
