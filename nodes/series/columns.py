@@ -28,7 +28,8 @@ from nodes.series.series_file import Column
 from nodes.series.times import CLOCKS, TIME, weekdays
 from nodes.series.units import UNIT_WORDS, stated_unit, words_of
 
-MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None", "No Data")
+MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None", "No Data",
+           "unavailable", "unknown")  # fmt: skip
 """The texts that downloads have in place of a missing value."""
 _END_WORDS = word_set("end ende ending until bis to tot fim fin til till slut")
 _JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
@@ -174,7 +175,7 @@ class Candidates:
         columns = narrowed(
             self.numbers,
             lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
-            lambda at: self.has_unit(at, quantity) or not _OTHER_UNIT.search(self._table.header[at]),
+            lambda at: not self._has_other_unit(at, quantity),
             lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS),
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),
@@ -184,6 +185,8 @@ class Candidates:
             lambda at: self.words[at] & quantity.words and self._has_only(at, words),
             lambda at: self._has_only(at, words),
         )
+        if any("ac" in self.words[at] for at in columns):  # an inverter's input is more than the site gets
+            columns = narrowed(columns, lambda at: "dc" not in self.words[at])
         if quantity is not PRICE and all(self._has_only(at, words) for at in columns):  # one amount as energy and power
             columns = narrowed(columns, lambda at: self.words[at] & {"wh", "kwh", "mwh"})
 
@@ -201,7 +204,9 @@ class Candidates:
 
     def rivals(self, value: int, quantity: Quantity, layout: Layout) -> list[int]:
         """Return the columns besides ``value`` whose names also fit the quantity."""
-        others = [at for at in self.numbers if at != value and not self.is_fee(at)]
+        others = [
+            at for at in self.numbers if at != value and not self.is_fee(at) and not self._has_other_unit(at, quantity)
+        ]
         if layout.value:
             return [at for at in others if self.is_named(at, layout.value)]
         return [at for at in others if self.words[at] & quantity.words or self.has_unit(at, quantity)]
@@ -273,6 +278,9 @@ class Candidates:
     def varies(self, at: int) -> bool:
         """Whether a column has at least two different values."""
         return any(cell != self.cells[at][0] for cell in self.cells[at])
+
+    def _has_other_unit(self, at: int, quantity: Quantity) -> bool:
+        return _OTHER_UNIT.search(self._table.header[at]) is not None and not self.has_unit(at, quantity)
 
     def _has_only(self, at: int, words: frozenset[str]) -> bool:
         return self.words[at] <= words | UNIT_WORDS | FILLERS | {"c", "p"} and bool(self.words[at])

@@ -1,12 +1,16 @@
 """Finds the column that distinguishes rows with the same time, such as rows for import and rows for export."""
 
+import re
 from collections.abc import Iterator, Sequence
 from typing import NamedTuple
 
 from nodes.documents.tables import Row
-from nodes.series.layouts import OTHER_MEDIA, PRICE, Quantity
+from nodes.series.columns import narrowed
+from nodes.series.layouts import OTHER_MEDIA, PRICE, SOLAR, Quantity
 from nodes.series.units import is_unit, words_of
 
+_OBIS_IMPORT = re.compile(r"\b1\.(8|9|29)\.\d")
+_OBIS_EXPORT = re.compile(r"\b2\.(8|9|29)\.\d")
 _KINDS_MAX = 200
 _LABEL_WORDS = (1, 2, 3, None)
 """How many of a cell's words may be its label, or None for all. "Meter 7 day" and "Meter 7 night" take turns."""
@@ -27,15 +31,18 @@ class Labels(NamedTuple):
     distinct_rows: int
     """Number of different pairs of a time and a label."""
 
-    def likeliest(self, quantity: Quantity) -> str:
-        """Return the first label that doesn't name another quantity.
-
-        For a load, "Export" and "m³" name other quantities.
-        """
-        units = [kind for kind in self.kinds if is_unit(kind, is_price=quantity is PRICE)]
+    def fitting(self, quantity: Quantity) -> list[str]:
+        """Return the labels that fit a quantity best. For a load, "Export" and "m³" name other quantities."""
         other_words = quantity.other_words | OTHER_MEDIA
-        fitting = (kind for kind in units or self.kinds if other_words.isdisjoint(words_of(kind)))
-        return next(fitting, self.kinds[0])
+        best = narrowed(
+            list(range(len(self.kinds))),
+            lambda at: is_unit(self.kinds[at], is_price=quantity is PRICE),
+            lambda at: other_words.isdisjoint(words_of(self.kinds[at])),
+            lambda at: quantity.words.intersection(words_of(self.kinds[at])),
+            lambda at: quantity.general_words.intersection(words_of(self.kinds[at])),
+            lambda at: (_OBIS_EXPORT if quantity is SOLAR else _OBIS_IMPORT).search(self.kinds[at]),
+        )
+        return [self.kinds[at] for at in best]
 
 
 def telling_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Labels | None:

@@ -11,7 +11,7 @@ from pathlib import Path
 from typing import Any
 
 from nodes.documents.problems import DocumentError
-from nodes.series.layouts import SOLAR, Quantity
+from nodes.series.layouts import PRICE, SOLAR, Quantity
 from nodes.series.reading import Series, read_recognised
 from nodes.series.recognition import Recognition, UncertainFileError
 from nodes.series.series_file import SeriesFile
@@ -118,9 +118,9 @@ class Reader:
             else "pass its keys with --set, or paste it into a site"
         )
         is_no_plant = best.summary.is_never_dark and any(doubt.key in _SELECTING for doubt in doubts)
-        if is_no_plant or recognition.is_guess:
+        if is_no_plant or (recognition.is_guess and self.quantity is not PRICE):
             lines = [f"Choose the reading whose total and peak are right, if there is one, and {how}:"]
-            lines += (self._comment({}, trial) for trial in (best, *others))
+            lines += (f"  {self._line(trial)}\n  # gives {trial.summary}" for trial in (best, *others))
         else:
             lines = [f"Check the total and the peak of this reading, and {how}:", self._line(best)]
             lines.append(f"# gives {best.summary}")

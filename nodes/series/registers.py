@@ -121,6 +121,6 @@ def _by_quarters(energies: list[Entry]) -> list[Entry]:
 def _spread(before: Entry, after: Entry) -> Iterator[Entry]:
     """Yield the energy between two readings in equal parts of an hour or less."""
     parts = ceil((after.from_s - before.from_s) / HOUR_S)
-    edges_s = [before.from_s + (after.from_s - before.from_s) * at // parts for at in range(parts)]
+    edges_s = [before.from_s + ceil((after.from_s - before.from_s) * at / parts) for at in range(parts)]
     for from_s, until_s in pairwise([*edges_s, after.from_s]):
         yield Entry(from_s, after.line, until_s, round((after.value - before.value) / parts, 6))

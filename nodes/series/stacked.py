@@ -1,5 +1,6 @@
-"""Finds stacked tables in a file: several tables below each other, each under the same header."""
+"""Finds stacked tables in a file: several tables below each other, each under a header."""
 
+import re
 from bisect import bisect
 from collections.abc import Sequence
 from dataclasses import replace
@@ -18,11 +19,29 @@ def rival_tables(table: Table, rows: Sequence[Row], times: list[int], value: int
     timed = [row for row in rows if TIME.match(time_text(row, times))]
     if not timed or sum(time_text(row, times) == time_text(timed[0], times) for row in timed) == 1:
         return {}
-    all_rows = replace(table, header=[*table.header, ""], titles=()).without_broken_rows().rows()
-    header_lines = [table.header_line, *(row.line for row in all_rows if row.cells[:-1] == table.header)]
+    header_lines = _header_lines(table)
     by_header = groupby(timed, lambda row: header_lines[bisect(header_lines, row.line) - 1])
     tables = {line: list(group) for line, group in by_header}
     beginnings = {time_text(group[0], times) for group in tables.values()}
     values_by_row = zip(*([row.cells[value] for row in group] for group in tables.values()), strict=False)
     disagree = any(len(set(cells)) > 1 for cells in values_by_row)
     return tables if len(beginnings) == 1 and disagree else {}
+
+
+def without_other_tables(table: Table, rows: list[Row], times: list[int], value: int) -> list[Row]:
+    """Leave out the rows below other headers, in a file that repeats its header, such as for each day's import."""
+    other_lines = [row.line for row in rows if _is_name(row.cells[value]) and _is_name(time_text(row, times))]
+    own_lines = set(_header_lines(table) if other_lines else ())
+    if len(own_lines) < 2:
+        return rows
+    lines = sorted([*own_lines, *other_lines])
+    return [row for row in rows if lines[bisect(lines, row.line) - 1] in own_lines]
+
+
+def _header_lines(table: Table) -> list[int]:
+    all_rows = replace(table, header=[*table.header, ""], titles=()).without_broken_rows().rows()
+    return [table.header_line, *(row.line for row in all_rows if row.cells[:-1] == table.header)]
+
+
+def _is_name(cell: str) -> bool:
+    return re.fullmatch(r"\D+", cell) is not None

@@ -38,7 +38,7 @@ class Draft:
         self.titles = [cell for cells in table.titles for cell in cells if cell]
         self.doubts: list[Doubt] = []
         self.is_guess = False
-        """Whether nothing in the file makes one unit or column likelier than another."""
+        """Whether nothing in the file makes one unit, column or kind of rows likelier than another."""
         self.alternatives: dict[str, list[object]] = {}
         """Other values that the filled keys may have."""
         self.notes = list(table.warnings)

@@ -4,11 +4,11 @@ import re
 from itertools import takewhile
 
 from nodes.documents.problems import DocumentError, found
-from nodes.series.columns import index_of, indices_of
+from nodes.series.columns import index_of, indices_of, narrowed
 from nodes.series.labels import telling_labels
 from nodes.series.layouts import AREAS, OTHER_MEDIA, PVWATTS
 from nodes.series.recognition.draft import Draft
-from nodes.series.stacked import rival_tables
+from nodes.series.stacked import rival_tables, without_other_tables
 from nodes.series.sums import parts_with, without_double_counting
 from nodes.series.times import TIME, time_text
 
@@ -44,8 +44,18 @@ def choose_value_column(draft: Draft, currency: str) -> int:
     elif rivals and not candidates.is_named(value, draft.quantity.own_column):
         draft.notes.append(f"the column {found(table.header[value])} is read, not {found(table.header[rivals[0]])}")
     draft.listed = list(dict.fromkeys(columns + rivals))
+    draft.is_guess |= _has_equal(draft, value, columns)
     draft.fill("column", draft.name(value), doubt, [draft.name(at) for at in draft.listed])
     return value
+
+
+def _has_equal(draft: Draft, value: int, columns: list[int]) -> bool:
+    """Whether another column with varying values, and not a further rate or phase, is named as fittingly as ``value``."""
+    candidates = draft.candidates
+    parts = parts_with(value, draft.table, columns)
+    others = [at for at in columns if at not in parts and candidates.varies(at)]
+    best = narrowed([value, *others], lambda at: candidates.words[at] & draft.quantity.words)
+    return best != [value]
 
 
 def choose_time_columns(draft: Draft, value: int) -> list[int]:
@@ -76,6 +86,10 @@ def drop_footer(draft: Draft, times: list[int]) -> None:
 
 def choose_table(draft: Draft, value: int, times: list[int]) -> None:
     """Ask which table to read if several tables have values for the same times."""
+    own_rows = without_other_tables(draft.table, draft.rows, times, value)
+    if left_out := len(draft.rows) - len(own_rows):
+        draft.notes.append(f"{left_out:,} rows below other headers are left out; header_line chooses another header")
+        draft.rows = own_rows
     tables = rival_tables(draft.table, draft.rows, times, value)
     if not tables:
         return
@@ -101,7 +115,9 @@ def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
         if draft.given.rows is not None:
             return
         alternatives = [chosen | {name: kind} for kind in labels.kinds]
-        chosen = chosen | {name: labels.likeliest(draft.quantity)}
+        likeliest, *equals = labels.fitting(draft.quantity)
+        draft.is_guess |= bool(equals)
+        chosen = chosen | {name: likeliest}
         doubt = f"each time has several rows, which differ in {found(name)}"
         draft.fill("rows", chosen, doubt, alternatives, labels.column)
         draft.keep_rows({name: chosen[name]})

@@ -63,7 +63,7 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
         draft.fill("time_is", "start" if is_from_zero else "end")
         return
 
-    # No name tells it. But a meter's export of whole days that runs from 00:15 to 00:00 is stamped at the ends.
+    # No name tells it. But a meter's export that begins at 00:15 is stamped at the ends.
     rows = draft.rows
     reader = Times(draft.table, rows[0], times, draft.file, draft.zone)
     outer = sorted({stamp.replace(tzinfo=None) for row in rows[:2] + rows[-2:] for stamp in reader.written(row)})
@@ -81,10 +81,15 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
         begins_after_a_step = (first - step).time() == midnight
     is_export = draft.quantity is not PRICE and not draft.candidates.is_named(value, draft.quantity.own_column)
     has_end = draft.file.end_column is not None
-    ends_whole_days = is_export and not has_end and begins_after_a_step and outer[-1].time() == midnight
-    is_end = draft.layout.is_stamped_at_end or ends_whole_days
+    # Hours that begin at 01:00 may also be a day of another time zone.
+    is_of_whole_days = begins_after_a_step and (first.hour == 0 or outer[-1].time() == midnight)
+    is_end = draft.layout.is_stamped_at_end or (is_export and not has_end and is_of_whole_days)
     draft.fill("time_is", "end" if is_end else "start")
     if is_end:
         draft.notes.append("each time is read as the end of its interval")
-    elif (is_energy or (is_export and begins_after_a_step)) and not has_end and first.time() != midnight:
+    elif (
+        (is_energy or (draft.quantity is not PRICE and begins_after_a_step))
+        and not has_end
+        and first.time() != midnight
+    ):
         draft.suggest("time_is", "end", "each time is read as the start of its interval")

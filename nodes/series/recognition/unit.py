@@ -54,7 +54,7 @@ def find_unit(draft: Draft, value: int) -> None:
         doubt = doubt or "is it power or energy? The column names no unit"
         mentioned = stated_unit([*draft.titles, *draft.rows[0].cells], is_price=False).unit
         best = _by_size(draft, best, value) if mentioned is None else mentioned.text
-        draft.is_guess = mentioned is None and _is_guess(draft, best, value)
+        draft.is_guess |= mentioned is None and _is_guess(draft, best, value)
     elif not doubt and 0 < peak_w < _PEAK_W_MIN:
         doubt = f"the peak is {peak_w:g} W; are these kilowatts?"
         best = "kW"
@@ -68,14 +68,9 @@ def _is_guess(draft: Draft, unit: str, value: int) -> bool:
 
     Small numbers are nearly always kWh, but large whole numbers are watts as often as watt-hours.
     """
-    words = draft.candidates.words[value]
-    if not words.isdisjoint(_ENERGY_WORDS | POWER_WORDS | draft.quantity.words):
-        return False
-    is_column_open = any(doubt.key == "column" for doubt in draft.doubts) and words.isdisjoint(
-        draft.quantity.general_words
-    )
+    is_named_as_energy = not draft.candidates.words[value].isdisjoint(_ENERGY_WORDS | draft.quantity.words)
     is_register = only_rises(draft.numbers(value, draft.rows[:_ROWS_COMPARED]))
-    return is_column_open or (unit == "Wh" and not is_register)
+    return unit == "Wh" and not is_named_as_energy and not is_register
 
 
 def _by_size(draft: Draft, unit: str, value: int) -> str:

@@ -31,3 +31,15 @@ def paste(read):
         return read_series(SeriesFile(**pasted), BERLIN, quantity)
 
     return paste
+
+
+@pytest.fixture
+def choose(read):
+    def choose(text):
+        """Expect a refusal that advises no reading, and read the file with each line that it offers."""
+        with pytest.raises(UncertainFileError, match="Choose the reading") as refusal:
+            read(text)
+        offered = [parse_document(line, "pasted.yaml").data["load"] for line in str(refusal.value).splitlines()[2::2]]
+        return [read_series(SeriesFile(**keys), BERLIN, LOAD) for keys in offered]
+
+    return choose

@@ -92,7 +92,7 @@ def test_a_doubtful_price_is_read_after_one_paste(paste, header, row, reason, pr
 
 def test_a_refusal_keeps_what_was_given_and_lists_alternatives(read):
     with pytest.raises(DocumentError, match=r"column: a, unit: kW, scale: 2\.0}\n# gives .*\n# or column: b\n"):
-        read(quarters("time;a;b", "{a};{v};{v}"), unit="kW", scale=2.0)
+        read(quarters("time;a;b", "{a};{v};1"), unit="kW", scale=2.0)
 
 
 def test_a_total_with_fees_is_no_fee(read):

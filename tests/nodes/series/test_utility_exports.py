@@ -61,18 +61,18 @@ def test_a_table_of_days_has_the_unit_of_its_columns(read):
     assert series.unit.text == "kW"
 
 
-def test_measurements_are_advised_before_codes(paste):
+def test_measurements_are_offered_before_codes(choose):
     rows = [f"2026-06-15 {n // 4:02}:{n % 4 * 15:02},{n % 3 + 1},{n * 7 % 96},kWh" for n in range(96)]
-    assert paste("\n".join(["time,Block,Netz,unit", *rows]), LOAD, "several columns").file.column == "Netz"
+    assert choose("\n".join(["time,Block,Netz,unit", *rows]))[0].file.column == "Netz"
 
 
 def test_a_meters_export_is_not_added_to_its_import(read):
     assert total_and_peak_hour(read(export("time,A- (kWh),A+ (kWh)", "{at},{n}0,{n}"))) == (55, 13)
 
 
-def test_a_meters_rates_in_rows_are_read_together(paste):
+def test_a_meters_rates_in_rows_are_read_together(choose):
     text = export("time,meter,kWh", "{at},Meter 7 rate {n},{n}\n{at},Meter 8 rate {n},0")
-    assert total_and_peak_hour(paste(text, LOAD, "several rows")) == (55, 13)
+    assert total_and_peak_hour(choose(text)[0]) == (55, 13)
 
 
 def test_a_plants_flows_are_added_below_a_row_with_the_zone_and_the_units(paste):
@@ -82,10 +82,10 @@ def test_a_plants_flows_are_added_below_a_row_with_the_zone_and_the_units(paste)
     assert total_and_peak_hour(paste(text, SOLAR, "have to be added")) == (20, 13)
 
 
-def test_a_days_total_in_each_row_is_not_advised(paste):
+def test_a_days_total_in_each_row_is_not_offered_first(choose):
     times = [datetime.fromisoformat("2026-06-01") + timedelta(hours=hour) for hour in range(24 * 62)]
     rows = [f"{at},{at:%j},{number % 70},kWh" for number, at in enumerate(times)]
-    assert paste("\n".join(["time,Daily,Hourly,unit", *rows]), LOAD, "several columns").file.column == "Hourly"
+    assert choose("\n".join(["time,Daily,Hourly,unit", *rows]))[0].file.column == "Hourly"
 
 
 def test_days_may_be_numbers_below_a_header_of_times(read):
@@ -141,3 +141,38 @@ def test_a_number_that_looks_like_a_serial_date_may_be_a_value(read):
 def test_a_table_without_a_header_may_have_unix_times(read):
     rows = [f"{1_781_474_400 + 3_600 * hour},2" for hour in range(5)]
     assert total_and_peak_hour(read("\n".join(rows), unit="kW")) == (10, 0)
+
+
+def test_a_large_running_total_is_advised_as_watt_hours(paste):
+    rows = [f"2026-06-15 {hour:02}:00,{900_000 + 1_000 * hour**2}" for hour in range(24)]
+    assert paste("\n".join(["time,value", *rows]), LOAD, "names no unit").unit.text == "Wh"
+
+
+def test_an_inverters_output_is_read_and_not_its_input(read):
+    assert total_and_peak_hour(read(export("time,DC power (kW),AC power (kW)", "{at},{n}.5,{n}"), SOLAR)) == (55, 13)
+
+
+def test_quarters_that_begin_at_a_quarter_past_midnight_are_stamped_at_their_ends(read):
+    rows = [f"2026-06-15 {clock},1" for clock in ("00:15", "00:30", "00:45")]
+    assert read("\n".join(["time,usage (kW)", *rows])).file.time_is == "end"
+
+
+def test_the_rows_below_another_header_are_not_mixed_in(read):
+    def block(name, day, power_kw):
+        return [f"{name} time,{name} (kW)", *(f"2026-06-{day} 0{hour}:00,{power_kw}" for hour in range(3))]
+
+    lines = [*block("Delivered", 15, 2), *block("Received", 15, 9)]
+    with pytest.raises(DocumentError, match="expected a"):
+        read("\n".join(lines))
+    series = read(
+        "\n".join([*lines, *block("Delivered", 16, 2), "2026-06-16 03:00,NaN", "2026-06-16 04:00,2"]), header_line=1
+    )
+    assert total_and_peak_hour(series) == (14, 0)
+    assert "4 rows below other headers" in str(series.notes)
+
+
+def test_a_register_may_pause_for_a_fraction_less_than_two_hours(read):
+    rows = [
+        f"2026-06-15T{clock}Z,{kwh}" for kwh, clock in enumerate(("00:00:00", "00:10:00", "00:20:00", "02:19:59.5"))
+    ]
+    assert len(read("\n".join(["time,kWh", *rows]), running_total=True).entries) == 4
