@@ -32,16 +32,16 @@ class Labels(NamedTuple):
     """Number of different pairs of a time and a label."""
 
     def fitting(self, quantity: Quantity) -> list[str]:
-        """Return the labels that fit a quantity best. For a load, "Export" and "m³" name other quantities."""
+        """Return the labels that fit a quantity best, units first. For a load, "Export" and "m³" name other quantities."""
         other_words = quantity.other_words | OTHER_MEDIA
         best = narrowed(
             list(range(len(self.kinds))),
-            lambda at: is_unit(self.kinds[at], is_price=quantity is PRICE),
             lambda at: other_words.isdisjoint(words_of(self.kinds[at])),
             lambda at: quantity.words.intersection(words_of(self.kinds[at])),
             lambda at: quantity.general_words.intersection(words_of(self.kinds[at])),
             lambda at: (_OBIS_EXPORT if quantity is SOLAR else _OBIS_IMPORT).search(self.kinds[at]),
         )
+        best.sort(key=lambda at: not is_unit(self.kinds[at], is_price=quantity is PRICE))
         return [self.kinds[at] for at in best]
 
 

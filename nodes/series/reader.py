@@ -23,6 +23,10 @@ _TRIALS_MAX = 16
 _TRIALS_MIN = 3
 _ROWS_TRIED_MAX = 300_000
 """Number of rows that the trials of other readings may read together, so that a large file is refused in seconds."""
+_PEAK_W_MIN = 200
+"""Lowest peak at which a unit is advised. Even a flat has more."""
+_COVERED_SHARE_MIN = 0.8
+"""Share of another reading's intervals that the advised column or rows must have."""
 _SELECTING = ("column", "rows", "header_line")
 """Keys that select other values, whose unit and kind have to be recognised anew."""
 
@@ -117,8 +121,7 @@ class Reader:
             if self.has_site
             else "pass its keys with --set, or paste it into a site"
         )
-        is_no_plant = best.summary.is_never_dark and any(doubt.key in _SELECTING for doubt in doubts)
-        if is_no_plant or (recognition.is_guess and self.quantity is not PRICE):
+        if self.quantity is not PRICE and (recognition.is_guess or _is_implausible(best, others, recognition)):
             lines = [f"Choose the reading whose total and peak are right, if there is one, and {how}:"]
             lines += (f"  {self._line(trial)}\n  # gives {trial.summary}" for trial in (best, *others))
         else:
@@ -147,6 +150,15 @@ class Reader:
     def _line(self, trial: Trial) -> str:
         path = Path(trial.keys["file"]).absolute()
         return f"{self.quantity.key}: {_yaml(trial.keys | {'file': str(path)})}"
+
+
+def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) -> bool:
+    """Whether the result of the likeliest reading speaks against one of the answers that were filled in."""
+    open_keys = {doubt.key for doubt in recognition.doubts}
+    if "unit" in open_keys and best.summary.peak < _PEAK_W_MIN:
+        return True
+    covers_less = any(len(best.series.entries) < _COVERED_SHARE_MIN * len(other.series.entries) for other in others)
+    return not open_keys.isdisjoint(_SELECTING) and (best.summary.is_never_dark or covers_less)
 
 
 def read_series(file: str | SeriesFile, zone: tzinfo, quantity: Quantity, currency: str = "") -> Series:

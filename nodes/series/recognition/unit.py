@@ -60,7 +60,7 @@ def find_unit(draft: Draft, value: int) -> None:
         best = "kW"
     else:
         best = unit.text
-    draft.fill("unit", best, doubt, ["kWh", "kW", "Wh", "W"], value)
+    draft.fill("unit", best, doubt, ["kWh", "kW", "Wh", "W", "MWh", "MW"], value)
 
 
 def _is_guess(draft: Draft, unit: str, value: int) -> bool:

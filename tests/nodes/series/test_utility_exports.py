@@ -176,3 +176,29 @@ def test_a_register_may_pause_for_a_fraction_less_than_two_hours(read):
         f"2026-06-15T{clock}Z,{kwh}" for kwh, clock in enumerate(("00:00:00", "00:10:00", "00:20:00", "02:19:59.5"))
     ]
     assert len(read("\n".join(["time,kWh", *rows]), running_total=True).entries) == 4
+
+
+def test_a_unit_that_gives_a_tiny_peak_is_not_advised(choose, paste):
+    assert (55, 13) in map(total_and_peak_hour, choose(export("time,value", "{at},0.00{n}")))
+    assert paste(export("time,kW", "{at},-0.00{n}"), LOAD, "Check the total").file.signed
+
+
+def test_a_column_that_covers_little_of_the_file_is_not_advised(choose):
+    text = export("time,shared usage (kW),grid (kW)", "{at},{n},{n}").replace(",1,1", ",,1", 30)
+    assert total_and_peak_hour(choose(text)[1]) == (55, 13)
+
+
+@pytest.mark.parametrize("name", ["phase (A) usage (kW)", "hall usage"])
+def test_only_a_name_with_nothing_but_another_unit_rules_a_column_out(paste, name):
+    text = export(f"time,{name},limit (kW)", "{at},{n},9")
+    assert paste(text, LOAD, "several columns").file.column == name
+
+
+def test_a_start_at_a_quarter_past_midnight_stays_a_start_beside_its_end(read):
+    rows = [f"2026-06-15 00:{minute},2026-06-15 00:{minute + 15},1" for minute in (15, 30)]
+    assert read("\n".join(["from,to,usage (kW)", *rows])).file.time_is == "start"
+
+
+def test_no_column_is_advised_as_solar_power_if_it_never_stops(read):
+    with pytest.raises(UncertainFileError, match="Choose the reading"):
+        read(export("time,PV roof (kW),hall (kW)", "{at},{n},{n}"), SOLAR)
