@@ -70,9 +70,9 @@ def test_row_labels_are_listed_with_their_totals_unless_they_cannot_be_read(read
     ]
 
 
-def test_a_label_that_begins_another_can_be_chosen(paste):
+def test_a_label_that_begins_another_can_be_chosen(choose):
     text = quarters("time;meter;kW", "{a};Hall;{v}\n{a};Hall East;9")
-    assert values_of(paste(text, LOAD, "several rows")) == [2_000, 3_000, 2_000, 4_000]
+    assert list(map(values_of, choose(text))) == [[2_000, 3_000, 2_000, 4_000], [9_000] * 4]
 
 
 def test_numbered_columns_get_the_advice_of_day_columns(paste):
@@ -108,7 +108,7 @@ def test_a_markets_residual_load_is_never_advised_as_solar_power(read, paste):
     )
     text = day(header, "{a};5{v};3{v};{v}", usual=0, hour=12)
     assert paste(text, SOLAR, "several columns").file.column.startswith("Photovoltaik")
-    with pytest.raises(DocumentError, match="Choose one") as refusal:
+    with pytest.raises(DocumentError, match="Choose the reading") as refusal:
         read(text.replace("Photovoltaik", "Pumpspeicher"), SOLAR)
     assert "\nsolar: " not in str(refusal.value)
 
