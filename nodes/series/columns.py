@@ -37,6 +37,8 @@ _WEATHER_WORDS = word_set("temperature temperatur temperatura temperatuur buiten
 _REACTIVE_WORDS = word_set("react reactive reaktiv reattiva reactiva reativa blindleistung blindarbeit blindenergie")
 _OTHER_UNIT = re.compile(r"[(\[]([km]?(v|a|va|varh?|\u03a9)|hz|%|°c|\u2103)[)\]]", re.IGNORECASE)
 """Matches the unit of another quantity that inverters and meters log, such as ``(V)``."""
+_ID = re.compile(r"[\d ]{7,}")
+"""Matches the number of a meter or of an account."""
 _CODES_MAX = 60
 """Number of distinct values up to which a column may be a part of the time, a rate or a status."""
 _HOUR_WORDS = word_set("hour hours hora ora stunde heure uur")
@@ -177,6 +179,7 @@ class Candidates:
             lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
             lambda at: not self._has_other_unit(at, quantity),
             lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS),
+            lambda at: self.varies(at) or self.has_unit(at, quantity) or not _ID.fullmatch(self.cells[at][0]),
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),
             lambda at: not self.words[at] & (quantity.other_words | REGISTER_WORDS),

@@ -112,8 +112,8 @@ def _read(table: Table, rows: list[Row], file: SeriesFile, zone: tzinfo, notes: 
         raise table.error(table.header_line, columns.time[0], f"its times don't exist in {times.zone}; check time_zone")
     if unit.is_energy and not file.running_total:
         stamped = _without_spacer_rows(stamped, notes)
-    if file.repeats is not None:
-        stamped = _without_repeats(stamped, times, notes, keeps_last=file.repeats == "last")
+    if file.duplicates is not None:
+        stamped = _without_duplicates(stamped, times, notes, keeps_last=file.duplicates == "last")
     if file.time_is == "end":
         entries = _by_ends(table, columns, times, stamped)
     else:
@@ -233,7 +233,7 @@ def _with_autumn_in_order(stamped: _Stamped, times: Times) -> _Stamped:
     return ordered
 
 
-def _without_repeats(stamped: _Stamped, times: Times, notes: list[str], *, keeps_last: bool) -> _Stamped:
+def _without_duplicates(stamped: _Stamped, times: Times, notes: list[str], *, keeps_last: bool) -> _Stamped:
     """Keep one row with a value for each time, except in the hour that is repeated when summer time ends."""
     lines: dict[datetime, list[int]] = defaultdict(list)
     for row, written, value in stamped:
@@ -242,7 +242,7 @@ def _without_repeats(stamped: _Stamped, times: Times, notes: list[str], *, keeps
     choose = max if keeps_last else min
     kept_lines = {written: choose(rivals) for written, rivals in lines.items()}
     kept = [(row, written, value) for row, written, value in stamped if kept_lines.get(written, row.line) == row.line]
-    notes.append(f"repeats leaves out {len(stamped) - len(kept):,} of its {len(stamped):,} rows")
+    notes.append(f"duplicates leaves out {len(stamped) - len(kept):,} of its {len(stamped):,} rows")
     return kept
 
 
@@ -305,7 +305,7 @@ def _by_starts(
 
 
 def _contradiction(table: Table, columns: Columns, line: int, other_line: int, when: str) -> DocumentError:
-    advice = "check rows, time_zone and time_column, or keep one of them with repeats: first or last"
+    advice = "check rows, time_zone and time_column, or keep one of them with duplicates: first or last"
     return table.error(line, columns.value, f"{table.place(other_line)} has another value for {when}; {advice}")
 
 

@@ -52,7 +52,9 @@ class SeriesFile(BaseModel):
     """Number of rows at the end that are left out."""
     missing: Annotated[list[str], Field(max_length=100)] | None = None
     """Texts that stand for a missing value, besides the usual texts such as ``NaN``."""
-    repeats: Literal["first", "last"] | None = None
+    gap_s_max: Annotated[int, Field(ge=0)] | None = None
+    """Longest gap in a load or in solar power through which the value before holds, in seconds. A day is always allowed."""
+    duplicates: Literal["first", "last"] | None = None
     """The row that counts if several rows have different values for the same time. Without this key, such rows are an error."""
     sheet: Annotated[str, Field(min_length=1)] | None = None
     """Sheet of a workbook. Default: the only sheet with a table of times."""

@@ -6,7 +6,7 @@ from math import fsum, inf
 from operator import attrgetter
 
 from nodes.series.entries import HOUR_S
-from nodes.series.layouts import PRICE, SOLAR, Quantity
+from nodes.series.layouts import LOAD, PRICE, SOLAR, Quantity
 from nodes.series.reading import Series
 
 _DAYLIGHT_HOURS = range(7, 19)
@@ -32,6 +32,8 @@ class Summary:
     """Whether solar power has no hours of the day that are always dark."""
     peaks_at_night: bool
     """Whether solar power has its peak at night."""
+    is_like_solar: bool = False
+    """Whether a file that is only shown, and was taken for a load, stops every night."""
 
     @property
     def not_solar(self) -> str:
@@ -44,6 +46,8 @@ class Summary:
         if self.quantity is PRICE:
             return f"a mean of {self.mean:.5g} per kWh, with a peak of {self.peak:.5g} at {self.peak_at:%H:%M}"
         text = f"{self.total / 1000:,.3f} kWh, with a peak of {self.peak / 1000:,.3f} kW at {self.peak_at:%H:%M}"
+        if self.is_like_solar:
+            return f"{text}; it stops every night, so it may belong under solar"
         return f"{text}; {self.not_solar}" if self.not_solar else text
 
 
@@ -61,6 +65,8 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
     knows_night = has_site or has_site_clock or bool(peak_at.utcoffset())
     is_day_of_sun = quantity is SOLAR and all_hours >= 24
     bright_hours = {entry.from_s // HOUR_S % 24 for entry in entries if entry.value > _DARK_SHARE_MAX * peak.value}
+    active_hours = {entry.from_s // HOUR_S % 24 for entry in entries if entry.value > 0}
+    is_shown_load = quantity is LOAD and not has_site and all_hours >= 24
     return Summary(
         quantity=quantity,
         total=total,
@@ -70,4 +76,5 @@ def summary_of(series: Series, quantity: Quantity, *, has_site: bool) -> Summary
         peak_at=peak_at,
         is_never_dark=is_day_of_sun and len(bright_hours) > _BRIGHT_HOURS_MAX,
         peaks_at_night=is_day_of_sun and knows_night and peak.value > 0 and peak_at.hour not in _DAYLIGHT_HOURS,
+        is_like_solar=is_shown_load and len(active_hours) <= _BRIGHT_HOURS_MAX and peak_at.hour in _DAYLIGHT_HOURS,
     )

@@ -198,6 +198,10 @@ def _written(text: str, order: DateOrder | None) -> datetime:
 
 def zone_in(header: str) -> str | None:
     """Return the zone that a header names, such as ``MTU (CET/CEST)``, ``time_utc``, ``HourUTC`` or ``Date (GMT+1)``."""
+    for name in re.findall(r"\b[A-Z][a-z]+/[A-Z][\w/]+", header):
+        with suppress(ValueError):  # such as Date/Time
+            time_zone(name)
+            return str(name)
     words = re.sub(r"(?<=[a-z])(?=[A-Z])|_", " ", header).upper()
     if offset := re.search(r"\b(?:UTC|GMT) ?([-+][01]?\d)(?::([0-5]\d))?\b", words):
         return f"{offset[1][0]}{offset[1][1:]:0>2}:{offset[2] or '00'}"

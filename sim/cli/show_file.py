@@ -37,7 +37,7 @@ _SERIES_KEYS = (
     "plus",
     "minus",
     "records",
-    "repeats",
+    "duplicates",
     "header_line",
     "day_columns",
 )

@@ -23,7 +23,7 @@ from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import likely_day_columns
 from nodes.series.sources import rows_of, table_of
 from nodes.series.times import Times, order_of_dates, time_text
-from nodes.series.units import stated_unit
+from nodes.series.units import stated_unit, words_of
 from sim.cli.terminal import say
 from sim.wording import count, duration, numeral
 
@@ -52,6 +52,8 @@ def has_series(table: Table) -> bool:
     rows = [row for row in rows if any(map(is_value, row.cells))] or rows
     candidates = Candidates(table, rows)
     ways, end = candidates.times(len(table.header) - 1)
+    if not ways:  # the time may be in the last column
+        ways, end = candidates.times(0)
     if not ways or any(words & _OTHER_WORDS and words.isdisjoint(_OF_METERS) for words in candidates.words):
         return False
     is_one_time = end is None and not candidates.is_end(len(table.header) - 1)
@@ -195,6 +197,8 @@ def _quantity_of(table: Table, file: SeriesFile) -> Quantity:
         )
     if is_price:
         return PRICE
+    if isinstance(file.column, str) and not SOLAR.words.isdisjoint(words_of(file.column)) and file.signed is None:
+        return SOLAR
     # A meter has a column for what it feeds in beside others. Only a file with nothing else is a plant's.
     is_all_fed_in = all(candidates.words[at] & LOAD.other_words for at in candidates.numbers)
     is_of_plant = (words & SOLAR.words or is_all_fed_in) and not words & SOLAR.other_words

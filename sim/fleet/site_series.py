@@ -3,7 +3,7 @@
 from bisect import bisect_left, bisect_right
 from datetime import UTC, date, datetime, timedelta, tzinfo
 from itertools import pairwise
-from math import inf
+from math import ceil, inf
 from statistics import fmean
 from typing import NamedTuple
 
@@ -122,7 +122,7 @@ def _check_watts(series: Series) -> None:
 def _about_gaps(series: Series, time: Time, used_s: tuple[float, float]) -> list[str]:
     """Return a warning about missing rows in the time that is used.
 
-    Raises ``DocumentError`` at a gap that is longer than a day and than 24 usual steps.
+    Raises ``DocumentError`` at a gap that is longer than a day, than 24 usual steps and than ``gap_s_max``.
     """
     entries = series.entries
     steps_s = [(after.from_s - before.from_s, before, after) for before, after in pairwise(entries)]
@@ -130,11 +130,13 @@ def _about_gaps(series: Series, time: Time, used_s: tuple[float, float]) -> list
     for step_s, before, after in steps_s:
         if (
             not series.typical_days
-            and step_s > max(24 * usual_s, _DAY_S)
+            and step_s > max(24 * usual_s, _DAY_S, series.file.gap_s_max or 0)
             and after.from_s > used_s[0]
             and before.from_s < used_s[1]
         ):
-            raise series.error(after, f"rows are missing since {_local(time, before.from_s)}")
+            longest_s = ceil(max(length_s for length_s, _, _ in steps_s))
+            advice = f"with gap_s_max: {longest_s} beside file, the value before each gap holds"
+            raise series.error(after, f"rows are missing since {_local(time, before.from_s)}; {advice}")
     gaps = [(before.until_s, after.from_s, before.value) for before, after in series.gaps() if before.value]
     if not (gaps := [gap for gap in gaps if gap[1] > used_s[0] and gap[0] < used_s[1]]):
         return []

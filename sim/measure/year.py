@@ -32,6 +32,8 @@ _DAYS_DIFFERENCE_MAX = 0.05
 """Share by which the hours of two weekdays of one kind may differ. Measured days are never exactly equal."""
 _SEASONS_DIFFERENCE_MAX = 0.1
 """Share by which the run's mean day may differ from the mean day of a longer file."""
+_IDLE_S_MAX = 3 * DAY_S
+"""Time at the start and end of a replay that may have no sessions, such as a long weekend."""
 _UTILISATION_MAX = 0.5
 """Share of the chargers or of the power up to which twice the vehicles are taken to buy twice the energy."""
 _ALWAYS: Steps = [(0.0, 1.0)]
@@ -177,12 +179,30 @@ class Year:
         if dates_s := self._log.site.get("timetable_s"):
             weeks = ceil((dates_s[1] - dates_s[0]) / WEEK_S)
             yield self._sentence("the timetable covers only a part of the run", dates_s[0], weeks * WEEK_S)
-        replay = self._log.scenario.fleet.replay
-        if replay is not None and (replay.from_ or replay.to) and self.until_s - self.from_s < WEEK_S:
-            yield self._sentence("fleet.replay.from and to must include all weekdays of the recording", 0, WEEK_S)
+        yield from self._gaps_of_replay()
         if self._missing_hours:
             day, hour = divmod(min(self._missing_hours), 24)
             yield self._sentence(f"no part of the run is known to be like {_WEEKDAYS[day]} at {hour:02}:00", 0, WEEK_S)
+
+    def _gaps_of_replay(self) -> Iterator[str]:
+        """Yield a sentence if recorded sessions lack weekdays of their file, or leave a part of the run empty."""
+        replay = self._log.scenario.fleet.replay
+        if replay is None:
+            return
+        arrivals_s = [visit["arrival_s"] for visit in self._log.visits] or [0]
+        first_s = min(arrivals_s) // DAY_S * DAY_S
+        recorded_s = (max(arrivals_s) // DAY_S + 1) * DAY_S - first_s
+        pauses_s = [after - before for before, after in pairwise(sorted(arrivals_s))]
+        usual_idle_s = max(_IDLE_S_MAX, _SEASONS_DIFFERENCE_MAX * self.until_s, *pauses_s)
+        has_empty_part = self.until_s - recorded_s > usual_idle_s
+        is_short = recorded_s < WEEK_S if has_empty_part else self.until_s - self.from_s < WEEK_S
+        if is_short and (replay.from_ or replay.to):
+            to = self._local(first_s + WEEK_S).isoformat()
+            yield self._sentence(
+                f"the replay lacks weekdays, and needs fleet.replay.to set to {to} too", first_s, WEEK_S
+            )
+        elif has_empty_part:
+            yield self._sentence("the recorded sessions cover only a part of the run", first_s, recorded_s)
 
     def _sentence(self, reason: str, from_s: float, length_s: float) -> str:
         files = ", with files that cover this time" if self._files else ""
@@ -192,10 +212,21 @@ class Year:
         )
 
     def _is_other_season(self, key: str) -> bool:
-        """Whether the run's mean day differs from the mean of the same weekdays in the whole file."""
+        """Whether the run's mean day differs from the mean of the same weekdays in the whole file.
+
+        A battery's saving in a mean week isn't the mean of its savings, so with a battery no week of the file may differ.
+        """
+        file = self._files[key]
+        periods = [(0, file["in_run"])]
+        if self._log.power.storage is not None and self.until_s < YEAR_S - WEEK_S:
+            starts = range(0, len(file["values"]) - _WEEK_H + 1, _WEEK_H)
+            periods += [(file["from_s"] + at * _HOUR_S, file["values"][at : at + _WEEK_H]) for at in starts]
+        return any(self._is_unusual(key, from_s, values) for from_s, values in periods)
+
+    def _is_unusual(self, key: str, from_s: float, values: Iterable[float]) -> bool:
         played = [0.0] * 24
         usual = [0.0] * 24
-        for hour, value in self._by_clock(0, self._files[key]["in_run"]):
+        for hour, value in self._by_clock(from_s, values):
             played[hour % 24] += value
             usual[hour % 24] += self._file_weeks[key][hour]
         return not _are_alike(played, usual, _SEASONS_DIFFERENCE_MAX)

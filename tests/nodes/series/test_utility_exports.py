@@ -6,6 +6,7 @@ import pytest
 
 from nodes.documents import DocumentError
 from nodes.series.layouts import LOAD, SOLAR
+from nodes.series.reader import Reader
 from nodes.series.recognition import UncertainFileError
 from nodes.series.units import stated_unit
 from tests.nodes.series.exports import BERLIN
@@ -93,17 +94,17 @@ def test_days_may_be_numbers_below_a_header_of_times(read):
     assert total_and_peak_hour(read(f"Date,{header}\n20260615{',1' * 23},2", unit="kWh")) == (25, 23)
 
 
-@pytest.mark.parametrize(("repeats", "total"), [("first", 55), ("last", 59)])
-def test_a_time_with_two_values_is_refused_until_one_is_chosen(read, repeats, total):
+@pytest.mark.parametrize(("duplicates", "total"), [("first", 55), ("last", 59)])
+def test_a_time_with_two_values_is_refused_until_one_is_chosen(read, duplicates, total):
     text = export("time,kWh", "{at},{n}") + "\n2026-06-15 13:00,9\n2026-06-15 13:00,"
-    with pytest.raises(DocumentError, match="repeats: first or last"):
+    with pytest.raises(DocumentError, match="duplicates: first or last"):
         read(text)
-    assert total_and_peak_hour(read(text, repeats=repeats)) == (total, 13)
+    assert total_and_peak_hour(read(text, duplicates=duplicates)) == (total, 13)
 
 
-def test_repeats_keeps_both_hours_at_the_end_of_summer_time(read):
+def test_duplicates_keeps_both_hours_at_the_end_of_summer_time(read):
     rows = [f"2026-10-25 0{hour}:00,1" for hour in (0, 1, 2, 2, 3, 4)]
-    assert len(read("\n".join(["time,kWh", *rows]), repeats="first").entries) == 6
+    assert len(read("\n".join(["time,kWh", *rows]), duplicates="first").entries) == 6
 
 
 def test_a_word_among_the_numbers_names_the_key_for_missing_values(read):
@@ -202,3 +203,15 @@ def test_a_start_at_a_quarter_past_midnight_stays_a_start_beside_its_end(read):
 def test_no_column_is_advised_as_solar_power_if_it_never_stops(read):
     with pytest.raises(UncertainFileError, match="Choose the reading"):
         read(export("time,PV roof (kW),hall (kW)", "{at},{n},{n}"), SOLAR)
+
+
+def test_a_meters_number_is_no_candidate_and_a_zone_in_the_header_counts(read):
+    text = export("meter,Date/Time (Europe/London),amount,unit", "12345678901,{at},{n},kWh")
+    assert total_and_peak_hour(read(text)) == (55, 14)
+
+
+def test_a_shown_load_that_stops_every_night_is_likened_to_solar_power(read):
+    text = export("time,kWh", "{at},{n}")
+    shown = Reader(BERLIN, LOAD, has_site=False)
+    assert "solar" not in str(shown.summary(read(text)))
+    assert "may belong under solar" in str(shown.summary(read(text.replace(",1", ",0"))))

@@ -46,5 +46,5 @@ def test_a_meter_with_columns_like_those_of_sessions_is_shown_as_a_site_reads_it
     assert recarga("show", path).out.splitlines()[-3:] == [
         "total: 25.000 kWh, with a peak of 2.000 kW at 18:00",
         '# or column: "Export (kWh)"',
-        "#   gives 3.000 kWh, with a peak of 3.000 kW at 12:00",
+        "#   gives 3.000 kWh, with a peak of 3.000 kW at 12:00; it stops every night, so it may belong under solar",
     ]

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 import pytest
 
+from nodes.documents import DocumentError
 from sim.measure.power import over_sites, site_logs
 from sim.measure.year import seasonal_inputs, year_of
 from sim.report.run_files import read_run_files
@@ -87,7 +88,36 @@ def test_one_day_out_of_a_longer_recording_gives_no_year(tmp_path):
     replay = {"path": "stays.csv", "site": "Yard", "time_zone": "Europe/Berlin", "to": "2026-06-02 00:00"}
     (site,) = play(tmp_path, {"power": {"prices": 0.3}}, stays=stays, fleet={"replay": replay}).power
     assert site.bill_per_year_minor is None
-    assert "all weekdays of the recording" in site.why_no_year
+    assert "needs fleet.replay.to set to 2026-06-08T00:00:00+02:00" in site.why_no_year
+    (site,) = play(tmp_path, {"power": {"prices": 0.3}}, stays=stays, fleet={"replay": replay}, days=7).power
+    assert "needs fleet.replay.to" in site.why_no_year
+
+
+@pytest.mark.parametrize(("days", "bill_minor"), [(7, round(20 * 30 * 365 / 7)), (14, None)])
+def test_empty_days_after_a_recording_do_not_dilute_the_year(tmp_path, days, bill_minor):
+    stays = [("2026-06-01 10:00", "2026-06-01 12:00", 10), ("2026-06-05 10:00", "2026-06-05 12:00", 10)]
+    (site,) = play(tmp_path, {"power": {"prices": 0.3}}, stays=stays, days=days).power
+    assert site.bill_per_year_minor == bill_minor
+
+
+@pytest.mark.parametrize(("more", "has_year"), [({}, True), ({"battery": BATTERY}, False)])
+def test_a_mean_week_gives_a_year_only_without_a_battery(tmp_path, more, has_year):
+    rows = [f"2026-06-{day + 1:02} {hour:02}:00,{(20, 10, 30)[day // 7]}" for day in range(21) for hour in range(24)]
+    site = {"vehicles_per_day": 1, "power": {"prices": 0.3, "limit_w": 90_000, "load": "weeks.csv"} | more}
+    (found,) = play(tmp_path, site, {"weeks.csv": "\n".join(["time,kW", *rows])}, days=7).power
+    assert (found.bill_per_year_minor is not None) is has_year
+
+
+def test_a_long_gap_names_the_key_that_bridges_it(tmp_path):
+    rows = [f"2026-06-0{day} {hour:02}:00,20" for day in (1, 4, 5) for hour in range(24)]
+
+    def play_with(**keys):
+        site = {"vehicles_per_day": 1, "power": {"limit_w": 90_000, "load": {"file": "gap.csv"} | keys}}
+        return play(tmp_path, site, {"gap.csv": "\n".join(["time,kW", *rows])}, days=4)
+
+    with pytest.raises(DocumentError, match="gap_s_max: 176400"):
+        play_with()
+    assert "adds 960" in str(play_with(gap_s_max=176_400).warnings)
 
 
 def test_the_busiest_day_has_the_peak_of_quieter_days(tmp_path):
