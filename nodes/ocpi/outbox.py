@@ -31,7 +31,10 @@ _ATTEMPTS_IN_ORDER = 5
 _SET_ASIDE_MAX = 200
 """Maximum number of CDRs set aside for a party with one provider. At this number, later CDRs wait."""
 _SET_ASIDE_SHARED_MAX = 10_000
-"""Maximum number of CDRs set aside for all providers of a hub or a shared platform together."""
+"""Maximum number of CDRs set aside for all providers of a hub or a shared platform together.
+
+At this number, a failing CDR becomes a dispute, so that the CDRs of the other providers need not wait.
+"""
 
 
 class Outbox:
@@ -108,7 +111,9 @@ class Outbox:
             return DONE
         session = await self._sessions.json(stored, party.version)
         reply = await self._put(party, "sessions", session, stored.consent.owner)
-        is_decided = reply.problem is None or (reply.is_refusal and not reply.is_of_receiver)
+        if reply.is_of_receiver:
+            return Reply(reply.problem)  # a failure is repeated within seconds, a refusal only in minutes
+        is_decided = reply.problem is None or reply.is_refusal
         if not is_decided or session["status"] not in LAST_STATES:
             return reply
         self._sessions.settle(stored.shown)  # also a refused one: its CDR counts, and it can be pulled
@@ -129,9 +134,11 @@ class Outbox:
             return DONE
         entry = stored.entry
         if entry.credits in self._party.set_aside:
-            return self._note_failure(key, stored, Reply(f"it credits {entry.credits}, which hasn't arrived", 424))
-        reply = await self._post_cdr(stored)
-        if reply.problem is not None and (reply.is_of_receiver or not reply.is_refusal):
+            reply = Reply(f"it credits {entry.credits}, which hasn't arrived", 424)
+        else:
+            reply = await self._post_cdr(stored)
+        has_failed = reply.problem is not None and (reply.is_of_receiver or not reply.is_refusal)
+        if has_failed and not self._must_make_way(key, stored):
             return self._note_failure(key, stored, reply)
         reason = reply.problem and f"the CDR is refused: {reply.problem}"[:REASON_CHARS_MAX]
         if reason != entry.dispute:
@@ -141,6 +148,17 @@ class Outbox:
         elif key in self._party.set_aside:
             self._take_back(key)
         return DONE
+
+    def _must_make_way(self, key: str, stored: StoredCdr) -> bool:
+        """Whether a failed CDR counts as refused, because the CDR can't be set aside and would hold up other providers."""
+        if key != NEXT_CDR or not self._is_shared or self._can_set_aside:
+            return False
+        return bool(self._queue_of(stored).failing) or self._attempts_of(key) >= _ATTEMPTS_IN_ORDER
+
+    def _attempts_of(self, key: str) -> int:
+        """Return the number of attempts in a row at a CDR, including the attempt that has just failed."""
+        failure = self.queues["cdrs"].of(None).failing.get(key)
+        return 1 if failure is None else failure.attempts + 1
 
     def _queue_of(self, stored: StoredCdr) -> RetryQueue:
         """Return the queue that repeats a CDR."""
@@ -170,10 +188,8 @@ class Outbox:
 
         The queue then retries the CDR under its bill's id.
         """
-        queue = self.queues["cdrs"].of(None)
         entry = stored.entry
-        attempts = queue.failing[key].attempts + 1 if key in queue.failing else 1
-        may_be_its_fault = reply.http_status not in _OF_ALL_CALLS or attempts >= _ATTEMPTS_IN_ORDER
+        may_be_its_fault = reply.http_status not in _OF_ALL_CALLS or self._attempts_of(key) >= _ATTEMPTS_IN_ORDER
         if key != NEXT_CDR or not may_be_its_fault or not self._can_set_aside:
             return Reply(f"{entry.bill_id}: {reply.problem}")
         self._set_aside(entry)

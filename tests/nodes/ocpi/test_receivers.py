@@ -102,6 +102,26 @@ async def test_cdrs_of_a_shared_platform_are_set_aside_only_after_failures_and_u
 
 
 @at_quay
+async def test_beyond_the_cap_a_failing_providers_cdrs_become_disputes(quay, monkeypatch):
+    monkeypatch.setattr(outbox, "_SET_ASIDE_SHARED_MAX", 1)
+    north = quay.north
+    await with_failing_twin(quay, WebResponse(500))
+    await quay.push(north, north.token("GONE", owner="DE-TWO"))
+    await quay.push(north, north.token("CARD"))
+    box = await quay.box()
+    for number, tag in enumerate(("GONE", "GONE", "CARD")):
+        await quay.charge(box, tag, 2_000 * number)
+    await asyncio.sleep(5)
+    assert [cdr["cdr_token"]["uid"] for cdr in north.cdrs] == ["CARD"]
+    assert len(quay.node.partners.books.disputes.of("north")) == 1
+
+    north.intercept = lambda _asked: None
+    await quay.do("POST", "/v1/partners/north/ocpi/repetitions")
+    await asyncio.sleep(60)
+    assert (len(north.cdrs), len(quay.node.partners.books.disputes.of("north"))) == (3, 0)
+
+
+@at_quay
 async def test_a_renewal_adds_no_provider(quay):
     quay.north.other_providers = ["DE-TWO"]
     assert (await quay.call(quay.north, "PUT", "credentials", quay.north.credentials())).code == 2001
