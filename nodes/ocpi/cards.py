@@ -117,6 +117,8 @@ class PartyCards:
             return
         answers = await self._answers_of(senders, presentation.id_tag, place)
         passes = [answer for answer in answers if isinstance(answer, Pass)]
+        for consent in passes:
+            await self._tokens.unlisted.note_consent(self._parties.by_name[consent.partner], presentation.id_tag)
         if len({consent.owner for consent in passes}) > 1:
             await self._keep(
                 presentation, self._refuse_doubled(presentation.id_tag, [consent.partner for consent in passes])
@@ -229,7 +231,10 @@ class PartyCards:
             await asyncio.wait([first], timeout=_OTHERS_S)
             if first.done() and isinstance(first.result(), Pass):
                 return None
-        return await self._ask(party, id_tag, "RFID", to, place)
+        answer = await self._ask(party, id_tag, "RFID", to, place)
+        if answer in (CardStatus.BLOCKED, CardStatus.EXPIRED):  # any other card may be none of this party's
+            await self._tokens.unlisted.note_refusal(party, id_tag)
+        return answer
 
     async def _ask(
         self, party: Party, uid: str, token_type: str, to: str | None, place: Json, stored: Token | None = None

@@ -39,12 +39,12 @@ class LateConsent:
 
     async def had_refused(self, driver_id: str, began_ms: int) -> bool:
         """Whether the driver is the pass of a card that its provider refused when a charge began."""
-        if (party := self._parties.by_name.get(home_of(driver_id) or "")) is None:
+        if home_of(driver_id) not in self._parties.by_name:
             return False
         consent = await self._books.read(queries.find_pass, driver_id)
         if consent is None or consent.auth_method == "COMMAND":
             return False
-        return await self._tokens.is_refused(party, consent.owner, consent.token_type, consent.uid, began_ms)
+        return await self._tokens.was_refused(consent, began_ms)
 
     async def _answered_pass(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
         """Return the id of an unused pass from a real-time authorisation at the station shortly before the charge."""
@@ -52,7 +52,8 @@ class LateConsent:
         span_ms = began_ms - CARD_GRACE_MS, began_ms + _CLOCK_ERROR_MS
         for consent in await self._books.read(queries.list_passes_without_session, id_tag, *span_ms):
             is_for_evse = not consent.evse_uids or evse.uid.upper() in consent.evse_uids
-            if consent.auth_method == "AUTH_REQUEST" and consent.station_id == station_id and is_for_evse:
+            is_answer_here = consent.auth_method == "AUTH_REQUEST" and consent.station_id == station_id and is_for_evse
+            if is_answer_here and not await self._tokens.was_refused(consent, began_ms):
                 return consent.id
         return None
 

@@ -6,12 +6,13 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from nodes.domain.history.erasure import UNKNOWN_DRIVER
-from nodes.domain.ocpi import Consent, ConsentChange, Party, PartyState, PushedToken
+from nodes.domain.ocpi import Consent, ConsentChange, Party, PartyState, Pass, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpi import queries
-from nodes.ocpi.consent_history import consent_at, consent_in, history_of, with_consent
+from nodes.ocpi.consent_history import consent_at, consent_in, history_of, last_change, with_consent
 from nodes.ocpi.messages import Refused, Status, Token, read, time_ms, time_text
 from nodes.ocpi.parties import Parties
+from nodes.ocpi.unlisted_cards import UnlistedCards
 from nodes.partners.books import Books
 from nodes.ports import Clock
 from nodes.responses.record_json import Json
@@ -40,6 +41,7 @@ class Tokens:
     def __init__(
         self, journal: Journal, clock: Clock, parties: Parties, books: Books, stations: StationGateway
     ) -> None:
+        self.unlisted = UnlistedCards(journal, clock, books)
         self._journal = journal
         self._clock = clock
         self._parties = parties
@@ -65,9 +67,8 @@ class Tokens:
         if not self._parties.sends_drivers(party.id):
             raise Refused("the drivers of this platform aren't accepted", Status.CLIENT_ERROR, 403)
         key = self._key(party, owner, token_type, uid)
-        self._mention(party, key)
         async with self._locks[party.id]:
-            row = await self._row(party, key)
+            row = await self._mentioned_row(party, key)
             former = _token_in(row)
             if is_patch and former is None:
                 raise Refused("there is no such token", Status.UNKNOWN_TOKEN, 404)
@@ -91,9 +92,8 @@ class Tokens:
         Any other is ignored, because a push may have arrived while the page was on its way.
         """
         key = self._key(party, token.owner, token.type, token.uid)
-        self._mention(party, key)
         async with self._locks[party.id]:
-            row = await self._row(party, key)
+            row = await self._mentioned_row(party, key)
             former = _token_in(row)
             is_later = former is None or time_ms(token.last_updated) > time_ms(former.last_updated)
             if not (is_later or (former is not None and _blocks(token, former))):
@@ -112,14 +112,16 @@ class Tokens:
         last_key = ""
         while owners and (rows := await self._books.read(queries.list_tokens_after, party, last_key, _SWEPT_AT_ONCE)):
             for row in rows:
-                if row.id.startswith(prefixes) and row.id not in mentioned:
-                    await self._withdraw(party, row.id)
+                if row.id.startswith(prefixes):
+                    await self._withdraw_unless(mentioned, party, row.id)
             last_key = rows[-1].id
         del self._mentioned[party.id][receiver]
 
-    async def _withdraw(self, party: Party, key: str) -> None:
+    async def _withdraw_unless(self, mentioned: set[str], party: Party, key: str) -> None:
         """Make an unlisted token invalid, with an earlier time, so that the unchanged token can come back."""
         async with self._locks[party.id]:
+            if key in mentioned:  # perhaps by a push that has just held the lock
+                return
             row = await self._row(party, key)
             former = _token_in(row)
             if former is None or not former.valid:
@@ -135,16 +137,24 @@ class Tokens:
             if (row := await self._row(party, _key_of(party.id, token.owner, token.type, token.uid))) is None:
                 return
             stored = Token.model_validate_json(row.document)
-            consent = consent_in(stored) if is_allowed else Consent.REFUSED
-            if consent is not history_of(row)[-1].consent:
-                self._journal.register(with_consent(row, consent, self._clock.now_ms()))
+            allowed = Consent.GIVEN if consent_in(stored) is Consent.GIVEN else Consent.ON_REQUEST
+            consent = allowed if is_allowed else Consent.REFUSED
+            if consent is history_of(row)[-1].consent:
+                return
+            segment = self._journal.register(with_consent(row, consent, self._clock.now_ms()))
+        await self._journal.flushed(segment)
 
-    async def is_refused(self, party: Party, owner: str, token_type: str, uid: str, at_ms: int | None = None) -> bool:
-        """Whether a provider's last word about a token, up to ``at_ms`` if given, was a refusal."""
-        if (row := await self._row(party, _key_of(party.id, owner, token_type, uid))) is None:
-            return False
-        consent = history_of(row)[-1].consent if at_ms is None else consent_at(row, at_ms)
-        return consent is Consent.REFUSED
+    async def is_refused(self, party: Party, owner: str, token_type: str, uid: str) -> bool:
+        """Whether a provider's last word about a token was a refusal."""
+        row = await self._row(party, _key_of(party.id, owner, token_type, uid))
+        return row is not None and history_of(row)[-1].consent is Consent.REFUSED
+
+    async def was_refused(self, consent: Pass, at_ms: int) -> bool:
+        """Whether the last word about a pass's card up to a time was a refusal."""
+        party = self._parties.by_name[consent.partner]
+        unlisted = await self.unlisted.find(party, consent.uid)
+        listed = await self._row(party, _key_of(party.id, consent.owner, consent.token_type, consent.uid))
+        return last_change(filter(None, (unlisted, listed)), at_ms).consent is Consent.REFUSED
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
         """Return the pairs of party and token for a card, from the parties that may send drivers."""
@@ -168,11 +178,12 @@ class Tokens:
         return found
 
     async def sweep(self) -> None:
-        """Delete the tokens of ended registrations, and old passes that no charge has used."""
+        """Delete the tokens of ended registrations, old refusals of unlisted cards, and old unused passes."""
+        before_ms = self._clock.now_ms() - _UNUSED_PASS_MS
         for party in list(self._parties.by_name.values()):
+            await self.unlisted.sweep(party, before_ms)
             while await self._sweep_tokens(party.id):
                 pass
-        before_ms = self._clock.now_ms() - _UNUSED_PASS_MS
         while passes := await self._books.read_long(queries.list_unused_passes, before_ms, _SWEPT_AT_ONCE):
             for unused in passes:
                 self._journal.register(replace(unused, is_deleted=True))
@@ -196,6 +207,12 @@ class Tokens:
         row = await self._books.read(queries.find_token, key)
         return row if row is not None and row.registration == party.registration else None
 
+    async def _mentioned_row(self, party: Party, key: str) -> PushedToken | None:
+        """Return the row of a token that a party sends. Only stored tokens count as mentioned, which bounds their number."""
+        if (row := await self._row(party, key)) is not None:
+            self._mention(party, key)
+        return row
+
     def _mention(self, party: Party, key: str) -> None:
         for keys in self._mentioned[party.id].values():
             keys.add(key)
@@ -216,6 +233,7 @@ class Tokens:
     def _save(self, party: Party, key: str, token: Token, former_row: PushedToken | None) -> None:
         if former_row is None:
             self._count_one_more(party.id)
+            self._mention(party, key)
         row = PushedToken(
             id=key,
             partner=party.id,

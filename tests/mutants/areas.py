@@ -23,6 +23,7 @@ PROTECTED = {
         "nodes/ocpi/outbox.py",
         "nodes/ocpi/retry_queue.py",
         "nodes/ocpi/sessions.py",
+        "nodes/ocpi/unlisted_cards.py",
         "nodes/partners",
         "nodes/series",
         "nodes/timekeeping",

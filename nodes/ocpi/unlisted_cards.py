@@ -1,0 +1,62 @@
+"""The history of consent of cards that a party has neither pushed nor listed, and answers for only in real time."""
+
+from dataclasses import replace
+
+from nodes.domain.ocpi import Consent, ConsentChange, Party, PushedToken
+from nodes.ocpi import queries
+from nodes.ocpi.consent_history import with_consent
+from nodes.partners.books import Books
+from nodes.ports import Clock
+from nodes.store.journal import Journal
+
+_MARK = "*"
+"""Stands for the owner and the type in a row. No token has such an owner, so the row never claims a card."""
+_SWEPT_AT_ONCE = 500
+
+
+class UnlistedCards:
+    """Keeps a row among the tokens for each unlisted card that a party has refused. The row has only a history."""
+
+    def __init__(self, journal: Journal, clock: Clock, books: Books) -> None:
+        self._journal = journal
+        self._clock = clock
+        self._books = books
+
+    async def find(self, party: Party, uid: str) -> PushedToken | None:
+        """Return a card's row, if the party has ever refused the card."""
+        return await self._books.read(queries.find_token, _key_of(party, uid))
+
+    async def note_refusal(self, party: Party, uid: str) -> None:
+        """Store that a party refuses a card now, and wait until the row is durable."""
+        now_ms = self._clock.now_ms()
+        row = await self.find(party, uid) or PushedToken(
+            id=_key_of(party, uid),
+            partner=party.id,
+            registration=party.registration,
+            uid=uid.upper(),
+            type=_MARK,
+            document="{}",
+            history=(ConsentChange(now_ms, Consent.REFUSED),),
+        )
+        refused = replace(with_consent(row, Consent.REFUSED, now_ms), registration=party.registration)
+        await self._journal.flushed(self._journal.register(refused))
+
+    async def note_consent(self, party: Party, uid: str) -> None:
+        """End a card's refusal."""
+        if (row := await self.find(party, uid)) is not None:
+            self._journal.register(with_consent(row, Consent.ON_REQUEST, self._clock.now_ms()))
+
+    async def sweep(self, party: Party, before_ms: int) -> None:
+        """Delete a party's rows that last changed before a time. These rows sort before all of the party's tokens."""
+        last_key = prefix = _key_of(party, "")
+        while rows := await self._books.read(queries.list_tokens_after, party, last_key, _SWEPT_AT_ONCE):
+            for row in rows:
+                if not row.id.startswith(prefix):
+                    return
+                if row.history[-1].at_ms < before_ms:
+                    self._journal.register(replace(row, is_deleted=True))
+            last_key = rows[-1].id
+
+
+def _key_of(party: Party, uid: str) -> str:
+    return f"{party.id} {_MARK} {uid.upper()}"

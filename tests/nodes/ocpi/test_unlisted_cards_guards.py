@@ -1,0 +1,71 @@
+"""The history of consent of a card that its provider answers for only in real time."""
+
+import asyncio
+
+import pytest
+
+from tests.nodes.ocpi.quay import at_quay
+from tests.nodes.ocpi.steps import is_accepted, report_offline_charge
+
+
+async def show_card(quay, allowed):
+    quay.north.answers["CARD"] = {"allowed": allowed}
+    box = await quay.box()
+    assert await is_accepted(box) is (allowed == "ALLOWED")
+    box.disconnect()
+    await asyncio.sleep(200)
+
+
+@pytest.mark.parametrize(
+    ("before", "at_report", "ago_s", "cdrs"),
+    [
+        (["ALLOWED", "NO_CREDIT"], "NO_CREDIT", 100, 0),
+        (["ALLOWED", "NO_CREDIT"], "NO_CREDIT", 300, 1),
+        (["NO_CREDIT"], "ALLOWED", 30, 0),
+        (["EXPIRED", "ALLOWED"], "NO_CREDIT", 100, 1),
+    ],
+)
+@at_quay
+async def test_the_last_answer_before_an_offline_charge_decides(quay, before, at_report, ago_s, cdrs):
+    for allowed in before:
+        await show_card(quay, allowed)
+    quay.north.answers["CARD"] = {"allowed": at_report}
+    await quay.restart()
+    await report_offline_charge(quay, ago_s)
+    assert len(quay.north.cdrs) == cdrs
+
+
+@at_quay
+async def test_a_push_ends_the_refusal_of_an_unlisted_card(quay):
+    await show_card(quay, "BLOCKED")
+    await quay.push(quay.north, quay.north.token("CARD"))
+    await asyncio.sleep(200)
+    await report_offline_charge(quay, 100)
+    assert len(quay.north.cdrs) == 1
+
+
+@pytest.mark.parametrize("is_pushed", [False, True])
+@at_quay
+async def test_a_station_hears_of_a_refusal_only_when_the_refusal_is_on_disk(quay, is_pushed):
+    if is_pushed:
+        await quay.push(quay.north, quay.north.token("CARD", "NEVER"))
+    quay.north.answers["CARD"] = {"allowed": "BLOCKED"}
+    box = await quay.box()
+    with quay.stalled_disk():
+        asking = asyncio.create_task(is_accepted(box))
+        await asyncio.sleep(2)
+        assert not asking.done()
+    assert not await asking
+
+
+@at_quay
+async def test_only_the_refusing_party_keeps_a_card_and_only_for_a_time(quay):
+    await quay.push(quay.north, quay.north.token("OTHER"))
+    await show_card(quay, "BLOCKED")
+    unlisted = quay.node.ocpi.tokens.unlisted
+    parties = quay.node.ocpi.parties.by_name
+    assert await unlisted.find(parties["south"], "CARD") is None
+    for age_ms, is_kept in ((300_000, True), (100_000, False)):
+        await unlisted.sweep(parties["north"], quay.clock.now_ms() - age_ms)
+        assert (await unlisted.find(parties["north"], "CARD") is not None) is is_kept
+    assert await is_accepted(await quay.box(), "OTHER")
