@@ -80,8 +80,11 @@ class Entries:
             "reserved_ms": cancelled.created_ms,
         }
         self._add(asked)
-        site = self._sites.get(event.to_site_id or "")
-        others = [wired.point_id for wired in site.points if wired.point_id != cancelled.point_id] if site else []
+        self._wake_other_points(event.to_site_id or "", cancelled.point_id)
+
+    def _wake_other_points(self, site_id: str, point_id: str) -> None:
+        site = self._sites.get(site_id)
+        others = [wired.point_id for wired in site.points if wired.point_id != point_id] if site else []
         points = filter(None, map(self._node_actor.point, others))
         for point in sorted(points, key=lambda point: not point.is_working):  # the first to be woken is asked first
             actor = self._node_actor.actors[point.id]

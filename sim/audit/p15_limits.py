@@ -1,7 +1,8 @@
 """The part of P15 about a site's limits per driver.
 
 After each transaction, a driver's unused reservations at a site's working points are within the site's limits
-(``over-site-limit``). The limits are those in the database, so the check needs a run in which nobody changes them.
+(``over-site-limit``). No reservation is cancelled for a limit that all of its driver's reservations together would
+keep (``limited-needlessly``). The limits are those in the database, so the check needs a run in which nobody changes them.
 """
 
 from collections import defaultdict
@@ -29,8 +30,23 @@ def check_site_limits(database: Database, findings: Findings) -> None:
             state.apply(event)
             replaced.add(event.data.get("replaces"))
         site = sites.get(_site_of(state) or "")
-        if site is not None and not _check_site(site, states.values(), replaced, events, findings):
+        if site is None:
+            continue
+        for event in events:
+            if event.data.get("reason") == "over-limit":
+                _check_cancellation(site, states, event, findings)
+        if not _check_site(site, states.values(), replaced, events, findings):
             del sites[site.id]  # each later event would show the same violation
+
+
+def _check_cancellation(site: SiteRow, states: dict[str, PointState], event: Event, findings: Findings) -> None:
+    """Check a cancellation for a site's limits. Ended reservations count, because they may be used or relocated."""
+    cancelled = states[event.point_id].reservations[event.data["reservation_id"]]
+    at_site = (row for state in states.values() if _site_of(state) == site.id for row in state.reservations.values())
+    findings.checked += 1
+    if _excess(site, [row for row in at_site if row.driver_id == cancelled.driver_id]) is None:
+        message = f"{cancelled.id} was cancelled, although {cancelled.driver_id} was within the limits of {site.id}"
+        findings.violated("limited-needlessly", event.point_id, message, events=[event], rows=[cancelled])
 
 
 def _check_site(

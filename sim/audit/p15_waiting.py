@@ -89,7 +89,8 @@ class _Replay:
 
     A point serves the line in the transaction that makes an entry fit. So an entry that fits after a change of the
     point, or on creation, must not wait at any node. An entry that comes to fit by time alone may wait while the node
-    is down, so this case is judged only where no fault is near.
+    is down, so this case is judged only where no fault is near. The entry of a relocated reservation is made by one point and
+    served by another, in a further transaction. Near a fault, such an entry's wait counts if the node has worked meanwhile.
     """
 
     def __init__(self, audit_input: AuditInput, database: Database, findings: Findings) -> None:
@@ -178,11 +179,23 @@ class _Replay:
         for pair in pairs:
             self._findings.checked += 1
             since_ms = self._fits_since.pop(pair, None) or self._fitted_by_time(pair, at_ms)
-            if since_ms is not None and at_ms - since_ms > self._allowed_ms:
+            if (
+                since_ms is not None
+                and at_ms - since_ms > self._allowed_ms
+                and self._could_serve(pair, since_ms, at_ms)
+            ):
                 message = (
                     f"{pair.entry.id} fitted {pair.point_id} from {civil(since_ms)}, and still waited at {civil(at_ms)}"
                 )
                 self._findings.violated("left-waiting", pair.point_id, message, rows=[pair.entry])
+
+    def _could_serve(self, pair: Pair, since_ms: int, at_ms: int) -> bool:
+        """Whether the node certainly had the chance to serve an entry that has fitted for a period."""
+        is_just_relocated = pair.entry.replaces is not None and since_ms <= pair.entry.created_ms
+        if not is_just_relocated or (self._calm_from_ms is not None and since_ms >= self._calm_from_ms):
+            return True
+        meanwhile_ms = range(since_ms + self._allowed_ms, at_ms - self._allowed_ms)
+        return any(event.at_ms in meanwhile_ms for event in self._database.own_events())
 
     def _fitted_by_time(self, pair: Pair, at_ms: int) -> int | None:
         """Return a time just beyond the allowed wait, if the entry has fitted since then while the node served; else

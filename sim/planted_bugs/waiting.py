@@ -149,3 +149,14 @@ def relocation_in_two_commits(original: Callable[..., None], entries: Entries, *
 def repair_ignores_limits(_original: Callable[..., object], _duties: SiteDuties, now_ms: int) -> Iterable[Event]:
     """A driver who has replaced a broken point keeps both reservations after the repair. Reported as ``over-site-limit``."""
     return ()
+
+
+@planted_bug(
+    "nodes.waiting.entries:Entries._wake_other_points",
+    "P15",
+    budget_seeds=20,
+    scenario=(*_LINE, "operator_acts_per_hour"),
+    settings={"virtual": {"operator_acts_per_hour": 60}},
+)
+def relocation_wakes_nobody(_original: Callable[..., None], _entries: Entries, *_arguments: object) -> None:
+    """The driver of a failed point waits until another point happens to change. Reported as ``left-waiting``."""

@@ -6,6 +6,7 @@ from pathlib import Path
 import pytest
 
 from nodes.documents import DocumentError
+from sim.audit import audit
 from sim.explore.task import Task
 from sim.explore.workers import Interpreter, Workers
 from sim.planted_bugs import find
@@ -64,6 +65,14 @@ def test_a_changed_database_is_found(run, script, checks):
     assert checks <= violations(run)
 
 
+def test_a_cancellation_within_the_limits_is_found(run):
+    execute(run, "server1", "update site set max_parallel_reservations = 9")
+    assert not violations(run)
+    cancelled = "type = 'reservation.released' and point_id like '%north%'"
+    execute(run, "server1", f"update journal set data = json_set(data, '$.reason', 'over-limit') where {cancelled}")
+    assert "limited-needlessly" in {found.check for found in audit(run, only="P15").promises["P15"].violations}
+
+
 def test_a_run_without_nodes_refuses_a_line(tmp_path):
     with pytest.raises(DocumentError, match="only point works in this mode"):
         ModelRun(load_scenario(Path("waiting_list")), RunFolder(tmp_path), "test", lambda _: None)
@@ -77,6 +86,7 @@ def test_a_run_without_nodes_refuses_a_line(tmp_path):
         ("newest-served-first", "passed-over"),
         ("cleared-fault-serves-nobody", "left-waiting"),
         ("repair-ignores-limits", "over-site-limit"),
+        ("relocation-wakes-nobody", "left-waiting"),
     ],
 )
 def test_a_planted_bug_is_found(name, check):
