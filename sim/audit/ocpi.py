@@ -1,18 +1,21 @@
 """Reads ``parties.jsonl``: what outside parties have allowed, received and pulled.
 
-Each line has ``type``, ``party``, ``node`` and ``at_s``. The types, with their further members:
+Each line has ``type``, ``party``, ``node``, ``at_s``, and the node's ``epoch`` if the node runs.
+The types, with their further members:
 
-- ``driver``: ``id``, the ``uid`` of the token, and its ``whitelist``, which is ``NEVER`` if it isn't pushed.
+- ``driver``: ``id``, the ``uid`` of the token, and its ``whitelist``, which is ``NEVER`` unless it ``is_listed``.
 - ``invited``: the party begins a registration.
 - ``consent``: the party has allowed a charge of ``uid`` under a ``reference``.
 - ``listed``: the node has confirmed the valid token ``uid``.
 - ``revoked``: the party has made ``uid`` invalid. The node may learn that later, or never.
+- ``unblocked``: the party has made ``uid`` valid again.
 - ``refusal``: the node was told that ``uid`` is blocked, in answer to its question, at ``node_ms`` by its clock.
 - ``blocked``: the node has confirmed that ``uid`` is invalid, at ``node_ms`` by its clock.
-- ``received``: a call with ``module``, ``ids`` and ``body``. Its ``outcome`` is ``taken``, ``refused``, ``failed``,
+- ``received``: a call with ``module``, ``ids`` and ``body``, ``to`` a provider. Its ``outcome`` is ``taken``, ``refused``, ``failed``,
   or for a single CDR ``failed_for_ever``. The ``body`` of a location is its state after the call. Unless it ``is_answered``, the node hasn't learnt that.
 - ``pull_begun``, ``pulled``: a list of a ``module``. The second has the ``items`` of all pages.
 - ``fault``: its ``kind``.
+- ``recovered``: a lasting fault is over. ``provider`` is the provider that has failed, if the others have worked.
 - ``statement``: what is ``owed`` at the end, according to the node.
 """
 

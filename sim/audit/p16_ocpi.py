@@ -5,8 +5,9 @@
   fails at for ever must be tried at least twice, and holds up only its own credit.
 - ``cdr-not-pulled``, ``page-skipped``: the last pull lacks a CDR; a pull lacks what the party had seen before it began.
 - ``statement-differs``: the pulled CDRs don't add up to the statements.
-- ``pass-lost``, ``no-consent``: a session's pass isn't stored, or its party hasn't allowed it.
 - ``state-not-sent``: the last state of a location or session wasn't pushed.
+
+``sim.audit.p16_consent`` checks who pays, and ``sim.audit.p16_receivers`` checks that no provider waits for another.
 """
 
 from collections import Counter
@@ -17,13 +18,10 @@ from sim.audit.audit_input import AuditInput
 from sim.audit.bill_rows import BillRow
 from sim.audit.calculator import minor_digits
 from sim.audit.ocpi import Connection, Json
-from sim.audit.rows import PassRow
+from sim.audit.p16_consent import check_consent
+from sim.audit.p16_receivers import check_receivers
 from sim.audit.verdicts import Findings
 
-_DECISION_MS = 60_000
-"""Longest delay between a token's blocking and a pass made by a node that had read the token just before."""
-_AT_ONCE_MS = 20
-"""Time after a refusal within which a new pass counts as made from the refusal."""
 _STATES = {"locations": ("evses",), "sessions": ("status", "kwh")}
 """The members that are compared. A running session's cost grows without a change."""
 
@@ -36,7 +34,8 @@ def check_ocpi(audit_input: AuditInput, findings: Findings) -> None:
         rows = audit_input.databases[connection.node].books.bills or []
         bills = {_cdr_id(bill): bill for bill in rows if connection.is_pass(bill.driver_id)}
         _check_contents(connection, bills, findings)
-        _check_consent(audit_input, connection, findings)
+        check_consent(audit_input, connection, findings)
+        check_receivers(audit_input.history.metadata, connection, findings)
         _check_pages(connection, findings)
         if connection.of("statement"):  # the run has come to its end
             _check_delivery(connection, bills, findings)
@@ -119,34 +118,6 @@ def _check_statement(connection: Connection, findings: Findings) -> None:
     if summed != stated:
         message = f"the CDRs of {connection} add up to {dict(summed)}, but its statements to {dict(stated)}"
         findings.violated("statement-differs", None, message)
-
-
-def _check_consent(audit_input: AuditInput, connection: Connection, findings: Findings) -> None:
-    faults = audit_input.history.metadata.faults
-    is_clock_steady = not any(fault.kind == "clock_jump" and fault.node == connection.node for fault in faults)
-    for session in audit_input.databases[connection.node].sessions.values():
-        if not connection.is_pass(session.driver_id):
-            continue
-        findings.checked += 1
-        row = audit_input.ocpi.passes.get(session.driver_id)
-        if row is None:
-            message = f"the pass of session {session.id} isn't stored, so {connection} can't tell who has charged"
-            findings.violated("pass-lost", session.point_id, message, rows=[session])
-        elif not _is_allowed(connection, row, is_clock_steady=is_clock_steady):
-            message = f"{connection} hasn't allowed session {session.id} of {row.uid} ({row.auth_method})"
-            findings.violated("no-consent", session.point_id, message, rows=[session])
-
-
-def _is_allowed(connection: Connection, row: PassRow, *, is_clock_steady: bool) -> bool:
-    """Whether the party has consented to this charge, or has pushed a token that allows it."""
-    if row.auth_method != "WHITELIST":
-        return any((line["uid"], line["reference"]) == (row.uid, row.reference) for line in connection.of("consent"))
-    is_listed = any(line["uid"] == row.uid and line["whitelist"] != "NEVER" for line in connection.of("driver"))
-    blocked_ms = [line["node_ms"] for line in connection.of("blocked") if line["uid"] == row.uid]
-    was_blocked = is_clock_steady and any(at_ms + _DECISION_MS < row.created_ms for at_ms in blocked_ms)
-    refused_ms = [line["node_ms"] for line in connection.of("refusal") if line["uid"] == row.uid]
-    was_just_refused = any(0 <= row.created_ms - at_ms <= _AT_ONCE_MS for at_ms in refused_ms)
-    return is_listed and not was_blocked and not was_just_refused
 
 
 def _check_last_states(audit_input: AuditInput, connection: Connection, findings: Findings) -> None:

@@ -113,6 +113,13 @@ class RunMetadata:
         """Return the nodes whose clocks were changed by faults."""
         return frozenset(fault.node for fault in self.faults if fault.kind.startswith("clock_"))
 
+    def is_undisturbed(self, node_id: str, from_s: float, until_s: float) -> bool:
+        """Whether a node had none of the scenario's faults during a period, given in seconds of the run."""
+        faults = [fault for fault in self.faults if fault.node == node_id]
+        begun = sum(fault.state == "broken" and fault.time_ns <= until_s * 1e9 for fault in faults)
+        over = sum(fault.state == "mended" and fault.time_ns < from_s * 1e9 for fault in faults)
+        return begun == over
+
     def take(self, path: Path, line: Json) -> None:
         """Process a line of ``run`` or ``nemesis``. Raises ``AuditError`` naming file and line."""
         process = line["process"]

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import replace
 from typing import TYPE_CHECKING, Any
@@ -13,6 +14,7 @@ if TYPE_CHECKING:
 
     from nodes.ocpi.cards import CardPresentation, Decision, PartyCards
     from nodes.ocpi.client import Client, Reply
+    from nodes.ocpi.location_pushes import LocationPushes
     from nodes.ocpi.outbox import Outbox
     from nodes.ocpi.queries import PageQuery, StoredCdr, StoredSession
 
@@ -20,6 +22,16 @@ _PARTY = ("party",)
 _MANY_CARDS = {"connectors": 8, "reserve_share": 0, "app_share": 0}
 _LONG_OUTAGES = {"offline_per_hour": 20, "offline_s": 500, "clock_skew_s": 0}
 _LATE_S = 300
+_LONGEST_PAUSE_S = 30
+_BUSY_CARDS = _MANY_CARDS | {
+    "connectors": 16,
+    "cards_only": True,
+    "pause_s": 30,
+    "offline_per_hour": 0,
+    "clock_skew_s": 0,
+}
+_OFFLINE_CARDS = _BUSY_CARDS | _LONG_OUTAGES
+_FAILING_PROVIDER = {"fails_one_provider": 120}
 
 
 @planted_bug("nodes.ocpi.outbox:Outbox._post_cdr", "P16", budget_seeds=20, scenario=_PARTY)
@@ -97,7 +109,7 @@ async def pass_stored_late(
     "P11",
     budget_seeds=60,
     scenario=_PARTY,
-    stations=_MANY_CARDS | _LONG_OUTAGES | {"connectors": 16, "cards_only": True, "pause_s": 30},
+    stations=_OFFLINE_CARDS,
     party_faults={"blocks_many": 6},
 )
 async def consent_judged_on_arrival(
@@ -118,3 +130,67 @@ def one_cdr_holds_up_all(
 ) -> Reply:
     """A CDR that keeps failing is never set aside, so later CDRs aren't sent. Reported as ``cdr-not-sent``."""
     return reply._replace(problem=f"{key or stored.entry.bill_id}: {reply.problem}")
+
+
+@planted_bug(
+    "nodes.ocpi.location_pushes:LocationPushes._send_location",
+    "P16",
+    budget_seeds=40,
+    scenario=_PARTY,
+    stations=_MANY_CARDS,
+    party_faults=_FAILING_PROVIDER,
+)
+async def providers_share_a_pause(
+    original: Callable[..., Awaitable[Reply]], pushes: LocationPushes, receiver: str | None, key: str
+) -> Reply:
+    """All providers of a platform wait for the pause after one provider's failure. Reported as ``receiver-held-up``."""
+    if pushes.locations.failures:
+        await asyncio.sleep(_LONGEST_PAUSE_S)
+    return await original(pushes, receiver, key)
+
+
+@planted_bug(
+    "nodes.ocpi.outbox:Outbox._send_cdr",
+    "P16",
+    budget_seeds=60,
+    scenario=_PARTY,
+    stations=_BUSY_CARDS,
+    party_faults=_FAILING_PROVIDER,
+)
+async def providers_share_a_cap(
+    original: Callable[..., Awaitable[Reply]], outbox: Outbox, receiver: str | None, key: str
+) -> Reply:
+    """One provider's failed CDRs fill a cap, here of one, and all later CDRs wait. Reported as ``receiver-held-up``."""
+    from nodes.ocpi.client import Reply
+    from nodes.ocpi.outbox import NEXT_CDR
+
+    if key == NEXT_CDR and outbox._party.set_aside:
+        return Reply("too many CDRs are set aside")
+    return await original(outbox, receiver, key)
+
+
+@planted_bug(
+    "nodes.ocpi.tokens:Tokens.note_answer",
+    "P16",
+    budget_seeds=60,
+    scenario=_PARTY,
+    stations=_BUSY_CARDS,
+    party_faults={"down": 30},
+)
+async def refusal_forgotten(_original: Callable[..., Awaitable[None]], *_arguments: object, **_answer: bool) -> None:
+    """A real-time refusal isn't kept, so the card's next offline charge is billed. Reported as ``billed-against-refusal``."""
+
+
+@planted_bug(
+    "nodes.ocpi.late_consent:LateConsent.had_refused",
+    "P16",
+    budget_seeds=60,
+    scenario=_PARTY,
+    stations=_OFFLINE_CARDS | {"offline_per_hour": 10, "offline_s": 1_000},
+    party_faults={"blocks_many": 12, "unblocks": 6},
+)
+async def unblocking_covers_the_past(
+    _original: Callable[..., Awaitable[bool]], _consent: object, *_arguments: object
+) -> bool:
+    """A charge during a block is billed if it is reported after the block. Reported as ``billed-against-refusal``."""
+    return False

@@ -19,6 +19,8 @@ PartyFault = Literal[
     "answers_incompletely",
     "fails_one_cdr",
     "blocks_many",
+    "unblocks",
+    "fails_one_provider",
 ]
 
 
@@ -44,7 +46,9 @@ class Party(ScenarioModel):
     The party is ``down``, is ``slow``, ``loses_responses`` after storing, ``fails`` with status 3000 behind HTTP 200,
     ``refuses`` CDRs with 2001, ``loses_state`` and registers again, or ``renews`` its credentials. The party
     ``drops_pushes`` of tokens, ``answers_incompletely`` from then on when refusing a card, ``fails_one_cdr`` with HTTP
-    500 for ever, or ``blocks_many``: half of its tokens at once. Explorations draw the rates unless this key is given.
+    500 for ever, or ``blocks_many``: half of its tokens at once. The party ``unblocks`` all its tokens, or
+    ``fails_one_provider``: all calls to one of several providers fail.
+    Explorations draw the rates unless this key is given.
     """
     fault_s: DurationS = Distribution(lognormal=(60, 1))
     """Duration of each fault of ``faults_per_hour``."""

@@ -142,3 +142,24 @@ def test_a_planted_bug_is_found(name, check):
     with Workers(1, Interpreter(planted=name)) as workers:
         ((_, outcome),) = workers.play([Task(1, data, swarm=False)])
     assert ("P16", check) in outcome.signatures
+
+
+@pytest.mark.long
+@pytest.mark.system
+@pytest.mark.parametrize(
+    ("name", "check"),
+    [
+        ("providers-share-a-pause", "receiver-held-up"),
+        ("providers-share-a-cap", "receiver-held-up"),
+        ("refusal-forgotten", "billed-against-refusal"),
+        ("unblocking-covers-the-past", "billed-against-refusal"),
+    ],
+)
+def test_a_bug_of_receivers_or_refusals_is_found_on_a_day_that_a_right_node_passes(name, check):
+    data = find(name).provoked_in(
+        load_scenario(SCENARIO, ["seed=2", "time.duration_s=3600", "virtual={cpu: none}"]).resolved
+    )
+    for planted, expected in ((None, set()), (name, {("P16", check)})):
+        with Workers(1, Interpreter(planted=planted)) as workers:
+            ((_, outcome),) = workers.play([Task(1, data, swarm=False)])
+        assert set(outcome.signatures) == expected

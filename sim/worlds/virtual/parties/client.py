@@ -11,6 +11,7 @@ import orjson
 from nodes.billing.cdr_export import ocpi_id
 from nodes.cluster.peers.http_encoding import HttpRequest
 from nodes.domain.commands import PlugIn, Stop
+from nodes.ocpi.messages import time_ms, time_text
 from sim.fleet.request_outcome import RequestOutcome
 from sim.fleet.station_drivers import StationDriver
 from sim.history import Json
@@ -59,6 +60,7 @@ class PartyClient:
         self.note = note
         self._own_id = f"P{number:02}"
         self._provider_ids = [f"{letter}{number:02}" for letter in _PROVIDER_LETTERS[: party.providers]]
+        self.server.failing_provider = self._provider_ids[-1]
         self._hosts = hosts
         self._rng = rng
         self._invite = invite
@@ -82,9 +84,11 @@ class PartyClient:
             "whitelist": self._rng.choice(_WHITELISTS),
             "last_updated": "2026-01-01T00:00:00Z",
         }
-        if self._rng.random() < _PUSHED_SHARE:
+        is_listed = self._rng.random() < _PUSHED_SHARE
+        if is_listed:
             self._pushed.append(uid)
-        self.note("driver", id=driver.id, uid=uid, whitelist=token["whitelist"] if uid in self._pushed else "NEVER")
+        whitelist = token["whitelist"] if is_listed else "NEVER"
+        self.note("driver", id=driver.id, uid=uid, whitelist=whitelist, is_listed=is_listed)
 
         async def app(point_id: str, action: PlugIn | Stop) -> RequestOutcome:
             if isinstance(action, Stop):
@@ -109,6 +113,14 @@ class PartyClient:
         if self.server.fault != "drops_pushes":
             self._due.append(uid)
 
+    def _unblock_all(self) -> None:
+        for uid, token in self.server.tokens.items():
+            if not token["valid"]:
+                token["valid"] = True
+                token["last_updated"] = time_text(time_ms(token["last_updated"]) + 1_000)
+                self.note("unblocked", uid=uid)
+                self._due.append(uid)
+
     async def suffer_faults(self, until_s: float) -> None:
         """Have one fault after the other, at the scenario's rates."""
         loop = asyncio.get_running_loop()
@@ -128,12 +140,15 @@ class PartyClient:
             elif fault == "blocks_many":
                 for uid in self._rng.sample(self._pushed, len(self._pushed) // 2):
                     self._revoke(uid)
+            elif fault == "unblocks":
+                self._unblock_all()
             elif fault == "renews":
                 await self._send_credentials("PUT", self._secret)
             else:
                 self.server.fault = fault
                 await asyncio.sleep(min(self.party.fault_s.draw(self._rng), until_s - loop.time()))
                 self.server.fault = None
+                self.note("recovered", provider=self.server.failing_provider if fault == "fails_one_provider" else None)
 
     async def connect(self) -> None:
         """Register the party if necessary, and push the tokens that the node lacks."""
@@ -177,10 +192,12 @@ class PartyClient:
         return reply is not None
 
     async def _push_next_token(self) -> bool:
-        token = self.server.tokens[self._due[0]]
+        token = dict(self.server.tokens[self._due[0]])
         path = self._path(f"tokens/DE/{token['party_id']}/{token['uid']}?type={token['type']}")
         if await self._call("PUT", path, token, self._secret) is None:
             return False
+        if token != self.server.tokens[token["uid"]]:
+            return True  # the token has changed on the way, and is pushed again
         del self._due[0]
         if token["valid"]:
             self.note("listed", uid=token["uid"])

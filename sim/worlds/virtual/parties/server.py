@@ -40,6 +40,8 @@ class PartyServer:
         """The uids in the party's list of tokens. The node must ask about all other tokens in real time."""
         self.origin = f"https://{party.name}.example"
         self.fault: PartyFault | None = None
+        self.failing_provider: str | None = None
+        """The ``party_id`` of the provider that the fault ``fails_one_provider`` hits."""
         self.tokens: dict[str, Json] = {}
         """The party's tokens, by uid."""
         self.session_ids: dict[str | None, str] = {}
@@ -84,10 +86,18 @@ class PartyServer:
         url = urlsplit(asked.url)
         _, module, *ids = map(unquote, url.path.split("/"))
         body = dict(parse_qsl(url.query)) if asked.body is None else orjson.loads(asked.body)
-        outcome, response = ("failed", _response(3000)) if fault == "fails" else self._handle(module, ids, body, asked)
+        to = asked.headers.get("OCPI-to-party-id")
+        if fault == "fails":
+            outcome = "failed"
+            response = _response(3000)
+        elif fault == "fails_one_provider" and to == self.failing_provider:
+            outcome = "failed"
+            response = _response(4003) if self._party.is_hub else _response(3000, http_status=500)
+        else:
+            outcome, response = self._handle(module, ids, body, asked)
         if module == "locations" and outcome == "taken":
             body = self._locations[ids[2]]
-        self._note("received", module=module, ids=ids, body=body, outcome=outcome, is_answered=is_answered)
+        self._note("received", module=module, ids=ids, to=to, body=body, outcome=outcome, is_answered=is_answered)
         await asyncio.sleep(delay_s if is_answered else asked.timeout_s)
         if is_answered and ids[-1:] == ["authorize"] and b'"BLOCKED"' in response.body:
             self._note("refusal", uid=ids[0], node_ms=self._node_ms())

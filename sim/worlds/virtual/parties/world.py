@@ -162,6 +162,8 @@ class OutsideParties:
 
     def _note(self, name: str, node_id: str, line_type: str, **members: object) -> None:
         at_s = round(asyncio.get_running_loop().time(), 3)
-        line = {"type": line_type, "party": name, "node": node_id, "at_s": at_s, **members}
+        node = self._hosts[node_id].node if node_id in self._hosts else None
+        epoch = None if node is None else node.actor.epoch
+        line = {"type": line_type, "party": name, "node": node_id, "epoch": epoch, "at_s": at_s, **members}
         self.counts[line_type] += 1
         self.log += orjson.dumps(line, option=orjson.OPT_APPEND_NEWLINE)
