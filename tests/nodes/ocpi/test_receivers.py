@@ -102,8 +102,22 @@ async def test_cdrs_of_a_shared_platform_are_set_aside_only_after_failures_and_u
 
 
 @at_quay
-async def test_beyond_the_cap_a_failing_providers_cdrs_become_disputes(quay, monkeypatch):
-    monkeypatch.setattr(outbox, "_SET_ASIDE_SHARED_MAX", 1)
+async def test_beyond_the_cap_a_single_providers_cdrs_wait(quay, monkeypatch):
+    monkeypatch.setattr(outbox, "_SET_ASIDE_MAX", 0)
+    quay.north.failures["cdrs"] = WebResponse(500)
+    await quay.push(quay.north, quay.north.token("CARD"))
+    await quay.charge(await quay.box(), "CARD", 0)
+    await asyncio.sleep(60)
+    quay.north.failures.clear()
+    await asyncio.sleep(60)
+    assert len(quay.north.cdrs) == 1
+
+
+@pytest.mark.parametrize(("cap", "attempts", "disputes"), [(1, 1_000, 1), (0, 2, 2)])
+@at_quay
+async def test_beyond_the_cap_a_failing_providers_cdrs_become_disputes(quay, monkeypatch, cap, attempts, disputes):
+    monkeypatch.setattr(outbox, "_SET_ASIDE_SHARED_MAX", cap)
+    monkeypatch.setattr(outbox, "_ATTEMPTS_IN_ORDER", attempts)
     north = quay.north
     await with_failing_twin(quay, WebResponse(500))
     await quay.push(north, north.token("GONE", owner="DE-TWO"))
@@ -113,7 +127,7 @@ async def test_beyond_the_cap_a_failing_providers_cdrs_become_disputes(quay, mon
         await quay.charge(box, tag, 2_000 * number)
     await asyncio.sleep(5)
     assert [cdr["cdr_token"]["uid"] for cdr in north.cdrs] == ["CARD"]
-    assert len(quay.node.partners.books.disputes.of("north")) == 1
+    assert len(quay.node.partners.books.disputes.of("north")) == disputes
 
     north.intercept = lambda _asked: None
     await quay.do("POST", "/v1/partners/north/ocpi/repetitions")
