@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import pairwise
 from math import isfinite, nan
 
 from nodes.documents.columns import named_column
@@ -27,14 +28,20 @@ from nodes.series.series_file import Column
 from nodes.series.times import CLOCKS, TIME, weekdays
 from nodes.series.units import UNIT_WORDS, stated_unit, words_of
 
-MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None")
+MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None", "No Data",
+           "unavailable", "unknown")  # fmt: skip
 """The texts that downloads have in place of a missing value."""
-_END_WORDS = word_set("end ende ending until bis to tot fim fin")
+_END_WORDS = word_set("end ende ending until bis to tot fim fin til till slut")
 _JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
 _WEATHER_WORDS = word_set("temperature temperatur temperatura temperatuur buitentemperatuur irradiance")
+_REACTIVE_WORDS = word_set("react reactive reaktiv reattiva reactiva reativa blindleistung blindarbeit blindenergie")
+_OTHER_UNIT = re.compile(r"[(\[]([km]?(v|a|va|varh?|\u03a9)|hz|%|°c|\u2103)[)\]]", re.IGNORECASE)
+"""Matches the unit of another quantity that inverters and meters log, such as ``(V)``."""
+_CODES_MAX = 60
+"""Number of distinct values up to which a column may be a part of the time, a rate or a status."""
 _HOUR_WORDS = word_set("hour hours hora ora stunde heure uur")
 _START_WORDS = word_set(
-    "start from von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
+    "start from fra fran von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
 )
 _TIME_WORDS = (
     _START_WORDS | _END_WORDS | word_set("time timestamp datetime date datum data zeit zeitstempel unix epoch")
@@ -107,7 +114,8 @@ class Numbers:
         try:
             value = number(_bare(text), self._mark)
         except ValueError as error:
-            raise self._table.error(row.line, self._column, str(error)) from None
+            hint = "" if re.search(r"\d", text) else "; if that stands for no value, list it in missing beside file"
+            raise self._table.error(row.line, self._column, f"{error}{hint}") from None
         if not isfinite(value):
             raise self._table.error(row.line, self._column, f"expected a number, found {found(text)}")
         return value
@@ -167,6 +175,8 @@ class Candidates:
         columns = narrowed(
             self.numbers,
             lambda at: self.words[at].isdisjoint(_WEATHER_WORDS | OTHER_MEDIA),
+            lambda at: not self._has_other_unit(at, quantity),
+            lambda at: self.words[at].isdisjoint(_REACTIVE_WORDS),
             lambda at: quantity is PRICE or self.words[at].isdisjoint(MONEY_WORDS),
             lambda at: has_unit or self.words[at] & words or self.has_unit(at, quantity),
             lambda at: not self.words[at] & (quantity.other_words | REGISTER_WORDS),
@@ -175,6 +185,8 @@ class Candidates:
             lambda at: self.words[at] & quantity.words and self._has_only(at, words),
             lambda at: self._has_only(at, words),
         )
+        if any("ac" in self.words[at] for at in columns):  # an inverter's input is more than the site gets
+            columns = narrowed(columns, lambda at: "dc" not in self.words[at])
         if quantity is not PRICE and all(self._has_only(at, words) for at in columns):  # one amount as energy and power
             columns = narrowed(columns, lambda at: self.words[at] & {"wh", "kwh", "mwh"})
 
@@ -182,15 +194,19 @@ class Candidates:
             """Return how many cells aren't zero; 0 for a constant column."""
             return sum(bool(cell.strip("0.,")) for cell in self.cells[at]) if self.varies(at) else 0
 
-        def rank(at: int) -> tuple[bool, int]:
-            is_named_so = bool(self.words[at] & quantity.words)
-            return is_named_so and self.varies(at), telling_cells(at)
+        def rank(at: int) -> tuple[bool, bool, int]:
+            """Prefer a fitting name, and then measurements to codes, and to a day's total that each row repeats."""
+            is_named_so = bool(self.words[at] & quantity.words) and self.varies(at)
+            is_measured = len(set(self.cells[at])) > _CODES_MAX and 10 * _changes(self.cells[at]) > telling_cells(at)
+            return is_named_so, is_measured, telling_cells(at)
 
         return sorted(columns, key=rank, reverse=True)
 
     def rivals(self, value: int, quantity: Quantity, layout: Layout) -> list[int]:
         """Return the columns besides ``value`` whose names also fit the quantity."""
-        others = [at for at in self.numbers if at != value and not self.is_fee(at)]
+        others = [
+            at for at in self.numbers if at != value and not self.is_fee(at) and not self._has_other_unit(at, quantity)
+        ]
         if layout.value:
             return [at for at in others if self.is_named(at, layout.value)]
         return [at for at in others if self.words[at] & quantity.words or self.has_unit(at, quantity)]
@@ -206,7 +222,7 @@ class Candidates:
         """
         header = self._table.header
         # Of tables side by side with the same header, only the value's own counts.
-        begins = [at for at in self._times if header[at] == header[self._times[0]]]
+        begins = [at for at in self._times if header[at] == header[self._times[0]] and at - 1 not in self._times]
         begin = max((at for at in begins[1:] if at < value), default=0)
         stop = min((at for at in begins[1:] if at > value), default=len(header))
         columns = [at for at in self._times if begin <= at < stop and at != value]
@@ -219,6 +235,7 @@ class Candidates:
             [at for at in starts or ends if at not in clocks],
             lambda at: re.search(r"\d", self.cells[at][0]),
             lambda at: self.varies(at) or clocks,
+            lambda at: not clocks or not self._is_coarser(at, clocks[0]),
             self._has_clock,
             lambda at: "utc" in self.words[at],
             lambda at: self.words[at] & _START_WORDS,
@@ -262,11 +279,18 @@ class Candidates:
         """Whether a column has at least two different values."""
         return any(cell != self.cells[at][0] for cell in self.cells[at])
 
+    def _has_other_unit(self, at: int, quantity: Quantity) -> bool:
+        return _OTHER_UNIT.search(self._table.header[at]) is not None and not self.has_unit(at, quantity)
+
     def _has_only(self, at: int, words: frozenset[str]) -> bool:
         return self.words[at] <= words | UNIT_WORDS | FILLERS | {"c", "p"} and bool(self.words[at])
 
     def _has_clock(self, at: int) -> bool:
         return any(_WITH_CLOCK.search(cell) for cell in self.cells[at][:3])
+
+    def _is_coarser(self, at: int, clock: int) -> bool:
+        """Whether a column has whole times that change far more rarely than a time of day, as a time of revision does."""
+        return self._has_clock(at) and 2 * _changes(self.cells[at]) < _changes(self.cells[clock])
 
     def _has_times(self, at: int) -> bool:
         first = self.cells[at][0]
@@ -276,6 +300,10 @@ class Candidates:
             with suppress(ValueError):
                 return bool(weekdays(first))
         return TIME.match(first) is not None or self.counts_hours(at)
+
+
+def _changes(cells: list[str]) -> int:
+    return sum(before != after for before, after in pairwise(cells))
 
 
 def _bare(text: str) -> str:

@@ -36,9 +36,9 @@ class SeriesFile(BaseModel):
     signed: bool | None = None
     """Whether a load's values below 0 are power that the site's existing solar plant feeds in. Only for a load."""
     negative: Literal["standby", "generation"] | None = None
-    """What solar power below 0 is: the inverter's own use, which counts as 0, or the generated power. Only for solar power."""
+    """The meaning of solar power below 0: the inverter's own use, which counts as 0, or the generated power. Only for solar power."""
     unit: str | None = None
-    """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh`` per interval; or such as ``EUR/MWh`` and
+    """Unit of the values: ``W``, ``kW``, ``MW``; ``Wh``, ``kWh``, ``MWh``, ``Ws`` per interval; or such as ``EUR/MWh`` and
     ``ct/kWh``.
     """
     rows: dict[str, str] | None = None
@@ -52,6 +52,10 @@ class SeriesFile(BaseModel):
     """Number of rows at the end that are left out."""
     missing: Annotated[list[str], Field(max_length=100)] | None = None
     """Texts that stand for a missing value, besides the usual texts such as ``NaN``."""
+    repeats: Literal["first", "last"] | None = None
+    """The row that counts if several rows have different values for the same time. Without this key, such rows are an error."""
+    sheet: Annotated[str, Field(min_length=1)] | None = None
+    """Sheet of a workbook. Default: the only sheet with a table of times."""
     records: str | None = None
     """Path to the list of rows in a JSON file, such as ``energy.values``."""
     day_columns: Annotated[list[Column], Field(min_length=2, max_length=2)] | None = None

@@ -11,8 +11,10 @@ from nodes.documents.tables import Row, Table
 from nodes.series.columns import indices_of
 from nodes.series.series_file import SeriesFile
 from nodes.series.times import CLOCK, CLOCKS, TIME
+from nodes.series.units import stated_unit
 
-_TIME_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d|1\d{9}(\d{3})?")
+_DATE_AS_NUMBER = re.compile(r"20\d\d[01]\d[0-3]\d")
+_UNIX_TIME = re.compile(r"1\d{9}(\d{3})?")
 _MIDNIGHT = re.compile(r"[ T]+(00?:00(:00)?|12:00(:00)? ?AM)$")
 _DAY_MINUTES = 1_440
 _INTERVALS_PER_DAY = (24, 48, 96, 144, 288)
@@ -20,7 +22,12 @@ _FIRST_ROWS = 20
 
 
 def _is_time(cell: str) -> bool:
-    return bool(TIME.match(cell) or _TIME_AS_NUMBER.fullmatch(cell))
+    return _is_date(cell) or bool(_UNIX_TIME.fullmatch(cell))
+
+
+def _is_date(cell: str) -> bool:
+    """Whether a cell may be a day. A meter's number of ten digits would pass as a Unix time."""
+    return bool(TIME.match(cell) or _DATE_AS_NUMBER.fullmatch(cell))
 
 
 def numbered_header(rows: list[Row]) -> Row | None:
@@ -89,11 +96,12 @@ def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
                 f"day_columns: expected columns for equal intervals of a day, such as 24 or 96, found {len(columns)}"
             )
             raise table.error(table.header_line, first, message)
-    date_column = next((at for row in rows for at in range(columns.start) if _is_time(row.cells[at])), None)
+    date_column = next((at for row in rows for at in range(columns.start) if _is_date(row.cells[at])), None)
     if date_column is None:
         if file.day_columns is not None:
             raise table.error(table.header_line, None, "day_columns: expected a column with the date before these")
         return table
+    unit, doubt = stated_unit([table.header[columns[0]]], is_price=False)
     return _DaysTable(
         table.path,
         ["date", "start", "value", "label"],
@@ -102,7 +110,7 @@ def with_row_per_interval(table: Table, file: SeriesFile) -> Table:
         table.encoding,
         b"",
         warnings=(*table.warnings, f"each row is read as a day of {len(columns)} intervals"),
-        titles=table.titles,
+        titles=table.titles if unit is None or doubt else (*table.titles, [unit.text]),
         days=table,
         date_column=date_column,
         interval_columns=columns,
