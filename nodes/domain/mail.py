@@ -166,7 +166,8 @@ def mails_of(point: Point, now_ms: int) -> Iterator[Mail]:
             yield Mail(MailKind.MOVED, reservation, reservation.created_ms + GATHER_MS)
         elif reservation.entry_id is not None:
             yield Mail(MailKind.BOOKED, reservation, now_ms)
-        if not point.is_working and not reservation.is_any_point:
+        can_be_relocated = reservation.is_any_point and point.spec.site_id is not None
+        if not point.is_working and not can_be_relocated:
             yield Mail(MailKind.POINT_DOWN, reservation, _point_down_ms(point, reservation))
     yield from _mails_of_next_reservation(point, now_ms)
     if (overstaying := point.overstaying_session) is not None:

@@ -41,8 +41,8 @@ _OPENINGS = {
         "O operador cancelou o que está listado abaixo. Não há cobrança.",
     ),
     "moved": (
-        "You have another point in place of the one that you had reserved.",
-        "Você recebeu outro ponto no lugar do que tinha reservado.",
+        "You have another point in place of the one that you had reserved. Please check the time too, which may have changed.",
+        "Você recebeu outro ponto no lugar do que tinha reservado. Confira também o horário, que pode ter mudado.",
     ),
     "lost": (
         "The following is cancelled, because the point was not available. That costs you nothing.",

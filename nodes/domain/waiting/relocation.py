@@ -29,6 +29,7 @@ from nodes.domain.refusals import (
 from nodes.domain.reservation import Reservation, ReservationStatus
 from nodes.domain.reservation_rules import held_by, reserve
 from nodes.domain.waiting.rules import READY_WITHIN_MS
+from nodes.domain.waiting.site_limits import refusal_of_relocation
 
 RELOCATED = "relocated"
 """The reason of a reservation that was cancelled in favour of another point."""
@@ -173,4 +174,6 @@ def relocate(point: Point, command: Relocate, now_ms: int) -> list[ReservationRe
     reserved = reserve(target, Reserve(held.driver_id, start_ms, held.end_ms), now_ms)
     if isinstance(reserved, Refusal):
         return reserved
+    if refusal_of_relocation(target, held, now_ms) is not None:
+        return CannotRelocate("the driver's other reservations have reached the site's limit")
     return [ReservationReleased(held.id, ReservationStatus.CANCELED, now_ms, RELOCATED, point.spec.site_id, target.id)]

@@ -44,13 +44,21 @@ def refusal_of_window(
         return TooManyAtOnce(site.max_parallel_reservations)
     if not site.max_days_per_week:
         return None
-    starts_ms = [
-        *(reservation.start_ms for reservation in held),
-        *point.used_days.starts_ms(site.id, driver_id),
-        *_waiting_starts_ms(point, site, driver_id, now_ms),
-    ]
-    other_days = _other_days_in_week(starts_ms, wanted.start_ms, zone_of(point.spec, site) or "UTC")
+    booked_ms = [*(reservation.start_ms for reservation in held), *point.used_days.starts_ms(site.id, driver_id)]
+    with_waiting_ms = [*booked_ms, *_waiting_starts_ms(point, site, driver_id, now_ms)]
+    # An entry secures no day against the driver's reservations, which a repair may have given back meanwhile.
+    zone = zone_of(point.spec, site) or "UTC"
+    other_days = max(
+        _other_days_in_week(starts_ms, wanted.start_ms, zone) for starts_ms in (booked_ms, with_waiting_ms)
+    )
     return TooManyDays(site.max_days_per_week) if other_days >= site.max_days_per_week else None
+
+
+def refusal_of_relocation(target: Point, held: Reservation, now_ms: int) -> Refusal | None:
+    """Return the refusal of a relocation that revives a stranded reservation, which the limits haven't counted."""
+    if not _is_stranded(target, held):
+        return None
+    return refusal_of_window(target, held.driver_id, Window(held.start_ms, held.end_ms), now_ms, held)
 
 
 def beyond_limits(point: Point) -> Iterator[Reservation]:

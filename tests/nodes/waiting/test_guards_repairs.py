@@ -2,7 +2,8 @@
 
 import asyncio
 
-from nodes.domain.commands import ClearFault, MoveReservation, ReportFault, StartReservation, Stop
+from nodes.domain.commands import ClearFault, MoveReservation, Relocate, ReportFault, StartReservation, Stop
+from nodes.domain.mail import MailKind, mails_of
 from nodes.requests.request import Request
 from tests.nodes.stations.virtual_site import ELSEWHERE, POINT, SECOND
 from tests.nodes.waiting.yard import DAY, HOUR, hours, in_yard, with_station
@@ -160,3 +161,35 @@ async def test_a_point_without_a_site_books_an_entry_when_its_horizon_reaches_th
     assert points_of(yard, "bia") == []
     await asyncio.sleep((DAY["start_ms"] - yard.node.clock.now_ms()) / 1000 - 60)
     assert points_of(yard, "bia") == [ELSEWHERE]
+
+
+@in_yard
+async def test_the_line_books_no_second_day_after_a_repair(yard):
+    yard.define(POINT, SECOND, max_days_per_week=1)
+    first = await yard.reserve("ana", POINT)
+    await yard.reserve("bia", SECOND, **hours(24, 25))
+    await yard.change(POINT, maintenance=True)
+    entry = await yard.wait("ana", **hours(24, 25))
+    await yard.change(POINT, maintenance=False)
+    assert await yard.statuses(entry) == ["WAITING"]
+    await yard.cancel(first["id"])
+    await asyncio.sleep(5)
+    assert await yard.statuses(entry) == ["BOOKED"]
+
+
+@in_yard
+async def test_only_a_stranded_reservation_is_not_relocated_beyond_the_limits(yard):
+    first = await yard.reserve("ana", POINT, **hours(0, 1))
+    second = await yard.reserve("ana", POINT, **hours(24, 25))
+    yard.define(POINT, SECOND, max_days_per_week=1)
+    assert (await yard.send(POINT, Relocate(first["id"], SECOND)))["code"] == 200
+    await yard.change(POINT, maintenance=True)
+    assert (await yard.send(POINT, Relocate(second["id"], SECOND)))["code"] == 409
+
+
+@in_yard
+async def test_a_driver_is_warned_of_a_broken_point_that_has_left_its_site(yard):
+    await yard.ask("ana")
+    yard.define(SECOND)
+    await yard.change(POINT, maintenance=True)
+    assert MailKind.POINT_DOWN in {mail.kind for mail in mails_of(yard.node.actor.point(POINT), DAY["start_ms"])}
