@@ -47,6 +47,7 @@ class CardPresentation(NamedTuple):
 
 Decision = Pass | CardStatus
 """A party's consent, or why a card is refused."""
+_Answer = tuple[Party, Decision | None]
 
 
 class PartyCards:
@@ -116,16 +117,24 @@ class PartyCards:
         if place is None or not senders:
             return
         answers = await self._answers_of(senders, presentation.id_tag, place)
-        passes = [answer for answer in answers if isinstance(answer, Pass)]
-        for consent in passes:
-            await self._tokens.unlisted.note_consent(self._parties.by_name[consent.partner], presentation.id_tag)
+        await self._note_answers(presentation.id_tag, answers)
+        passes = [answer for _, answer in answers if isinstance(answer, Pass)]
         if len({consent.owner for consent in passes}) > 1:
             await self._keep(
                 presentation, self._refuse_doubled(presentation.id_tag, [consent.partner for consent in passes])
             )
         else:
-            refusals = (answer for answer in answers if answer not in (None, CardStatus.INVALID))
+            refusals = (answer for _, answer in answers if answer not in (None, CardStatus.INVALID))
             await self._keep(presentation, passes[0] if passes else next(refusals, None))
+
+    async def _note_answers(self, id_tag: str, answers: Sequence[_Answer]) -> None:
+        """Add the answers about an unlisted card to its history. If one provider allows the card, the others don't count."""
+        allowing = [party for party, answer in answers if isinstance(answer, Pass)]
+        for party in allowing:
+            await self._tokens.unlisted.note_consent(party, id_tag)
+        if not allowing:
+            for party in {party.id: party for party, answer in answers if answer is not None}.values():
+                await self._tokens.unlisted.note_refusal(party, id_tag)
 
     async def _start_by_app(self, presentation: CardPresentation) -> Pass | None:
         """Return the pass of a session here that the card's provider started by app with the same card."""
@@ -169,14 +178,19 @@ class PartyCards:
             return None
         claims = await self._tokens.claims(presentation.id_tag)
         consent = await self._take_open_pass(presentation, place)
-        is_withdrawn = consent is not None and consent.auth_method == "WHITELIST" and not _is_any_valid(claims)
-        if consent is not None and presentation.has_begun and not is_withdrawn:
+        if consent is not None and presentation.has_begun and not await self._is_withdrawn(consent, claims):
             return consent
         # An invalid token stands back, so that a party can't block the tokens of another.
         claims = [claim for claim in claims if claim[1].valid] or claims[:1]
         if len({token.owner for _, token in claims}) > 1:
             return self._refuse_doubled(presentation.id_tag, [party.id for party, _ in claims])
         return await self._decide_pushed(*claims[0], place) if claims else None
+
+    async def _is_withdrawn(self, consent: Pass, claims: Sequence[tuple[Party, Token]]) -> bool:
+        """Whether the provider has taken back the consent of a card's ``Authorize``."""
+        if consent.auth_method == "WHITELIST" and not _is_any_valid(claims):
+            return True
+        return await self._tokens.was_refused(consent, self._clock.now_ms())
 
     async def _take_open_pass(self, presentation: CardPresentation, place: Json) -> Pass | None:
         """Close the card's open passes at the station, and return a pass that is still usable, if any."""
@@ -201,21 +215,22 @@ class PartyCards:
                 return CardStatus.BLOCKED
         return self._parties.new_pass(party.id, token, "WHITELIST", None) if token.valid else CardStatus.BLOCKED
 
-    async def _answers_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[Decision | None]:
+    async def _answers_of(self, senders: Sequence[Party], id_tag: str, place: Json) -> list[_Answer]:
         """Ask the parties concurrently, and return the answers that arrive in time."""
-        questions: list[asyncio.Task[Decision | None]] = []
+        questions: dict[asyncio.Task[Decision | None], Party] = {}
         for party in senders:
             receivers: Sequence[str | None] = [None] if party.hub else party.providers
             first: asyncio.Task[Decision | None] | None = None
             for receiver in receivers:
-                questions.append(asyncio.create_task(self._ask_after(first, party, id_tag, receiver, place)))
-                first = first or questions[-1]
+                task = asyncio.create_task(self._ask_after(first, party, id_tag, receiver, place))
+                questions[task] = party
+                first = first or task
         try:
             for question in asyncio.as_completed(questions):
                 if isinstance(await question, Pass):
                     await asyncio.wait(questions, timeout=_OTHERS_S)
                     break
-            return [question.result() for question in questions if question.done()]
+            return [(party, task.result()) for task, party in questions.items() if task.done()]
         finally:
             for question in questions:
                 question.cancel()
@@ -231,10 +246,7 @@ class PartyCards:
             await asyncio.wait([first], timeout=_OTHERS_S)
             if first.done() and isinstance(first.result(), Pass):
                 return None
-        answer = await self._ask(party, id_tag, "RFID", to, place)
-        if answer in (CardStatus.BLOCKED, CardStatus.EXPIRED):  # any other card may be none of this party's
-            await self._tokens.unlisted.note_refusal(party, id_tag)
-        return answer
+        return await self._ask(party, id_tag, "RFID", to, place)
 
     async def _ask(
         self, party: Party, uid: str, token_type: str, to: str | None, place: Json, stored: Token | None = None

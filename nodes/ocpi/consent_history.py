@@ -42,6 +42,14 @@ def last_change(rows: Iterable[PushedToken], at_ms: int) -> ConsentChange:
     return latest
 
 
+def refusals_in(row: PushedToken) -> tuple[ConsentChange, ...]:
+    """Return a token's history without its standing consent, which ends with the party's registration."""
+    return tuple(
+        replace(change, consent=Consent.ON_REQUEST) if change.consent is Consent.GIVEN else change
+        for change in history_of(row)[1 - _CHANGES_MAX :]
+    )
+
+
 def with_consent(row: PushedToken, consent: Consent, now_ms: int) -> PushedToken:
     """Return a token whose history ends with the provider's new word."""
     history = history_of(row)

@@ -14,6 +14,8 @@ from nodes.store.journal import Journal
 
 _CLOCK_ERROR_MS = 60_000
 """Tolerance for stations' clocks: a charge may seem to begin this long before the authorisation."""
+_NOTED_WITHIN_MS = 1_000
+"""Time after an answer within which the answer enters the card's history."""
 
 
 class LateConsent:
@@ -29,12 +31,17 @@ class LateConsent:
         self._publication = publication
         self._tokens = tokens
 
-    async def payer(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
-        """Return the id of a stored pass for the charge; None: no party had consented when the charge began."""
+    async def payer(
+        self, id_tag: str, station_id: str, point_id: str, began_ms: int, connected_ms: int = 0
+    ) -> str | None:
+        """Return the id of a stored pass for the charge; None: no party had consented when the charge began.
+
+        ``connected_ms`` is the time at which the station came back.
+        """
         is_too_old = began_ms < self._clock.now_ms() - LATE_REPORT_MS
         if not self._parties.by_name or point_id not in self._publication.places or is_too_old:
             return None
-        answered = await self._answered_pass(id_tag, station_id, point_id, began_ms)
+        answered = await self._answered_pass(id_tag, station_id, point_id, began_ms, connected_ms)
         return answered or await self._whitelisted_pass(id_tag, station_id, began_ms)
 
     async def had_refused(self, driver_id: str, began_ms: int) -> bool:
@@ -46,14 +53,18 @@ class LateConsent:
             return False
         return await self._tokens.was_refused(consent, began_ms)
 
-    async def _answered_pass(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
+    async def _answered_pass(
+        self, id_tag: str, station_id: str, point_id: str, began_ms: int, connected_ms: int
+    ) -> str | None:
         """Return the id of an unused pass from a real-time authorisation at the station shortly before the charge."""
         _, evse = self._publication.places[point_id]
         span_ms = began_ms - CARD_GRACE_MS, began_ms + _CLOCK_ERROR_MS
         for consent in await self._books.read(queries.list_passes_without_session, id_tag, *span_ms):
             is_for_evse = not consent.evse_uids or evse.uid.upper() in consent.evse_uids
             is_answer_here = consent.auth_method == "AUTH_REQUEST" and consent.station_id == station_id and is_for_evse
-            if is_answer_here and not await self._tokens.was_refused(consent, began_ms):
+            # The answer that began the charge may seem to come after it. An answer to the late report does come after it.
+            has_begun_charge = began_ms - _NOTED_WITHIN_MS <= consent.created_ms < connected_ms
+            if is_answer_here and (has_begun_charge or not await self._tokens.was_refused(consent, began_ms)):
                 return consent.id
         return None
 

@@ -184,13 +184,14 @@ class Outbox:
         self._parties.change(self._name, set_aside=tuple(other for other in self._party.set_aside if other != bill_id))
 
     def _note_failure(self, key: str, stored: StoredCdr, reply: Reply) -> Reply:
-        """Handle a failed CDR. The next CDR in order is set aside if the fault may be in that CDR.
+        """Handle a failed CDR. The next CDR in order is set aside if the fault may be in that CDR or its provider.
 
         The queue then retries the CDR under its bill's id.
         """
         entry = stored.entry
         may_be_its_fault = reply.http_status not in _OF_ALL_CALLS or self._attempts_of(key) >= _ATTEMPTS_IN_ORDER
-        if key != NEXT_CDR or not may_be_its_fault or not self._can_set_aside:
+        should_step_aside = may_be_its_fault or self._is_shared
+        if key != NEXT_CDR or not should_step_aside or not self._can_set_aside:
             return Reply(f"{entry.bill_id}: {reply.problem}")
         self._set_aside(entry)
         self._queue_of(stored).retry_later(entry.bill_id, f"{entry.bill_id}: {reply.problem}")

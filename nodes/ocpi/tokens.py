@@ -9,7 +9,7 @@ from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ocpi import Consent, ConsentChange, Party, PartyState, Pass, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpi import queries
-from nodes.ocpi.consent_history import consent_at, consent_in, history_of, last_change, with_consent
+from nodes.ocpi.consent_history import consent_at, consent_in, history_of, last_change, refusals_in, with_consent
 from nodes.ocpi.messages import Refused, Status, Token, read, time_ms, time_text
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.unlisted_cards import UnlistedCards
@@ -82,7 +82,7 @@ class Tokens:
                 and not _blocks(token, former)
             ):
                 return False
-            self._save(party, key, token, row)
+            await self._save(party, key, token, row)
         await self._tell_stations(token, former)
         return former is None
 
@@ -98,7 +98,7 @@ class Tokens:
             is_later = former is None or time_ms(token.last_updated) > time_ms(former.last_updated)
             if not (is_later or (former is not None and _blocks(token, former))):
                 return
-            self._save(party, key, token, row)
+            await self._save(party, key, token, row)
         await self._tell_stations(token, former)
 
     def begin_comparison(self, party: Party, receiver: str) -> None:
@@ -128,7 +128,7 @@ class Tokens:
                 return
             earlier = time_text(max(0, time_ms(former.last_updated) - 1_000))
             token = former.model_copy(update={"valid": False, "last_updated": earlier})
-            self._save(party, key, token, row)
+            await self._save(party, key, token, row)
         await self._tell_stations(token, former)
 
     async def note_answer(self, party: Party, token: Token, *, is_allowed: bool) -> None:
@@ -230,8 +230,10 @@ class Tokens:
             raise Refused(f"the node keeps at most {TOKENS_MAX} tokens of one platform", Status.CLIENT_ERROR)
         self._parties.change(name, tokens=count + 1)
 
-    def _save(self, party: Party, key: str, token: Token, former_row: PushedToken | None) -> None:
+    async def _save(self, party: Party, key: str, token: Token, former_row: PushedToken | None) -> None:
+        history = _history_with(token, former_row, self._clock.now_ms())
         if former_row is None:
+            history = (*await self._former_refusals(party, key), *history)
             self._count_one_more(party.id)
             self._mention(party, key)
         row = PushedToken(
@@ -241,9 +243,14 @@ class Tokens:
             uid=token.uid.upper(),
             type=token.type.upper(),
             document=token.model_dump_json(exclude_none=True),
-            history=_history_with(token, former_row, self._clock.now_ms()),
+            history=history,
         )
         self._journal.register(row)
+
+    async def _former_refusals(self, party: Party, key: str) -> tuple[ConsentChange, ...]:
+        """Return a token's refusals from before the party's present registration."""
+        row = await self._books.read(queries.find_token, key) if party.registration > 1 else None
+        return () if row is None else refusals_in(row)
 
     async def _tell_stations(self, token: Token, former: Token | None) -> None:
         """Notify the stations that a card has become invalid, or valid again, because they cache cards.

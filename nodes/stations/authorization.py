@@ -204,7 +204,7 @@ class Authorization:
             return None
         for company in self._registry.late_payers:
             if driver_id := await company.payer(
-                canonical_tag(first.id_tag), self._station_id, point.id, first.began_ms
+                canonical_tag(first.id_tag), self._station_id, point.id, first.began_ms, self.connected_ms
             ):
                 return driver_id
         return None

@@ -53,8 +53,10 @@ class OtherCards(Protocol):
 class LatePayer(Protocol):
     """A company that may have consented to a charge at an earlier time."""
 
-    async def payer(self, id_tag: str, station_id: str, point_id: str, began_ms: int) -> str | None:
-        """Return the paying driver of a charge that began at ``began_ms``, if any."""
+    async def payer(
+        self, id_tag: str, station_id: str, point_id: str, began_ms: int, connected_ms: int = 0
+    ) -> str | None:
+        """Return the paying driver, if any, of a charge that began before its station came back at ``connected_ms``."""
 
     async def had_refused(self, driver_id: str, began_ms: int) -> bool:
         """Whether the company refused a driver's card at ``began_ms``, although the card is accepted now."""

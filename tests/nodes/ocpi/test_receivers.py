@@ -89,14 +89,14 @@ async def test_a_hubs_client_that_hangs_delays_no_session_or_cdr_of_another(quay
 
 
 @at_quay
-async def test_cdrs_of_a_shared_platform_are_set_aside_only_after_failures_and_up_to_the_limit(quay, monkeypatch):
+async def test_cdrs_of_a_shared_platform_are_set_aside_at_their_first_failure_and_up_to_the_limit(quay, monkeypatch):
     monkeypatch.setattr(outbox, "_SET_ASIDE_SHARED_MAX", 1)
     ocpi = quay.node.ocpi
     await with_failing_twin(quay, DOWN)
     await quay.push(quay.north, quay.north.token("GONE", owner="DE-TWO"))
     box = await quay.box()
     await quay.charge(box, "GONE", 0)
-    assert ocpi.parties.by_name["north"].set_aside == ()
+    assert ocpi.parties.by_name["north"].set_aside == ("server1.b1",)
     await quay.charge(box, "GONE", 2_000)
     assert ocpi.parties.by_name["north"].set_aside == ("server1.b1",)
 

@@ -1,11 +1,11 @@
-"""The history of consent of a card that its provider answers for only in real time."""
+"""The history of consent of unlisted cards, and across registrations."""
 
 import asyncio
 
 import pytest
 
 from tests.nodes.ocpi.quay import at_quay
-from tests.nodes.ocpi.steps import is_accepted, report_offline_charge
+from tests.nodes.ocpi.steps import DOWN, LATER, is_accepted, report_offline_charge
 
 
 async def show_card(quay, allowed):
@@ -23,6 +23,7 @@ async def show_card(quay, allowed):
         (["ALLOWED", "NO_CREDIT"], "NO_CREDIT", 300, 1),
         (["NO_CREDIT"], "ALLOWED", 30, 0),
         (["EXPIRED", "ALLOWED"], "NO_CREDIT", 100, 1),
+        (["NO_CREDIT", "ALLOWED"], "NO_CREDIT", 210, 1),  # the station's clock is slow
     ],
 )
 @at_quay
@@ -61,6 +62,8 @@ async def test_a_station_hears_of_a_refusal_only_when_the_refusal_is_on_disk(qua
 @at_quay
 async def test_only_the_refusing_party_keeps_a_card_and_only_for_a_time(quay):
     await quay.push(quay.north, quay.north.token("OTHER"))
+    await show_card(quay, "ALLOWED")
+    quay.south.failures["tokens"] = DOWN
     await show_card(quay, "BLOCKED")
     unlisted = quay.node.ocpi.tokens.unlisted
     parties = quay.node.ocpi.parties.by_name
@@ -69,3 +72,34 @@ async def test_only_the_refusing_party_keeps_a_card_and_only_for_a_time(quay):
         await unlisted.sweep(parties["north"], quay.clock.now_ms() - age_ms)
         assert (await unlisted.find(parties["north"], "CARD") is not None) is is_kept
     assert await is_accepted(await quay.box(), "OTHER")
+
+
+@at_quay
+async def test_a_card_that_its_provider_did_not_know_yet_is_not_billed(quay):
+    box = await quay.box()
+    assert not await is_accepted(box)
+    box.disconnect()
+    await asyncio.sleep(200)
+    quay.north.answers["CARD"] = {}
+    await report_offline_charge(quay, 100)
+    assert quay.north.cdrs == []
+
+
+@at_quay
+async def test_a_block_outlasts_a_new_registration(quay):
+    await quay.push(quay.north, quay.north.token("CARD", valid=False))
+    await asyncio.sleep(200)
+    await quay.connect(quay.north)
+    await quay.push(quay.north, quay.north.token("CARD", last_updated=LATER))
+    await report_offline_charge(quay, 100)
+    assert quay.north.cdrs == []
+
+
+@at_quay
+async def test_a_block_between_authorize_and_start_ends_a_real_time_consent(quay):
+    await quay.push(quay.north, quay.north.token("CARD", "NEVER"))
+    await show_card(quay, "ALLOWED")
+    quay.north.answers["CARD"] = {"allowed": "BLOCKED"}
+    await quay.push(quay.north, quay.north.token("CARD", "NEVER", valid=False))
+    assert await report_offline_charge(quay, -2) != "Accepted"
+    assert quay.north.cdrs == []
