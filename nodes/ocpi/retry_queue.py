@@ -83,7 +83,8 @@ class RetryQueue:
             is_repetition = key in self.failing
             pause_s = self._note(key, await self._attempt(key))
             if pause_s and is_repetition:
-                await self._pause_until_news(pause_s)
+                # The failed objects share the pause, or each that fails for ever would delay the others by all of it.
+                await self._pause_until_news(max(_RETRY_S[0], pause_s / len(self.failing)))
             else:
                 await self._clock.sleep_s(pause_s)
 

@@ -121,6 +121,7 @@ FURTHER_TESTS = {
     "nodes/cluster/rivals.py": ["nodes/partners"],
     "nodes/domain/billing": _BILLING_TESTS,
     "nodes/domain/drivers.py": _ACCESS_TESTS,
+    "nodes/domain/mail.py": ["nodes/waiting/test_guards_repairs.py"],
     "nodes/domain/reservation_rules.py": _ACCESS_TESTS,
     "nodes/domain/tariffs": _BILLING_TESTS,
     "nodes/drivers": _ACCESS_TESTS,

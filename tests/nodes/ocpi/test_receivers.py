@@ -136,6 +136,34 @@ async def test_beyond_the_cap_a_failing_providers_cdrs_become_disputes(quay, mon
 
 
 @at_quay
+async def test_a_shared_platforms_cdr_is_set_aside_only_when_it_has_failed_and_is_no_dispute(quay, monkeypatch):
+    monkeypatch.setattr(outbox, "_ATTEMPTS_IN_ORDER", 1)
+    parties = quay.node.ocpi.parties.by_name
+    await with_failing_twin(quay, WebResponse(500))
+    await quay.push(quay.north, quay.north.token("GONE", owner="DE-TWO"))
+    answered = hold(quay.north, lambda asked: asked.url.endswith("cdrs"))
+    await quay.charge(await quay.box(), "GONE", 0)
+    assert parties["north"].set_aside == ()
+    answered.set()
+    await asyncio.sleep(1)
+    assert parties["north"].set_aside == ("server1.b1",)
+
+
+@at_quay
+async def test_cdrs_that_fail_for_ever_delay_no_other_after_an_outage(quay):
+    north = quay.north
+    await quay.push(north, north.token("CARD"))
+    north.failures["cdrs"] = WebResponse(500)
+    box = await quay.box()
+    for number in range(4):
+        await quay.charge(box, "CARD", 2_000 * number)
+    await asyncio.sleep(120)
+    north.requests.clear()
+    await asyncio.sleep(31)
+    assert len({asked.body for asked in north.requests if asked.url.endswith("cdrs")}) == 4
+
+
+@at_quay
 async def test_a_renewal_adds_no_provider(quay):
     quay.north.other_providers = ["DE-TWO"]
     assert (await quay.call(quay.north, "PUT", "credentials", quay.north.credentials())).code == 2001

@@ -103,3 +103,12 @@ async def test_a_block_between_authorize_and_start_ends_a_real_time_consent(quay
     await quay.push(quay.north, quay.north.token("CARD", "NEVER", valid=False))
     assert await report_offline_charge(quay, -2) != "Accepted"
     assert quay.north.cdrs == []
+
+
+@at_quay
+async def test_the_pass_of_a_whitelisted_card_ends_with_its_registration(quay):
+    await quay.push(quay.north, quay.north.token("CARD"))
+    await show_card(quay, "ALLOWED")
+    quay.north.answers.clear()
+    await quay.connect(quay.north)
+    assert await report_offline_charge(quay, -2) != "Accepted"
