@@ -89,16 +89,78 @@ async def test_a_hubs_client_that_hangs_delays_no_session_or_cdr_of_another(quay
 
 
 @at_quay
-async def test_cdrs_of_a_shared_platform_are_set_aside_only_after_failures_and_up_to_the_limit(quay, monkeypatch):
+async def test_cdrs_of_a_shared_platform_are_set_aside_at_their_first_failure_and_up_to_the_limit(quay, monkeypatch):
     monkeypatch.setattr(outbox, "_SET_ASIDE_SHARED_MAX", 1)
     ocpi = quay.node.ocpi
     await with_failing_twin(quay, DOWN)
     await quay.push(quay.north, quay.north.token("GONE", owner="DE-TWO"))
     box = await quay.box()
     await quay.charge(box, "GONE", 0)
-    assert ocpi.parties.by_name["north"].set_aside == ()
+    assert ocpi.parties.by_name["north"].set_aside == ("server1.b1",)
     await quay.charge(box, "GONE", 2_000)
     assert ocpi.parties.by_name["north"].set_aside == ("server1.b1",)
+
+
+@at_quay
+async def test_beyond_the_cap_a_single_providers_cdrs_wait(quay, monkeypatch):
+    monkeypatch.setattr(outbox, "_SET_ASIDE_MAX", 0)
+    quay.north.failures["cdrs"] = WebResponse(500)
+    await quay.push(quay.north, quay.north.token("CARD"))
+    await quay.charge(await quay.box(), "CARD", 0)
+    await asyncio.sleep(60)
+    quay.north.failures.clear()
+    await asyncio.sleep(60)
+    assert len(quay.north.cdrs) == 1
+
+
+@pytest.mark.parametrize(("cap", "attempts", "disputes"), [(1, 1_000, 1), (0, 2, 2)])
+@at_quay
+async def test_beyond_the_cap_a_failing_providers_cdrs_become_disputes(quay, monkeypatch, cap, attempts, disputes):
+    monkeypatch.setattr(outbox, "_SET_ASIDE_SHARED_MAX", cap)
+    monkeypatch.setattr(outbox, "_ATTEMPTS_IN_ORDER", attempts)
+    north = quay.north
+    await with_failing_twin(quay, WebResponse(500))
+    await quay.push(north, north.token("GONE", owner="DE-TWO"))
+    await quay.push(north, north.token("CARD"))
+    box = await quay.box()
+    for number, tag in enumerate(("GONE", "GONE", "CARD")):
+        await quay.charge(box, tag, 2_000 * number)
+    await asyncio.sleep(5)
+    assert [cdr["cdr_token"]["uid"] for cdr in north.cdrs] == ["CARD"]
+    assert len(quay.node.partners.books.disputes.of("north")) == disputes
+
+    north.intercept = lambda _asked: None
+    await quay.do("POST", "/v1/partners/north/ocpi/repetitions")
+    await asyncio.sleep(60)
+    assert (len(north.cdrs), len(quay.node.partners.books.disputes.of("north"))) == (3, 0)
+
+
+@at_quay
+async def test_a_shared_platforms_cdr_is_set_aside_only_when_it_has_failed_and_is_no_dispute(quay, monkeypatch):
+    monkeypatch.setattr(outbox, "_ATTEMPTS_IN_ORDER", 1)
+    parties = quay.node.ocpi.parties.by_name
+    await with_failing_twin(quay, WebResponse(500))
+    await quay.push(quay.north, quay.north.token("GONE", owner="DE-TWO"))
+    answered = hold(quay.north, lambda asked: asked.url.endswith("cdrs"))
+    await quay.charge(await quay.box(), "GONE", 0)
+    assert parties["north"].set_aside == ()
+    answered.set()
+    await asyncio.sleep(1)
+    assert parties["north"].set_aside == ("server1.b1",)
+
+
+@at_quay
+async def test_cdrs_that_fail_for_ever_delay_no_other_after_an_outage(quay):
+    north = quay.north
+    await quay.push(north, north.token("CARD"))
+    north.failures["cdrs"] = WebResponse(500)
+    box = await quay.box()
+    for number in range(4):
+        await quay.charge(box, "CARD", 2_000 * number)
+    await asyncio.sleep(120)
+    north.requests.clear()
+    await asyncio.sleep(31)
+    assert len({asked.body for asked in north.requests if asked.url.endswith("cdrs")}) == 4
 
 
 @at_quay
