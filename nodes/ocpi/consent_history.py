@@ -1,6 +1,5 @@
 """The history of what a provider has said about a token, by pushes, pulls and real-time answers alike."""
 
-from collections.abc import Iterable
 from dataclasses import replace
 
 from nodes.domain.ocpi import Consent, ConsentChange, PushedToken
@@ -29,17 +28,8 @@ def history_of(row: PushedToken) -> tuple[ConsentChange, ...]:
 
 def consent_at(row: PushedToken, at_ms: int) -> Consent:
     """Return the provider's last word up to a time."""
-    return last_change([row], at_ms).consent
-
-
-def last_change(rows: Iterable[PushedToken], at_ms: int) -> ConsentChange:
-    """Return the latest change up to a time in the histories of one card."""
-    latest = ConsentChange(0, Consent.ON_REQUEST)
-    for row in rows:
-        change = next((change for change in reversed(history_of(row)) if change.at_ms <= at_ms), latest)
-        if change.at_ms >= latest.at_ms:
-            latest = change
-    return latest
+    earlier = (change.consent for change in reversed(history_of(row)) if change.at_ms <= at_ms)
+    return next(earlier, Consent.ON_REQUEST)
 
 
 def refusals_in(row: PushedToken) -> tuple[ConsentChange, ...]:

@@ -9,7 +9,7 @@ from nodes.domain.history.erasure import UNKNOWN_DRIVER
 from nodes.domain.ocpi import Consent, ConsentChange, Party, PartyState, Pass, PushedToken
 from nodes.domain.stations.station import Card, CardStatus
 from nodes.ocpi import queries
-from nodes.ocpi.consent_history import consent_at, consent_in, history_of, last_change, refusals_in, with_consent
+from nodes.ocpi.consent_history import consent_at, consent_in, history_of, refusals_in, with_consent
 from nodes.ocpi.messages import Refused, Status, Token, read, time_ms, time_text
 from nodes.ocpi.parties import Parties
 from nodes.ocpi.unlisted_cards import UnlistedCards
@@ -152,9 +152,10 @@ class Tokens:
     async def was_refused(self, consent: Pass, at_ms: int) -> bool:
         """Whether the last word about a pass's card up to a time was a refusal."""
         party = self._parties.by_name[consent.partner]
-        unlisted = await self.unlisted.find(party, consent.uid)
-        listed = await self._row(party, _key_of(party.id, consent.owner, consent.token_type, consent.uid))
-        return last_change(filter(None, (unlisted, listed)), at_ms).consent is Consent.REFUSED
+        row = await self._row(party, _key_of(party.id, consent.owner, consent.token_type, consent.uid))
+        if row is None or at_ms < history_of(row)[0].at_ms:
+            row = await self.unlisted.find(party, consent.uid)
+        return row is not None and consent_at(row, at_ms) is Consent.REFUSED
 
     async def claims(self, id_tag: str) -> list[tuple[Party, Token]]:
         """Return the pairs of party and token for a card, from the parties that may send drivers."""

@@ -36,13 +36,14 @@ async def test_the_last_answer_before_an_offline_charge_decides(quay, before, at
     assert len(quay.north.cdrs) == cdrs
 
 
+@pytest.mark.parametrize(("ago_s", "cdrs"), [(100, 1), (300, 0)])
 @at_quay
-async def test_a_push_ends_the_refusal_of_an_unlisted_card(quay):
+async def test_a_push_ends_the_refusal_of_an_unlisted_card(quay, ago_s, cdrs):
     await show_card(quay, "BLOCKED")
     await quay.push(quay.north, quay.north.token("CARD"))
     await asyncio.sleep(200)
-    await report_offline_charge(quay, 100)
-    assert len(quay.north.cdrs) == 1
+    await report_offline_charge(quay, ago_s)
+    assert len(quay.north.cdrs) == cdrs
 
 
 @pytest.mark.parametrize("is_pushed", [False, True])
