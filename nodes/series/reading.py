@@ -242,7 +242,7 @@ def _without_duplicates(stamped: _Stamped, times: Times, notes: list[str], *, ke
     choose = max if keeps_last else min
     kept_lines = {written: choose(rivals) for written, rivals in lines.items()}
     kept = [(row, written, value) for row, written, value in stamped if kept_lines.get(written, row.line) == row.line]
-    notes.append(f"duplicates leaves out {len(stamped) - len(kept):,} of its {len(stamped):,} rows")
+    notes.append(f"{len(stamped) - len(kept):,} of its {len(stamped):,} rows are left out as duplicates")
     return kept
 
 

@@ -187,9 +187,9 @@ class Year:
     def _gaps_of_replay(self) -> Iterator[str]:
         """Yield a sentence if recorded sessions lack weekdays of their file, or leave a part of the run empty."""
         replay = self._log.scenario.fleet.replay
-        if replay is None:
+        arrivals_s = [visit["arrival_s"] for visit in self._log.visits if not visit.get("own")]
+        if replay is None or not arrivals_s:
             return
-        arrivals_s = [visit["arrival_s"] for visit in self._log.visits] or [0]
         first_s = min(arrivals_s) // DAY_S * DAY_S
         recorded_s = (max(arrivals_s) // DAY_S + 1) * DAY_S - first_s
         pauses_s = [after - before for before, after in pairwise(sorted(arrivals_s))]
