@@ -120,7 +120,6 @@ LAYOUTS = {
     "Octopus consumption": Layout("intervalstart", "consumption", unit="kWh", quantity=LOAD),
     "Energinet": Layout("(hour|time)(utc|dk)", "(spot|dayahead)price(dkk|eur)", ".*dkk", "/MWh", "Europe/Copenhagen"),
     "PVGIS": Layout("hsun|gi", "p", unit="W", has_footer=True, quantity=SOLAR),
-    "Enedis": Layout("horodate", is_stamped_at_end=True),
     "a meter's readings": Layout("(mess|ablese)zeitpunkt", is_stamped_at_end=True),
 }
 

@@ -34,7 +34,8 @@ def without_other_tables(table: Table, rows: list[Row], times: list[int], value:
     own_lines = set(_header_lines(table) if other_lines else ())
     if len(own_lines) < 2:
         return rows
-    lines = sorted([*own_lines, *other_lines])
+    other_headers = [line for line in other_lines if line - 1 not in own_lines]  # the rest are rows of units
+    lines = sorted([*own_lines, *other_headers])
     return [row for row in rows if lines[bisect(lines, row.line) - 1] in own_lines]
 
 

@@ -226,7 +226,8 @@
       load:
         {file: meter.csv, column: Verbrauch, unit: kWh, rows: {OBIS: 1.8.0}, time_column: [Datum, Zeit], time_is: start,
         end_column: Ende, time_zone: UTC, date_order: dmy, running_total: true, scale: 1.5,
-        plus: [Nacht], minus: [Einspeisung], signed: true, header_line: 3, footer_rows: 1, missing: [Ausfall]}
+        plus: [Nacht], minus: [Einspeisung], signed: true, header_line: 3, footer_rows: 1, missing: [Ausfall],
+        sheet: Lastgang, duplicates: last, gap_s_max: 259200}
       solar: {file: roof.csv, kwp: 80, file_kwp: 10, day_columns: [2, 97], negative: standby}
       prices: {file: prices.json, records: data.prices, fees: {grid_fee: ct/kWh}, vat: 19, time_format: "%d/%B/%Y %Hh%M"}
       repeats: [load]

@@ -107,9 +107,8 @@ def choose_rows(draft: Draft, value: int, times: list[int]) -> None:
     chosen: dict[str, str] = {}
     while labels := telling_labels(draft.rows, [time_text(row, times) for row in draft.rows], value):
         name = draft.table.header[labels.column]
-        if (
-            text := (draft.file.rows or {}).get(name)
-        ) is not None:  # it is the beginning of another label, as in "Hall East"
+        text = (draft.file.rows or {}).get(name)
+        if text is not None:  # the chosen label is the beginning of another, as in "Hall East"
             draft.rows = [row for row in draft.rows if row.cells[labels.column] == text] or draft.rows
             return
         if draft.given.rows is not None:

@@ -85,11 +85,8 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
     is_of_whole_days = begins_after_a_step and (first.hour == 0 or outer[-1].time() == midnight)
     is_end = draft.layout.is_stamped_at_end or (is_export and not has_end and is_of_whole_days)
     draft.fill("time_is", "end" if is_end else "start")
+    may_be_end = is_energy or (draft.quantity is not PRICE and begins_after_a_step)
     if is_end:
         draft.notes.append("each time is read as the end of its interval")
-    elif (
-        (is_energy or (draft.quantity is not PRICE and begins_after_a_step))
-        and not has_end
-        and first.time() != midnight
-    ):
+    elif may_be_end and not has_end and first.time() != midnight:
         draft.suggest("time_is", "end", "each time is read as the start of its interval")

@@ -29,10 +29,9 @@ def total_and_peak_hour(series):
         (export("Date,Time,kWh", "{at:%d/%m/%Y},{at:%I %p},{n}").replace("AM", "a.m.").replace("PM", "p.m."), 13),
         (export("date,revision date,start time,kWh", "{at:%F},{at:%F} 23:18:33,{at:%T}.000,{n}"), 13),
         (export("bis;bis;kW", "{at:%F};{at:%R};{n}", first_hour=1), 12),
-        (export("Horodate;Valeur (W)", "{at:%FT%T}+02:00;{n}000", first_hour=1), 12),
         (export("Start Time,Energy [Ws]", "{at} DST,{n}x").replace("1x", "3600000").replace("5x", "18000000"), 13),
     ],
-    ids=["hours without minutes", "a time of revision", "one name for date and time", "Enedis", "DST and watt-seconds"],
+    ids=["hours without minutes", "a time of revision", "one name for date and time", "DST and watt-seconds"],
 )
 def test_odd_columns_of_times_keep_the_peak_in_its_hour(read, text, hour):
     assert total_and_peak_hour(read(text)) == (55, hour)
@@ -215,3 +214,13 @@ def test_a_shown_load_that_stops_every_night_is_likened_to_solar_power(read):
     shown = Reader(BERLIN, LOAD, has_site=False)
     assert "solar" not in str(shown.summary(read(text)))
     assert "may belong under solar" in str(shown.summary(read(text.replace(",1", ",0"))))
+
+
+def test_a_row_of_units_below_a_repeated_header_hides_no_values(read):
+    lines = [
+        line
+        for day in (15, 16)
+        for line in ("time,power", "yyyy-mm-dd,kW", f"2026-06-{day} 00:00,1", f"2026-06-{day} 01:00,1")
+    ]
+    with pytest.raises(DocumentError, match=r":6:\d"):
+        read("\n".join(lines))
