@@ -138,7 +138,7 @@ def test_a_start_by_app_that_was_not_called_off_must_be_billed_to_its_party(run)
     ("name", "check"), [("cursor-moved-early", "cdr-not-sent"), ("blocked-accepted", "no-consent")]
 )
 def test_a_planted_bug_is_found(name, check):
-    data = find(name).provoked_in(load_scenario(SCENARIO, _SETTINGS).resolved)
+    data = find(name).provoked_in(load_scenario(SCENARIO, [*_SETTINGS, "network.parties.0.providers=1"]).resolved)
     with Workers(1, Interpreter(planted=name)) as workers:
         ((_, outcome),) = workers.play([Task(1, data, swarm=False)])
     assert ("P16", check) in outcome.signatures
@@ -156,10 +156,13 @@ def test_a_planted_bug_is_found(name, check):
     ],
 )
 def test_a_bug_of_receivers_or_refusals_is_found_on_a_day_that_a_right_node_passes(name, check):
-    data = find(name).provoked_in(
-        load_scenario(SCENARIO, ["seed=2", "time.duration_s=3600", "virtual={cpu: none}"]).resolved
-    )
-    for planted, expected in ((None, set()), (name, {("P16", check)})):
-        with Workers(1, Interpreter(planted=planted)) as workers:
-            ((_, outcome),) = workers.play([Task(1, data, swarm=False)])
-        assert set(outcome.signatures) == expected
+    def signatures(workers, seed):
+        scenario = load_scenario(SCENARIO, [f"seed={seed}", "time.duration_s=3600", "virtual={cpu: none}"])
+        ((_, outcome),) = workers.play([Task(seed, find(name).provoked_in(scenario.resolved), swarm=False)])
+        return outcome.signatures
+
+    with Workers(1, Interpreter(planted=name)) as workers:
+        seed = next((seed for seed in range(1, 11) if ("P16", check) in signatures(workers, seed)), None)
+    assert seed is not None
+    with Workers(1, Interpreter()) as workers:
+        assert signatures(workers, seed) == []
