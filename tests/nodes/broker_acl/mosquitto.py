@@ -59,7 +59,7 @@ async def mosquitto(folder: Path, *, tls: str = "", strangers_max: int = 1000) -
     strangers_port = free_port()
     config = (ROOT / "docker/mosquitto/mosquitto.conf").read_text()
     config = config.replace("/tmp/access", str(private)).replace("listener 1883", f"listener {port} 127.0.0.1\n{tls}")
-    config = config.replace("listener 1884", f"listener {strangers_port} 127.0.0.1")
+    config = config.replace("listener 1884\n", f"listener {strangers_port} 127.0.0.1\n")  # the first port may be 1884x
     config = config.replace("listener 9001", f"listener {free_port()} 127.0.0.1")
     config = config.replace("max_connections 1000", f"max_connections {strangers_max}")
     (folder / "mosquitto.conf").write_text(f"{config}\nuser root\n")
