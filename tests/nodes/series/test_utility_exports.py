@@ -5,7 +5,7 @@ from datetime import datetime, timedelta
 import pytest
 
 from nodes.documents import DocumentError
-from nodes.series.layouts import LOAD, SOLAR
+from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.reader import Reader
 from nodes.series.recognition import UncertainFileError
 from nodes.series.units import stated_unit
@@ -224,3 +224,15 @@ def test_a_row_of_units_below_a_repeated_header_hides_no_values(read):
     ]
     with pytest.raises(DocumentError, match=r":6:\d"):
         read("\n".join(lines))
+
+
+@pytest.mark.parametrize(("quantity", "has_site", "lines"), [(SOLAR, False, 48), (LOAD, True, 48), (LOAD, False, 20)])
+def test_only_a_whole_day_of_a_shown_load_is_likened_to_solar_power(read, quantity, has_site, lines):
+    text = "\n".join(export("time,kWh", "{at},{n}").replace(",1", ",0").splitlines()[:lines])
+    assert not Reader(BERLIN, quantity, has_site=has_site).summary(read(text)).is_like_solar
+
+
+def test_energy_from_the_middle_of_a_day_may_be_stamped_at_its_ends_but_a_price_is_not(read):
+    assert read(export("Messzeitpunkt,kWh", "{at},{n}", first_hour=5)).file.time_is == "end"
+    assert "time_is" in str(read(export("time,kWh", "{at},{n}", first_hour=5)).notes)
+    assert "time_is" not in str(read(export("time,price", "{at},0.{n}", first_hour=1), PRICE).notes)
