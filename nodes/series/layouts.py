@@ -74,7 +74,8 @@ MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges")
 """Words that name a column which is neither power nor energy."""
 PART_WORDS = word_set(
     "0 1 2 3 4 t1 t2 t3 t4 f1 f2 f3 l1 l2 l3 a b c ht nt high low normal hoog laag normaal dal piek peak off offpeak shoulder "
-    "day night dag nacht tag ponta cheias vazio hp hc rate tariff tarif tarief phase fase phs total gesamt sum e1 e2 e3 e4 b1 b2 b3 b4"
+    "day night dag nacht tag ponta cheias vazio hp hc rate tariff tarif tarief phase fase phs total gesamt sum "
+    "e1 e2 e3 e4 e5 e6 e7 e8 e9 b1 b2 b3 b4 b5 b6 b7 b8 b9"
 )
 """Words that distinguish a meter's rates or phases, and the total of these parts."""
 REGISTER_WORDS = word_set("zahlerstand zaehlerstand reading register counter cumulative cumulated kumuliert")

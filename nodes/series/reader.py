@@ -24,7 +24,7 @@ _TRIALS_MIN = 3
 _ROWS_TRIED_MAX = 300_000
 """Number of rows that the trials of other readings may read together, so that a large file is refused in seconds."""
 _PEAK_W_MIN = 200
-"""Lowest peak at which a unit is advised. Even a flat has more."""
+"""Lowest peak at which a unit, a column or a kind of rows is advised. Even a flat has more."""
 _COVERED_SHARE_MIN = 0.8
 """Share of another reading's intervals that the advised column or rows must have."""
 _SELECTING = ("column", "rows", "header_line")
@@ -155,7 +155,7 @@ class Reader:
 def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) -> bool:
     """Whether the result of the likeliest reading speaks against one of the answers that were filled in."""
     open_keys = {doubt.key for doubt in recognition.doubts}
-    if "unit" in open_keys and best.summary.peak < _PEAK_W_MIN:
+    if not open_keys.isdisjoint(("unit", *_SELECTING)) and best.summary.peak < _PEAK_W_MIN:
         return True
     covers_less = any(len(best.series.entries) < _COVERED_SHARE_MIN * len(other.series.entries) for other in others)
     return not open_keys.isdisjoint(_SELECTING) and (best.summary.is_never_dark or covers_less)

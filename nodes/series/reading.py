@@ -22,6 +22,8 @@ from nodes.series.times import MONDAY, Times
 from nodes.series.units import Unit, given_unit
 
 _ROWS_ORDERED = 200
+_STEADY_STEPS_MIN = 4
+"""Number of equal steps in a row that show a meter's interval, and no missing rows."""
 _PLAUSIBLE_PEAK_W = 10_000_000
 """Highest peak that causes no note.
 
@@ -318,7 +320,7 @@ def _exclusive_end_s(from_s: float, until_s: float) -> float:
 def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) -> list[Entry]:
     """Return the entries of rows that are stamped with the end of the interval.
 
-    No interval is longer than the median step.
+    No interval is longer than the median step, unless the meter keeps to a longer step for some time.
     """
     by_end: dict[float, tuple[Row, float]] = {}
     until_s = -inf
@@ -341,9 +343,14 @@ def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) ->
     usual_s = median_low(lengths_s)
     if usual_s == inf:
         raise table.error(table.header_line, columns.time[0], "expected several rows, or a column with the start")
+    covered_s: list[float] = []
+    for length_s, run in groupby(lengths_s):
+        steps = len(list(run))
+        longest_s = max(usual_s, HOUR_S) if steps >= _STEADY_STEPS_MIN else usual_s
+        covered_s += [min(length_s, longest_s)] * steps
     return [
-        Entry(until_s - min(length_s, usual_s), row.line, until_s, value)
-        for (row, value), until_s, length_s in zip(kept, ends_s[1:], lengths_s, strict=True)
+        Entry(until_s - length_s, row.line, until_s, value)
+        for (row, value), until_s, length_s in zip(kept, ends_s[1:], covered_s, strict=True)
     ]
 
 

@@ -236,3 +236,16 @@ def test_energy_from_the_middle_of_a_day_may_be_stamped_at_its_ends_but_a_price_
     assert read(export("Messzeitpunkt,kWh", "{at},{n}", first_hour=5)).file.time_is == "end"
     assert "time_is" in str(read(export("time,kWh", "{at},{n}", first_hour=5)).notes)
     assert "time_is" not in str(read(export("time,price", "{at},0.{n}", first_hour=1), PRICE).notes)
+
+
+def test_a_meter_that_stamps_ends_may_change_its_interval(read):
+    minutes = [*range(30, 301, 30), *range(360, 541, 60)]
+    rows = [f"2026-06-15 {minute // 60:02}:{minute % 60:02},1" for minute in minutes]
+    assert list(read("\n".join(["time,usage (kW)", *rows])).gaps()) == []
+
+
+def test_a_sixth_channel_is_added_and_an_idle_channel_is_not_advised(paste, choose):
+    columns = export("time,Import E1 (kWh),Import E6 (kWh)", "{at},{n},{n}")
+    assert total_and_peak_hour(paste(columns, LOAD, "have to be added")) == (110, 13)
+    rows = export("time,channel,kWh", "{at},controlledLoad,0\n{at},general,{n}")
+    assert total_and_peak_hour(choose(rows)[1]) == (55, 13)
