@@ -320,7 +320,7 @@ def _exclusive_end_s(from_s: float, until_s: float) -> float:
 def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) -> list[Entry]:
     """Return the entries of rows that are stamped with the end of the interval.
 
-    No interval is longer than the median step, unless the meter keeps to a longer step for some time.
+    No interval is longer than the median step, unless the meter keeps to a longer step of at most an hour.
     """
     by_end: dict[float, tuple[Row, float]] = {}
     until_s = -inf
@@ -346,8 +346,9 @@ def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) ->
     covered_s: list[float] = []
     for length_s, run in groupby(lengths_s):
         steps = len(list(run))
-        longest_s = max(usual_s, HOUR_S) if steps >= _STEADY_STEPS_MIN else usual_s
-        covered_s += [min(length_s, longest_s)] * steps
+        is_new_interval = steps >= _STEADY_STEPS_MIN and length_s <= HOUR_S
+        interval_s = length_s if is_new_interval else min(length_s, usual_s)
+        covered_s += [interval_s] * steps
     return [
         Entry(until_s - length_s, row.line, until_s, value)
         for (row, value), until_s, length_s in zip(kept, ends_s[1:], covered_s, strict=True)

@@ -249,3 +249,10 @@ def test_a_sixth_channel_is_added_and_an_idle_channel_is_not_advised(paste, choo
     assert total_and_peak_hour(paste(columns, LOAD, "have to be added")) == (110, 13)
     rows = export("time,channel,kWh", "{at},controlledLoad,0\n{at},general,{n}")
     assert total_and_peak_hour(choose(rows)[1]) == (55, 13)
+
+
+def test_readings_hours_apart_do_not_lengthen_the_interval_of_a_meter(read):
+    minutes = [*range(30, 301, 30), *range(420, 781, 120)]
+    rows = [f"2026-06-15 {minute // 60:02}:{minute % 60:02},1" for minute in minutes]
+    gaps = read("\n".join(["time,usage (kW)", *rows])).gaps()
+    assert [after.from_s - before.until_s for before, after in gaps] == [90 * 60] * 4
