@@ -138,7 +138,7 @@ class Outbox:
         else:
             reply = await self._post_cdr(stored)
         has_failed = reply.problem is not None and (reply.is_of_receiver or not reply.is_refusal)
-        if has_failed and not self._must_make_way(key, stored):
+        if has_failed and not self._counts_as_refused(key, stored):
             return self._note_failure(key, stored, reply)
         reason = reply.problem and f"the CDR is refused: {reply.problem}"[:REASON_CHARS_MAX]
         if reason != entry.dispute:
@@ -149,7 +149,7 @@ class Outbox:
             self._take_back(key)
         return DONE
 
-    def _must_make_way(self, key: str, stored: StoredCdr) -> bool:
+    def _counts_as_refused(self, key: str, stored: StoredCdr) -> bool:
         """Whether a failed CDR counts as refused, because the CDR can't be set aside and would hold up other providers."""
         if key != NEXT_CDR or not self._is_shared or self._can_set_aside:
             return False
@@ -190,8 +190,8 @@ class Outbox:
         """
         entry = stored.entry
         may_be_its_fault = reply.http_status not in _OF_ALL_CALLS or self._attempts_of(key) >= _ATTEMPTS_IN_ORDER
-        should_step_aside = may_be_its_fault or self._is_shared
-        if key != NEXT_CDR or not should_step_aside or not self._can_set_aside:
+        should_set_aside = may_be_its_fault or self._is_shared
+        if key != NEXT_CDR or not should_set_aside or not self._can_set_aside:
             return Reply(f"{entry.bill_id}: {reply.problem}")
         self._set_aside(entry)
         self._queue_of(stored).retry_later(entry.bill_id, f"{entry.bill_id}: {reply.problem}")
