@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, Select, exists, func
+from sqlalchemy import Connection, Select, bindparam, exists, func
 from sqlmodel import select
 
 from nodes.domain.billing.bill import Bill
@@ -27,6 +27,16 @@ _TOKEN = PushedTokenRow.__table__.c
 _PASS = PassRow.__table__.c
 _SESSION = PartySessionRow.__table__.c
 _ENTRY = PartnerBillRow.__table__.c
+
+# Every attempt to send a session or a CDR runs these statements, and building one takes longer than running it.
+_PASS_BY_ID = select(PassRow).where(_PASS.id == bindparam("id"))
+_SESSION_WITH_PASS = select(PartySessionRow).where(_SESSION.id == bindparam("id"), _PASS.id == _SESSION.pass_id)
+_ENTRIES_OF_PASS = select(PartnerBillRow).where(_ENTRY.contract_id == bindparam("id"))
+_ENTRY_OF_BILL = select(PartnerBillRow).where(_ENTRY.bill_id == bindparam("id"))
+_CDRS = select(PartnerBillRow).where(_ENTRY.is_payable.is_(False))
+_CDRS_OF_PARTY = _CDRS.where(_ENTRY.partner == bindparam("partner"))
+_CDRS_OF_BILLS = _CDRS_OF_PARTY.where(_ENTRY.bill_id.in_(bindparam("ids", expanding=True))).order_by(_ENTRY.sequence)
+_CDR_BY_SEQUENCE = _CDRS_OF_PARTY.where(_ENTRY.sequence == bindparam("sequence"))
 
 
 class Loaded(NamedTuple):
@@ -106,7 +116,7 @@ def list_old_tokens(connection: Connection, partner: str, before: int, limit: in
 
 def find_pass(connection: Connection, pass_id: str) -> Pass | None:
     """Return a pass."""
-    return first_record(connection, Pass, select(PassRow).where(_PASS.id == pass_id))
+    return first_record(connection, Pass, _PASS_BY_ID, id=pass_id)
 
 
 def list_open_passes(connection: Connection, id_tag: str) -> list[Pass]:
@@ -137,8 +147,7 @@ def find_party_session(connection: Connection, key: str) -> StoredSession | None
 
     Returns None if an operator has moved the session's bill to a contract without a pass.
     """
-    with_pass = select(PartySessionRow).where(_SESSION.id == key, _PASS.id == _SESSION.pass_id)
-    shown = first_record(connection, PartySession, with_pass)
+    shown = first_record(connection, PartySession, _SESSION_WITH_PASS, id=key)
     return None if shown is None else _stored_session(connection, shown)
 
 
@@ -154,7 +163,7 @@ def list_sessions(connection: Connection, asked: PageQuery) -> tuple[int, list[S
 
 def list_cdrs(connection: Connection, asked: PageQuery) -> tuple[int, list[StoredCdr]]:
     """Return the number of matching CDRs, and a page of them in the order of their issue."""
-    fitting = _entries(asked.partner).where(*_fits(_ENTRY, asked))
+    fitting = _CDRS.where(*_fits(_ENTRY, asked))
     if asked.owner is not None:
         fitting = fitting.where(_PASS.id == _ENTRY.contract_id, _PASS.owner == asked.owner)
     page = fitting.order_by(_ENTRY.sequence).offset(asked.offset).limit(asked.limit)
@@ -163,12 +172,12 @@ def list_cdrs(connection: Connection, asked: PageQuery) -> tuple[int, list[Store
 
 def list_cdrs_of_bills(connection: Connection, partner: str, bill_ids: Sequence[str]) -> list[StoredCdr]:
     """Return the CDRs of these bills."""
-    return _stored_cdrs(connection, _entries(partner).where(_ENTRY.bill_id.in_(bill_ids)).order_by(_ENTRY.sequence))
+    return _stored_cdrs(connection, _CDRS_OF_BILLS, partner=partner, ids=bill_ids)
 
 
 def find_cdr_after(connection: Connection, partner: str, sequence: int) -> StoredCdr | None:
     """Return a party's next CDR after the sequence number ``sequence``, if any."""
-    return next(iter(_stored_cdrs(connection, _entries(partner).where(_ENTRY.sequence == sequence + 1))), None)
+    return next(iter(_stored_cdrs(connection, _CDR_BY_SEQUENCE, partner=partner, sequence=sequence + 1)), None)
 
 
 def _fits(table: Any, asked: PageQuery) -> tuple[Any, ...]:
@@ -179,27 +188,22 @@ def _count(connection: Connection, query: Select[Any]) -> int:
     return connection.scalar(select(func.count()).select_from(query.subquery())) or 0
 
 
-def _entries(partner: str) -> Select[Any]:
-    return select(PartnerBillRow).where(_ENTRY.partner == partner, _ENTRY.is_payable.is_(False))
-
-
 def _stored_session(connection: Connection, shown: PartySession) -> StoredSession:
     consent = find_pass(connection, shown.pass_id)
     session = find_session(connection, shown.session_id)
     assert consent is not None and session is not None, f"{shown.session_id} has no pass, or no row"
-    of_pass = records(connection, PartnerBill, select(PartnerBillRow).where(_ENTRY.contract_id == shown.pass_id))
+    of_pass = records(connection, PartnerBill, _ENTRIES_OF_PASS, id=shown.pass_id)
     entries = [entry for entry in of_pass if entry.booking_id == shown.session_id]
     first = min(entries, key=lambda entry: entry.sequence, default=None)
     bill = None if first is None else find_bills(connection, [first])[first.bill_id]
     return StoredSession(shown, consent, session, bill)
 
 
-def _stored_cdrs(connection: Connection, query: Select[Any]) -> list[StoredCdr]:
-    entries = records(connection, PartnerBill, query)
+def _stored_cdrs(connection: Connection, query: Select[Any], **parameters: object) -> list[StoredCdr]:
+    entries = records(connection, PartnerBill, query, **parameters)
     bills = find_bills(connection, entries)
     found = []
     for entry in entries:
-        of_credited = select(PartnerBillRow).where(_ENTRY.bill_id == entry.credits)
-        credited = None if entry.credits is None else first_record(connection, PartnerBill, of_credited)
+        credited = first_record(connection, PartnerBill, _ENTRY_OF_BILL, id=entry.credits) if entry.credits else None
         found.append(StoredCdr(entry, bills[entry.bill_id], find_pass(connection, entry.contract_id), credited))
     return found

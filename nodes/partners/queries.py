@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 from typing import Any, NamedTuple
 
-from sqlalchemy import Connection, Float, cast, func, null
+from sqlalchemy import Connection, Float, bindparam, cast, func, null
 from sqlmodel import col, select
 
 from nodes.domain.billing.bill import Bill, number_of
@@ -30,6 +30,7 @@ from nodes.trips.queries import find_trip
 _BILL = PartnerBillRow.__table__.c
 _AUTHORIZATION = AuthorizationRow.__table__.c
 _BILLS = select(PartnerBillRow).order_by(_BILL.sequence, _BILL.id)
+_NUMBERED_BILLS = select(BillRow).where(col(BillRow.number).in_(bindparam("numbers", expanding=True)))
 
 
 class Loaded(NamedTuple):
@@ -190,8 +191,8 @@ def sum_amounts(connection: Connection, partner: str, months: Sequence[str]) -> 
 
 def find_bills(connection: Connection, entries: Sequence[PartnerBill]) -> dict[str, Bill]:
     """Return this node's bills of these entries, by id."""
-    numbered = select(BillRow).where(col(BillRow.number).in_([number_of(entry.bill_id) for entry in entries]))
-    return {bill.id: bill for bill in records(connection, Bill, numbered)}
+    numbers = [number_of(entry.bill_id) for entry in entries]
+    return {bill.id: bill for bill in records(connection, Bill, _NUMBERED_BILLS, numbers=numbers)}
 
 
 def _of(side: Side) -> list[Any]:

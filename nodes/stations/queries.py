@@ -2,7 +2,7 @@
 
 from typing import NamedTuple
 
-from sqlalchemy import Connection
+from sqlalchemy import Connection, bindparam
 from sqlmodel import col, select
 
 from nodes.domain.history.retention import ArchivedReadings
@@ -21,6 +21,13 @@ from nodes.store.models import (
     WithdrawalRow,
 )
 from nodes.store.queries import all_records, first_record, records
+
+_LATEST_TRANSACTION = (
+    select(SessionRow)
+    .where(SessionRow.station_id == bindparam("station"), SessionRow.transaction_id == bindparam("transaction"))
+    .order_by(col(SessionRow.started_ms).desc())
+    .limit(1)
+)
 
 
 class Loaded(NamedTuple):
@@ -46,8 +53,7 @@ def find_transaction(connection: Connection, station_id: str, transaction_id: st
 
     If the station has reused the id, the latest session is returned.
     """
-    query = select(SessionRow).where(SessionRow.station_id == station_id, SessionRow.transaction_id == transaction_id)
-    return first_record(connection, Session, query.order_by(col(SessionRow.started_ms).desc()).limit(1))
+    return first_record(connection, Session, _LATEST_TRANSACTION, station=station_id, transaction=transaction_id)
 
 
 def list_station_events(connection: Connection, query: EventQuery) -> list[StationEvent]:
