@@ -8,11 +8,12 @@ from functools import cache
 
 import fastapi
 import pytest
+from fastapi import routing
 from fastapi.dependencies import utils
 
 
 def share_route_parameters(patch: pytest.MonkeyPatch) -> None:
-    """Remember the results of ``Query``, ``Path`` and ``analyze_param``."""
+    """Remember the results of ``Query``, ``Path`` and ``analyze_param``, and the fields of responses."""
     modules = [module for name, module in list(sys.modules.items()) if name.startswith("nodes.")]
     for name in ("Query", "Path"):
         declare = getattr(fastapi, name)
@@ -21,6 +22,7 @@ def share_route_parameters(patch: pytest.MonkeyPatch) -> None:
             if vars(module).get(name) is declare:
                 patch.setattr(module, name, shared)
     patch.setattr(utils, "analyze_param", _cached_if_hashable(utils.analyze_param))
+    patch.setattr(routing, "create_model_field", _cached_if_hashable(routing.create_model_field))
 
 
 def _shared(declare):
@@ -38,11 +40,12 @@ def _shared(declare):
 def _cached_if_hashable(analyse):
     analyse_once = cache(analyse)
 
-    def call(**parameter):
+    def call(**given):
+        parameter = {name: frozenset(value) if isinstance(value, set) else value for name, value in given.items()}
         try:
             hash(tuple(parameter.values()))
         except TypeError:
-            return analyse(**parameter)
+            return analyse(**given)
         return analyse_once(**parameter)
 
     return call
