@@ -1,5 +1,6 @@
 """The pytest plugin that decides how many workers there are, which tests share a worker, and in which order tests run."""
 
+from collections.abc import Sequence
 from typing import Any
 
 import pytest
@@ -39,11 +40,24 @@ def _rank(file: str) -> tuple[bool, list[bool], str]:
     return file.startswith(_LAST), [not file.startswith(folder) for folder in _FIRST], file
 
 
+class _IndexedTests(list[str]):
+    """A list of test ids that finds an id at once. xdist searches the list for every test, while the worker waits."""
+
+    def __init__(self, ids: Sequence[str]) -> None:
+        super().__init__(ids)
+        self.index = {test: position for position, test in enumerate(ids)}.__getitem__
+
+
 class _ByFolders(LoadFileScheduling):
     """Gives the quick tests of a folder to one worker, because they share late imports, compiled statements and schemas.
 
     Only one worker has to start a PostgreSQL server.
     """
+
+    def add_node_collection(self, node: Any, collection: Sequence[str], *groups: Any) -> None:
+        super().add_node_collection(node, collection, *groups)
+        if node in self.registered_collections:
+            self.registered_collections[node] = _IndexedTests(collection)
 
     def _split_scope(self, nodeid: str) -> str:
         file = super()._split_scope(nodeid)
