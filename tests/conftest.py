@@ -133,6 +133,14 @@ def _collected_garbage() -> Iterator[None]:
     gc.freeze()
 
 
+def pytest_runtest_logfinish() -> None:
+    """Free the nodes of a test. FastAPI's caches would keep hundreds of nodes alive through their endpoints."""
+    models = sys.modules.get("fastapi.dependencies.models")
+    for kind in ("gen", "async_gen", "coroutine"):
+        if cached := getattr(models, f"_is_{kind}_callable_cached", None):
+            cached.cache_clear()
+
+
 def _fail_if_skipped(report: Report) -> Report:
     """Where everything is installed (``RECARGA_ALL_INSTALLED``, set in CI), a skipped test is a failure."""
     reason = str(report.longrepr)

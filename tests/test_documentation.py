@@ -76,7 +76,7 @@ def _sources(*, for_contributors: bool) -> dict[Path, str]:
 
 @cache
 def _words(*, for_contributors: bool) -> set[str]:
-    distinct = set(" ".join(_sources(for_contributors=for_contributors).values()).split())
+    distinct = {word for source in _sources(for_contributors=for_contributors).values() for word in source.split()}
     return set(re.findall(r"\w+", " ".join(distinct)))
 
 
