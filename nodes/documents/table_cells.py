@@ -63,8 +63,10 @@ _MONTHS = (
 _ABBREVIATIONS = {
     "Z": 0, "UTC": 0, "UT": 0, "GMT": 0, "WET": 0, "WEST": 1, "CET": 1, "CEST": 2, "EET": 2, "EEST": 3,
     "EST": -5, "EDT": -4, "CST": -6, "CDT": -5, "MST": -7, "MDT": -6, "PST": -8, "PDT": -7,
+    "MEZ": 1, "MESZ": 2, "SAST": 2, "ICT": 7, "WIB": 7, "SGT": 8, "HKT": 8, "AWST": 8, "JST": 9, "KST": 9,
+    "AEST": 10, "AEDT": 11, "NZST": 12, "NZDT": 13, "BRT": -3,
 }  # fmt: skip
-"""Offsets of time zone abbreviations in hours east of UTC: the zones of RFC 5322, and Europe's."""
+"""Offsets of time zone abbreviations in hours east of UTC: the zones of RFC 5322, and others with one meaning."""
 
 
 class DateOrderUnknownError(ValueError):

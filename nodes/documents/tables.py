@@ -58,6 +58,8 @@ _SAMPLE_CHARS = 100_000  # enough for title rows, the header and some hundred ro
 _CHUNK_BYTES = 1024 * 1024
 _ROWS_COMPARED = 1_000
 _NAME_CHARS_MAX = 60
+_COMMENT_LINES_MAX = 3
+"""Number of first lines that may be a comment in JSON, as in Renewables.ninja's files. JSON's quotes are invalid CSV."""
 _OTHER_CODE_PAGE = re.compile(
     rb"[\x80-\x9f\xa1-\xff]{3}"  # Cyrillic, Greek or Asian words
     rb"|[A-Za-z][\xa1-\xa9\xab-\xb4\xb8\xb9\xbb-\xbf][a-z\xe0-\xff]"  # a sign within a word: a letter of Central Europe
@@ -320,7 +322,8 @@ def _parse(name: str, text: Iterable[str], separator: str, broken: dict[int, Pro
 
     def next_line() -> str:
         of_row.append(again.pop() if again else next(lines, ""))
-        return of_row[-1]
+        is_comment = line <= _COMMENT_LINES_MAX and of_row[0].startswith('# {"')
+        return "\n" if is_comment else of_row[-1]
 
     line = 1
     while True:

@@ -58,18 +58,32 @@ def is_workbook(content: bytes) -> bool:
     return content.startswith(WORKBOOK_BEGINNINGS)
 
 
-def parse_workbook(content: bytes, name: str, sheet: str | None, fits: Callable[[Table], bool], key: str) -> Table:
+def parse_workbook(
+    content: bytes,
+    name: str,
+    sheet: str | None,
+    fits: Callable[[Table], bool],
+    key: str,
+    *,
+    prefers: Callable[[Table], bool] = lambda _: True,
+    needs_header: bool = True,
+) -> Table:
     """Return the table in the named ``sheet``; without a name, in the only visible sheet that ``fits``.
 
     If no sheet fits, returns the largest table, so that the caller can report the missing columns. ``key`` is the
-    setting that names a sheet, for messages. Raises ``DocumentError``.
+    setting that names a sheet, for messages. ``prefers`` chooses among several sheets that fit. Without
+    ``needs_header``, the columns are numbered if no sheet has names. Raises ``DocumentError``.
     """
-    tables = _tables(content, name, sheet, key)
+    sheets = _tables(content, name, sheet, key)
+    tables = [table for table in sheets if table.header_line]
+    if not tables and not needs_header:
+        tables = sheets
     if not tables:
         fail(name, "expected a sheet with a table: a row with the columns' names, and rows below it")
     if len(tables) == 1:
         return replace(tables[0], is_alone=sheet is None)
     fitting = [table for table in tables if fits(table)]
+    fitting = [table for table in fitting if prefers(table)] or fitting
     if len(fitting) > 1:
         fail(name, f"the sheets {_names(fitting)} all have such a table; choose one with {key}")
     taken = fitting[0] if fitting else max(tables, key=lambda table: len(table.cells))
@@ -80,7 +94,7 @@ def parse_workbook(content: bytes, name: str, sheet: str | None, fits: Callable[
 
 def tables_in(content: bytes, name: str) -> Sequence[_Sheet]:
     """Return the tables of all visible sheets. Raises ``DocumentError``."""
-    return _tables(content, name, None, "")
+    return [table for table in _tables(content, name, None, "") if table.header_line]
 
 
 def _names(tables: Sequence[_Sheet]) -> str:
@@ -168,7 +182,10 @@ def _fail_to_read(name: str, error: Exception) -> NoReturn:
 
 
 def _table(sheet: "CalamineSheet", merged_ranges: Sequence[_CellRange], path: str) -> _Sheet | None:
-    """Return the table of a sheet. The header is the fullest of the first rows without numbers or dates."""
+    """Return the table of a sheet. The header is the fullest of the first rows without numbers or dates.
+
+    A sheet without such a row gets the columns' numbers as its header, in line 0.
+    """
     if sheet.end is None:
         return None
     _check_cells(sheet.end[0] + 1, sheet.end[1] + 1, path)
@@ -180,7 +197,8 @@ def _table(sheet: "CalamineSheet", merged_ranges: Sequence[_CellRange], path: st
     cells = [list(row) for row in zip(*map(_texts, zip(*values, strict=True)), strict=True)]
     names = [0 if any(map(is_value, row)) else sum(map(bool, row)) for row in cells[:_HEADER_ROWS_MAX]]
     if max(names, default=0) < 2:
-        return None
+        numbers = [str(number) for number in range(1, sheet.end[1] + 2)]
+        return _Sheet(path, numbers, 0, "", "", b"", sheet.name, cells)
     at = names.index(max(names))
     return _Sheet(path, cells[at], at + 1, "", "", b"", sheet.name, cells)
 

@@ -31,9 +31,11 @@ from nodes.series.units import UNIT_WORDS, stated_unit, words_of
 MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None", "No Data",
            "unavailable", "unknown")  # fmt: skip
 """The texts that downloads have in place of a missing value."""
-_END_WORDS = word_set("end ende ending until bis to tot fim fin til till slut")
+_END_WORDS = word_set("end ende ended ending until bis to tot fim fin til till slut")
 _JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
-_WEATHER_WORDS = word_set("temperature temperatur temperatura temperatuur buitentemperatuur irradiance")
+_WEATHER_WORDS = word_set(
+    "temperature temperatur temperatura temperatuur buitentemperatuur irradiance irradiation radiation poa ghi"
+)
 _REACTIVE_WORDS = word_set("react reactive reaktiv reattiva reactiva reativa blindleistung blindarbeit blindenergie")
 _OTHER_UNIT = re.compile(r"[(\[]([km]?(v|a|va|varh?|\u03a9)|hz|%|°c|\u2103)[)\]]", re.IGNORECASE)
 """Matches the unit of another quantity that inverters and meters log, such as ``(V)``."""
@@ -43,7 +45,7 @@ _CODES_MAX = 60
 """Number of distinct values up to which a column may be a part of the time, a rate or a status."""
 _HOUR_WORDS = word_set("hour hours hora ora stunde heure uur")
 _START_WORDS = word_set(
-    "start from fra fran von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
+    "start started from fra fran von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
 )
 _TIME_WORDS = (
     _START_WORDS | _END_WORDS | word_set("time timestamp datetime date datum data zeit zeitstempel unix epoch")
@@ -262,9 +264,11 @@ class Candidates:
         return is_named_so and not self.words[at] & _START_WORDS
 
     def counts_hours(self, at: int) -> bool:
-        """Whether a column numbers the hours of a day."""
+        """Whether a column numbers the hours of a day. A word among the numbers marks a day's sum."""
         is_named_so = bool(self.words[at] & _HOUR_WORDS) and self.words[at].isdisjoint(UNIT_WORDS)
-        return is_named_so and all(cell.isdecimal() and len(cell) <= 2 for cell in self.cells[at])
+        if not is_named_so or not "".join(self.cells[at][:1]).isdecimal():
+            return False
+        return all(cell.isalpha() or (cell.isdecimal() and len(cell) <= 2) for cell in self.cells[at])
 
     def is_named(self, at: int, pattern: str) -> bool:
         """Whether a pattern matches the whole name of a column."""

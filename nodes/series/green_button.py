@@ -16,6 +16,8 @@ def has_readings(root: ET.Element) -> bool:
 
 def readings_of(root: ET.Element) -> Iterator[dict[str, str]]:
     """Yield a row for each reading of energy. Raises ``ValueError`` or ``OverflowError`` for a malformed reading."""
+    if root.find(".//{*}ReadingType") is None and root.find("{*}entry") is None:
+        yield from _rows_without_type(root)
     entries = root.findall("{*}entry")
     types = {_link(entry, "self"): found for entry in entries if (found := entry.find(".//{*}ReadingType")) is not None}
 
@@ -47,9 +49,19 @@ def _rows_of(entry: ET.Element, reading_type: ET.Element) -> Iterator[dict[str, 
     for reading in entry.iterfind(".//{*}IntervalReading"):
         start_s = int(reading.findtext("{*}timePeriod/{*}start", ""))
         end_s = start_s + int(reading.findtext("{*}timePeriod/{*}duration", ""))
+        if end_s == start_s:  # a reading of the register, beside the intervals
+            continue
         energy_wh = float(reading.findtext("{*}value", "")) * 10.0**power_of_ten
         start, end = (str(datetime.fromtimestamp(at_s, UTC)) for at_s in (start_s, end_s))
         yield {"start": start, "end": end, "energy_wh": f"{energy_wh:.6f}", "flow": flow}
+
+
+def _rows_without_type(entry: ET.Element) -> Iterator[dict[str, str]]:
+    """Yield the rows of a document that is a single entry, as Duke Energy's is. The unit may be missing."""
+    unit = entry.findtext(".//{*}unitOfMeasure", "")
+    for reading in entry.iterfind(".//{*}IntervalReading"):
+        start = datetime.fromtimestamp(int(reading.findtext("{*}timePeriod/{*}start", "")), UTC)
+        yield {"start": str(start), "energy": reading.findtext("{*}value", ""), "unit": unit}
 
 
 def _link(entry: ET.Element, relation: str) -> str:

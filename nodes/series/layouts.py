@@ -30,7 +30,9 @@ class Quantity:
     """Words that name a column as another quantity."""
 
 
-POWER_WORDS = word_set("power leistung wirkleistung potencia puissance load last demand")
+POWER_WORDS = word_set(
+    "power leistung wirkleistung potencia puissance load last demand pac pwr potenza vermogen effekt teho"
+)
 _AMOUNT = POWER_WORDS | word_set(
     "energy energie energia energija energi wirkenergie energiemenge menge value wert messwert"
 )

@@ -6,13 +6,13 @@ from collections.abc import Iterator
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from datetime import tzinfo
-from itertools import islice
+from math import isclose
 from pathlib import Path
 from typing import Any
 
 from nodes.documents.problems import DocumentError
 from nodes.series.layouts import PRICE, SOLAR, Quantity
-from nodes.series.reading import Series, read_recognised
+from nodes.series.reading import ContradictionError, Series, read_recognised
 from nodes.series.recognition import Recognition, UncertainFileError
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import likely_day_columns
@@ -25,6 +25,8 @@ _ROWS_TRIED_MAX = 300_000
 """Number of rows that the trials of other readings may read together, so that a large file is refused in seconds."""
 _PEAK_W_MIN = 200
 """Lowest peak at which a unit, a column or a kind of rows is advised. Even a flat has more."""
+_PEAK_W_MAX = 100_000_000
+"""Highest peak at which a reading is advised, unless its unit is MW or MWh. Some loggers call watts kW."""
 _COVERED_SHARE_MIN = 0.8
 """Share of another reading's intervals that the advised column or rows must have."""
 _SELECTING = ("column", "rows", "header_line")
@@ -59,7 +61,7 @@ class Reader:
                 raise self._refusal(file, recognition)
             series = read_recognised(recognition, self.zone, self.quantity)
         except DocumentError as error:
-            raise self._refusal_of_days(file) or error from None
+            raise self._refusal_of_days(file) or self._refusal_of_duplicates(file, error) or error from None
         if self.quantity is SOLAR and (warning := self.summary(series).not_solar):
             series.notes.append(f"{warning}; check column and time_zone")
         return series
@@ -94,9 +96,11 @@ class Reader:
     def _other_trials(self, file: SeriesFile, recognition: Recognition) -> Iterator[Trial]:
         given = file.model_dump(exclude_unset=True)
         answers = recognition.answers()
-        changes = ((key, value) for key, values in recognition.alternatives.items() for value in values)
+        changes = [(key, value) for key, values in recognition.alternatives.items() for value in values]
         affordable = max(_TRIALS_MIN, _ROWS_TRIED_MAX // recognition.row_count)
-        for key, value in islice(changes, min(_TRIALS_MAX, affordable)):
+        # The keys take turns, so that many columns leave room for another unit.
+        in_turns = sorted(changes, key=lambda change: recognition.alternatives[change[0]].index(change[1]))
+        for key, value in sorted(in_turns[: min(_TRIALS_MAX, affordable)], key=changes.index):
             kept = given if key in _SELECTING else answers
             if trial := self.trial(kept | {key: value}):
                 yield trial
@@ -122,7 +126,7 @@ class Reader:
             else "pass its keys with --set, or paste it into a site"
         )
         if self.quantity is not PRICE and (recognition.is_guess or _is_implausible(best, others, recognition)):
-            lines = [f"Choose the reading whose total and peak are right, if there is one, and {how}:"]
+            lines = [f"Choose the reading whose total and peak are right, or correct its column or unit, and {how}:"]
             lines += (f"  {self._line(trial)}\n  # gives {trial.summary}" for trial in (best, *others))
         else:
             lines = [f"Check the total and the peak of this reading, and {how}:", self._line(best)]
@@ -139,6 +143,23 @@ class Reader:
                 return self._refusal(by_days, self._recognise(by_days), reason)
         return None
 
+    def _refusal_of_duplicates(self, file: SeriesFile, error: DocumentError) -> DocumentError | None:
+        """Return the advice to set ``duplicates``, if few times are repeated and it hardly matters which row counts."""
+        if not isinstance(error, ContradictionError) or self.quantity is PRICE:
+            return None
+        given = file.model_dump(exclude_unset=True)
+        first = self.trial(given | {"duplicates": "first"})
+        last = self.trial(given | {"duplicates": "last"})
+        if first is None or last is None or not _agree(first.summary, last.summary):
+            return None
+        by_last = file.model_copy(update={"duplicates": "last"})
+        recognition = self._recognise(by_last)
+        if len(last.series.entries) < _COVERED_SHARE_MIN * len(recognition.rows):  # rather two meters
+            return None
+        contradiction = error.problems[0]
+        reason = f"beside {recognition.table.place(contradiction.line)}, {contradiction.message}"
+        return self._refusal(by_last, recognition, reason)
+
     def _comment(self, keys: dict[str, Any], other: Trial) -> str:
         """Return a comment with another reading: the one key that differs from ``keys``, or else the whole line."""
         changed = [key for key in keys | other.keys if keys.get(key) != getattr(other.series.file, key)]
@@ -152,10 +173,20 @@ class Reader:
         return f"{self.quantity.key}: {_yaml(trial.keys | {'file': str(path)})}"
 
 
+def _agree(one: Summary, other: Summary) -> bool:
+    """Whether two readings have the same peak, and totals within 1 %."""
+    return (one.peak, one.peak_at) == (other.peak, other.peak_at) and isclose(one.total, other.total, rel_tol=0.01)
+
+
 def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) -> bool:
     """Whether the result of the likeliest reading speaks against one of the answers that were filled in."""
     open_keys = {doubt.key for doubt in recognition.doubts}
     if not open_keys.isdisjoint(("unit", *_SELECTING)) and best.summary.peak < _PEAK_W_MIN:
+        return True
+    if best.summary.peak > _PEAK_W_MAX and not best.series.unit.text.startswith("M"):
+        return True
+    by_other_times = (other for other in others if other.series.columns.time != best.series.columns.time)
+    if "time_column" in open_keys and any(other.summary.peak_at != best.summary.peak_at for other in by_other_times):
         return True
     covers_less = any(len(best.series.entries) < _COVERED_SHARE_MIN * len(other.series.entries) for other in others)
     return not open_keys.isdisjoint(_SELECTING) and (best.summary.is_never_dark or covers_less)

@@ -31,6 +31,10 @@ Few sites consume or generate more, so a higher peak usually comes from a wrong 
 """
 
 
+class ContradictionError(DocumentError):
+    """Two rows have different values for the same time."""
+
+
 class Columns(NamedTuple):
     """Indices of a table's columns."""
 
@@ -308,7 +312,8 @@ def _by_starts(
 
 def _contradiction(table: Table, columns: Columns, line: int, other_line: int, when: str) -> DocumentError:
     advice = "check rows, time_zone and time_column, or keep one of them with duplicates: first or last"
-    return table.error(line, columns.value, f"{table.place(other_line)} has another value for {when}; {advice}")
+    message = f"{table.place(other_line)} has another value for {when}; {advice}"
+    return ContradictionError([table.problem(line, columns.value, message)])
 
 
 def _exclusive_end_s(from_s: float, until_s: float) -> float:

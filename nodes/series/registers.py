@@ -12,6 +12,8 @@ _DIP_ROWS_MAX = 100
 
 A running total that recovers within so many rows and an hour was misreported, not reset.
 """
+_SPIKE_FACTOR = 10
+"""Factor by which a misreported rise exceeds the register's real rise over three readings."""
 _COARSE_TICKS = 5
 """Largest usual rise between two readings at which a register counts as coarse, in the register's smallest steps."""
 _READINGS_MIN = 20
@@ -45,6 +47,7 @@ def differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> l
         for entry in entries
         if not isnan(entry.value)
     ]
+    readings = _without_spikes(readings, notes)
 
     # Drop the readings that are too low for a short while. Taken for resets, they would add a huge step afterwards.
     kept = readings[:1]
@@ -75,6 +78,18 @@ def differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> l
     if smoothed != energies:
         notes.append(f"its register counts in steps of {tick:g} Wh, so each step is spread over the time before it")
     return smoothed
+
+
+def _without_spikes(readings: list[Entry], notes: list[str]) -> list[Entry]:
+    """Leave out single readings that are far too high, after which the register goes on from its former value."""
+    spikes = set()
+    for before, reading, after, later in zip(readings, readings[1:], readings[2:], readings[3:], strict=False):
+        goes_on = 0 < before.value <= after.value <= later.value
+        if goes_on and reading.value - before.value > _SPIKE_FACTOR * (later.value - before.value):
+            spikes.add(reading)
+    if spikes:
+        notes.append(f"its register jumps and falls back, so {len(spikes):,} of its readings are left out")
+    return [reading for reading in readings if reading not in spikes]
 
 
 def _with_ticks_spread(energies: list[Entry], tick: float) -> list[Entry]:

@@ -24,7 +24,7 @@ from nodes.series import green_button, nem12
 from nodes.series.layouts import ENTSO_E, LISTS, Layout
 from nodes.series.series_file import SeriesFile
 from nodes.series.shapes import numbered_header, with_row_per_interval
-from nodes.series.times import CLOCKS, TIME
+from nodes.series.times import CLOCK, CLOCKS, TIME
 
 _Object = dict[str, Any]
 _FindHeader = Callable[[list[Row]], Row | None]
@@ -39,6 +39,8 @@ Each row takes about 1 kB of memory.
 """
 _FIRST_ROWS = 2_000
 _HOURS = 24
+_CLOCKS_IN_TITLES_MAX = 3
+"""Number of different times of day that a sheet of days or months may have, such as the time of the export."""
 _LISTS_SHOWN = 10
 _METER_ID_CHARS_MIN = 22
 """Number of characters from which a number counts as a column's name, such as a meter's id. No value is so long."""
@@ -126,11 +128,17 @@ def _header_above_times(rows: list[Row]) -> Row | None:
     if 3 * sum(map(has_time, rows_from_run)) < len(rows_from_run):  # a date in a title
         return None
     above = [row for row in rows if row.line < longest[0].line and has_names(row)]
-    if above[1:] and _TIME_FORMAT.match(above[-1].cells[0]):  # a row of units below the header
+    if above[1:] and _is_row_of_units(above[-1], longest[0]):
         above.pop()
         while above[1:] and 2 * len(set(above[-1].cells)) < len(above[-1].cells):  # a row of the columns' types
             above.pop()
     return next((row for row in above if row.cells == above[-1].cells), None)  # joined exports repeat their header
+
+
+def _is_row_of_units(row: Row, reading: Row) -> bool:
+    """Whether a row of names has units, and stands below the header. A table may have empty columns to its left."""
+    first = next(at for at, cell in enumerate(reading.cells) if cell)
+    return _TIME_FORMAT.match("".join(row.cells[first : first + 1])) is not None
 
 
 def _names_intervals(row: Row) -> bool:
@@ -145,7 +153,11 @@ def _from_workbook(content: bytes, file: SeriesFile) -> Table:
     def has_series(sheet: Table) -> bool:
         return _header_above_times(first_rows(sheet)) is not None
 
-    table = parse_workbook(content, file.file, file.sheet, has_series, "sheet")
+    def has_hours(sheet: Table) -> bool:
+        clocks = {clock[0] for row in first_rows(sheet) for clock in map(CLOCK.search, row.cells) if clock}
+        return len(clocks) > _CLOCKS_IN_TITLES_MAX
+
+    table = parse_workbook(content, file.file, file.sheet, has_series, "sheet", prefers=has_hours, needs_header=False)
     rows = first_rows(table)
     header = _header_finder(file)(rows) or Row(table.header_line, table.header)
     titles = tuple(row.cells for row in rows if row.line < header.line)
@@ -267,6 +279,8 @@ def _from_xml(content: bytes, path: str) -> list[_Object]:
         fail(path, f"expected ENTSO-E's or Green Button's XML: {error}", Mark(error.position[0], error.position[1] + 1))
     except (ValueError, OverflowError, LookupError) as error:  # the last: an unknown encoding
         fail(path, f"expected ENTSO-E's periods with start, end, resolution and positions: {one_line(str(error))}")
+    if not objects and "MarketDocument" not in root.tag and root.find("{*}Reason") is None:
+        fail(path, "expected ENTSO-E's or Green Button's XML, found another kind; export the values as CSV")
     if not objects:  # the platform answers a query without data with a document that gives the reason
         fail(
             path, f"expected ENTSO-E's day-ahead prices, found none. {one_line(_text(root, 'Reason/{*}text'))}".strip()

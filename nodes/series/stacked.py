@@ -17,7 +17,7 @@ def rival_tables(table: Table, rows: Sequence[Row], times: list[int], value: int
     joined exports, whose tables continue each other.
     """
     timed = [row for row in rows if TIME.match(time_text(row, times))]
-    if not timed or sum(time_text(row, times) == time_text(timed[0], times) for row in timed) == 1:
+    if not timed or not _repeats_first_time(timed, times):
         return {}
     header_lines = _header_lines(table)
     by_header = groupby(timed, lambda row: header_lines[bisect(header_lines, row.line) - 1])
@@ -29,14 +29,19 @@ def rival_tables(table: Table, rows: Sequence[Row], times: list[int], value: int
 
 
 def without_other_tables(table: Table, rows: list[Row], times: list[int], value: int) -> list[Row]:
-    """Leave out the rows below other headers, in a file that repeats its header, such as for each day's import."""
+    """Leave out the rows below other headers, in a file that repeats its header or its times, such as for each day's import."""
     other_lines = [row.line for row in rows if _is_name(row.cells[value]) and _is_name(time_text(row, times))]
     own_lines = set(_header_lines(table) if other_lines else ())
-    if len(own_lines) < 2:
+    begins_again = bool(other_lines) and _repeats_first_time(rows, times)
+    if len(own_lines) < 2 and not begins_again:
         return rows
     other_headers = [line for line in other_lines if line - 1 not in own_lines]  # the rest are rows of units
     lines = sorted([*own_lines, *other_headers])
     return [row for row in rows if lines[bisect(lines, row.line) - 1] in own_lines]
+
+
+def _repeats_first_time(rows: list[Row], times: list[int]) -> bool:
+    return time_text(rows[0], times) in (time_text(row, times) for row in rows[1:])
 
 
 def _header_lines(table: Table) -> list[int]:

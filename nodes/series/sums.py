@@ -14,6 +14,7 @@ _OBIS_QUANTITY = re.compile(r"\b[1-4]\.\d+\.(?=\d)")
 """Matches ``1.8.`` of a meter's code ``1.8.2``, whose last number is the rate."""
 _SOLAR_FLOW = re.compile("(pv|solar) to ", re.IGNORECASE)
 """Matches the beginning of a name for one of a plant's flows, such as "PV to battery"."""
+_INVERTER_NUMBER = re.compile(r"(?<=inv)\d+|(?<=inverter)\d+|(?<=wr)\d+", re.IGNORECASE)
 _TOTAL_TOLERANCE = 0.02
 
 
@@ -27,9 +28,17 @@ def parts_with(value: int, table: Table, columns: Sequence[int]) -> list[int]:
     return sorted({value, *(at for at in named_once if _stem(table.header[at]) == stem)})
 
 
+def namesakes(value: int, table: Table) -> list[int]:
+    """Return the columns with the same name as ``value``, unless the header is that of two tables side by side."""
+    if table.header.count(table.header[0]) > 1 or not table.header[value]:
+        return [value]
+    return [at for at, name in enumerate(table.header) if name == table.header[value]]
+
+
 def _stem(name: str) -> list[str]:
     if flow := _SOLAR_FLOW.match(name):
         return [flow[0]]
+    name = _INVERTER_NUMBER.sub("", name)
     words = [word for word in words_of(_OBIS_QUANTITY.sub("", name)) if word not in PART_WORDS and not word.isdecimal()]
     return [*_OBIS_QUANTITY.findall(name), *words]
 

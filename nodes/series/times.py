@@ -20,7 +20,7 @@ CLOCK = re.compile(rf"(?:\d\d?:\d\d(:\d\d(\.\d+)?)?({_HALF_DAY})?|\d\d?{_HALF_DA
 CLOCKS = re.compile(rf"(?P<clock>{CLOCK.pattern})( ?[-\u2013] ?{CLOCK.pattern})?")
 """Matches a time of day, or a range of two times."""
 TIME = re.compile(
-    r"\d{4}([-/.])\d\d?\1\d|[^\W\d]{2,12}\.?,? [\d./-]{6,10} \d\d?:\d\d|\d\d?([-/.])\d\d?\2\d\d|\d{8}[:T]\d|[^\d(]{0,30}\d\d?:\d\d"
+    r"\d{4}([-/.])\d\d?\1\d|[^\W\d]{2,12}\.?,? [\d./-]{6,10} (?:- )?\d\d?:\d\d|\d\d?([-/.])\d\d?\2\d\d|\d{8}[:T]\d|[^\d(]{0,30}\d\d?:\d\d"
     r"|(\w+\.?,? )?(\d\d?\.?[-/ ](de )?[^\W\d]{3,9}\.?[-/ ](de )?\d\d|[^\W\d]{3,9}\.? \d\d?,? \d{4}\b)"
     rf"|\d\d?{_HALF_DAY}$"
 )
@@ -36,6 +36,8 @@ _OF_PVGIS = re.compile(r"(\d{8}):(\d\d)\d\d")
 The minutes tell when the satellite's image was taken, but the value is for the whole hour.
 """
 _WEEKDAY_BEFORE_DATE = re.compile(r"^[^\W\d]{2,12}\.?,? (?=\d\d?([-/.])\d\d?\1\d\d)")
+_BETWEEN_DATE_AND_CLOCK = re.compile(r"^([\d./-]{8,10}) (?:-|[^\W\d]{1,3}\.?) (?=\d\d?:)")
+"""Matches a date that a dash, a weekday or a word such as "kl." separates from the time of day."""
 _SECOND = timedelta(seconds=1)
 _TYPICAL_YEAR = 2023
 """The year assumed for times that have only a month, a day and an hour. Like such files, the year has no leap day."""
@@ -184,7 +186,8 @@ def time_text(row: Row, columns: list[int]) -> str:
         return f"{cells[0]} {clocks['clock']}"
     if len(cells) == 2 and cells[1].isdecimal():
         return f"{cells[0]} {cells[1]}:00"
-    return _WEEKDAY_BEFORE_DATE.sub("", " ".join(cells))
+    text = _WEEKDAY_BEFORE_DATE.sub("", " ".join(cells))
+    return _BETWEEN_DATE_AND_CLOCK.sub(lambda parts: f"{parts[1]} ", text)
 
 
 def _written(text: str, order: DateOrder | None) -> datetime:

@@ -13,8 +13,8 @@ from nodes.series.layouts import FEE_WORDS, FILLERS, LOAD, PRICE, SOLAR, SUM_WOR
 _LETTER = r"[^\W\d_]"
 _WATTS = re.compile(
     rf"(?:(?<!{_LETTER})|(?<=[a-z])(?=[A-Z]|kW)|(?<=power))"
-    r"(?i:(?:(?P<prefix>k|m|kilo|mega)\s?)?w(?:atts?)?(?P<hours>[\s·*-]?(?:h|hours?|stunden?))?)"
-    rf"(?:(?!{_LETTER})|(?<=h)(?=[A-Z]))"
+    r"(?i:(?:(?P<prefix>k|m|kilo|mega)\s?)?w(?:atts?)?(?P<hours>[\s·*-]?(?:hs?|hours?|stunden?))?)"
+    rf"(?:(?!{_LETTER})|(?<=[hH])(?=[A-Z]))"
 )
 """Matches a unit of power or energy in any spelling, such as ``K Wh``, ``energyKWh`` and ``kilowatt-hours``."""
 _BRACKETS = re.compile(r"[(\[]([^)\]]*)[)\]]")

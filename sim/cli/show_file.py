@@ -137,7 +137,7 @@ def _kind_of_workbook(path: Path) -> _Kind:
     from sim.scenario.schema import ReplayColumns
 
     tables = tables_in(read_content(str(path)), str(path))
-    if len(tables) == 1 and _is_series(path):
+    if len(tables) <= 1 and _is_series(path):
         return "series"
     if any(has_sessions(table, ReplayColumns()) for table in tables):
         return "sessions"

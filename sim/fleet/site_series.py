@@ -137,7 +137,11 @@ def _about_gaps(series: Series, time: Time, used_s: tuple[float, float]) -> list
             longest_s = ceil(max(length_s for length_s, _, _ in steps_s))
             advice = f"with gap_s_max: {longest_s} beside file, the value before each gap holds"
             raise series.error(after, f"rows are missing since {_local(time, before.from_s)}; {advice}")
-    gaps = [(before.until_s, after.from_s, before.value) for before, after in series.gaps() if before.value]
+    gaps = [
+        (before.until_s, after.from_s, before.value)
+        for before, after in series.gaps()
+        if before.value or after.from_s - before.until_s > _DAY_S  # inverters write no rows at night
+    ]
     if not (gaps := [gap for gap in gaps if gap[1] > used_s[0] and gap[0] < used_s[1]]):
         return []
     missing = duration(sum(until_s - from_s for from_s, until_s, _ in gaps))

@@ -35,6 +35,7 @@ class Recognition(Draft):
         value = selection.choose_value_column(self, currency)
         times = selection.choose_time_columns(self, value)
         selection.drop_footer(self, times)
+        selection.drop_sums_of_days(self, times)
         selection.choose_table(self, value, times)
         selection.choose_rows(self, value, times)
         if self.quantity is not PRICE:

@@ -16,6 +16,9 @@ from nodes.series.sources import rows_of
 from nodes.series.times import TIME
 from nodes.series.units import is_unit
 
+ROWS_COMPARED = 3_000
+"""Number of rows by which the size of the numbers and a running total are recognised."""
+
 
 class Doubt(NamedTuple):
     """A key whose value the user has to confirm, the reason, and the column concerned."""
@@ -48,7 +51,7 @@ class Draft:
         self.row_count = len(self.rows)
         self.empty_cells(given.missing or [])
         self.unit_row: Row | None = None
-        while self.rows[1:] and _has_no_values(self.rows[0]):
+        while self.rows[1:] and has_no_values(self.rows[0]):
             self.unit_row = self.rows.pop(0)
         self.listed: list[int] = []
         """The columns that may be meant."""
@@ -108,7 +111,8 @@ class Draft:
             return False
         if self.candidates.is_named(at, "units?|(mass)?einheit|unidade?|uom"):
             return True
-        return len(first) > 1 and is_unit(first, is_price=self.quantity is PRICE)
+        may_be_status = len(first) == 1 and "unit" not in self.candidates.words[at]  # German meters mark true values W
+        return not may_be_status and is_unit(first, is_price=self.quantity is PRICE)
 
     def numbers(self, column: int, rows: list[Row]) -> list[float]:
         """Return a column's numbers in some rows, or ``[0]`` if there are none."""
@@ -125,5 +129,6 @@ class Draft:
         return self.table.error(self.table.header_line, column, message)
 
 
-def _has_no_values(row: Row) -> bool:
+def has_no_values(row: Row) -> bool:
+    """Whether a row has neither a number nor a time, like a header or a row of units."""
     return not any(is_value(cell) or TIME.match(cell) for cell in row.cells)

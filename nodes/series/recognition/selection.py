@@ -6,10 +6,10 @@ from itertools import takewhile
 from nodes.documents.problems import DocumentError, found
 from nodes.series.columns import index_of, indices_of, narrowed
 from nodes.series.labels import telling_labels
-from nodes.series.layouts import AREAS, OTHER_MEDIA, PVWATTS
+from nodes.series.layouts import AREAS, OTHER_MEDIA, PVWATTS, SOLAR
 from nodes.series.recognition.draft import Draft
 from nodes.series.stacked import rival_tables, without_other_tables
-from nodes.series.sums import parts_with, without_double_counting
+from nodes.series.sums import namesakes, parts_with, without_double_counting
 from nodes.series.times import TIME, time_text
 
 
@@ -84,6 +84,14 @@ def drop_footer(draft: Draft, times: list[int]) -> None:
         draft.notes.append(f"its rows from {draft.table.place(footer[-1].line)} on have no time, and are left out")
 
 
+def drop_sums_of_days(draft: Draft, times: list[int]) -> None:
+    """Leave out the rows that have a word in place of the hour's number, such as "Total" in any language."""
+    hours = [row for row in draft.rows if not row.cells[times[-1]].isalpha()]
+    if len(hours) < len(draft.rows) and draft.candidates.counts_hours(times[-1]):
+        draft.notes.append(f"{len(draft.rows) - len(hours):,} rows have a word in place of the hour, and are left out")
+        draft.rows = hours
+
+
 def choose_table(draft: Draft, value: int, times: list[int]) -> None:
     """Ask which table to read if several tables have values for the same times."""
     own_rows = without_other_tables(draft.table, draft.rows, times, value)
@@ -129,6 +137,8 @@ def add_parts(draft: Draft, value: int) -> int:
     """
     given = draft.given
     parts = parts_with(value, draft.table, draft.candidates.numbers)
+    if draft.quantity is SOLAR and len(parts) == 1:
+        parts = _inverters_with(draft, value)
     if given.plus is not None or draft.layout.value or len(parts) == 1:
         return value
     first, *others = without_double_counting(parts, draft.all_numbers)
@@ -140,9 +150,17 @@ def add_parts(draft: Draft, value: int) -> int:
     draft.listed = list(dict.fromkeys(parts + draft.listed))
     draft.fill("column", draft.name(first))
     if others:
-        doubt = "its columns seem to be rates or phases, which have to be added"
+        doubt = "its columns seem to be rates or phases, or inverters, which have to be added"
         draft.fill("plus", [draft.name(at) for at in others], doubt, [[]], first)
     return first
+
+
+def _inverters_with(draft: Draft, value: int) -> list[int]:
+    """Return the columns that have the name and the unit of ``value``. Only the titles tell SMA's inverters apart."""
+    if draft.unit_row is None:
+        return [value]
+    units = draft.unit_row.cells
+    return [at for at in namesakes(value, draft.table) if units[at] == units[value]]
 
 
 def _missing_columns(draft: Draft) -> DocumentError:

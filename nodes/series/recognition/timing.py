@@ -6,6 +6,7 @@ from datetime import datetime, time, timedelta
 from itertools import pairwise
 
 from nodes.documents.problems import DocumentError, found
+from nodes.series.columns import MISSING
 from nodes.series.layouts import PRICE
 from nodes.series.recognition.draft import Draft
 from nodes.series.times import Times, order_of_dates, time_text, zone_in
@@ -17,6 +18,8 @@ _ROWS_TIMED = 100
 def find_zone_and_order(draft: Draft, times: list[int]) -> None:
     """Fill in the time zone, and the order of day and month."""
     zone = zone_in(" ".join(draft.table.header[at] for at in times)) or draft.layout.zone
+    if any(title.endswith(f"Units: {draft.table.header[times[0]]} in UTC") for title in draft.titles):
+        zone = "UTC"  # as Renewables.ninja states it
     if len(times) == 3:  # a typical year has no summer time
         winter = datetime(2023, 1, 1, tzinfo=draft.zone)
         standard = (winter.utcoffset() or timedelta()) - (winter.dst() or timedelta())
@@ -59,7 +62,7 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
         draft.fill("time_is", "end")
         return
     if len(times) == 2 and draft.candidates.counts_hours(times[1]):
-        is_from_zero = any(int(cell) == 0 for cell in draft.candidates.cells[times[1]])
+        is_from_zero = any(cell in ("0", "00") for cell in draft.candidates.cells[times[1]])
         draft.fill("time_is", "start" if is_from_zero else "end")
         return
 
@@ -79,10 +82,13 @@ def find_start_or_end(draft: Draft, times: list[int], value: int, *, is_energy: 
     if outer[1:] and first.time() != midnight:
         step = outer[1] - first
         begins_after_a_step = (first - step).time() == midnight
-    is_export = draft.quantity is not PRICE and not draft.candidates.is_named(value, draft.quantity.own_column)
+    is_export = draft.quantity is not PRICE and not draft.candidates.is_named(value, "powerk?w")
     has_end = draft.file.end_column is not None
     # Hours that begin at 01:00 may also be a day of another time zone.
     is_of_whole_days = begins_after_a_step and (first.hour == 0 or outer[-1].time() == midnight)
+    # Differences of a register go from midnight to midnight, and the first row has no reading before it.
+    lacks_first_value = rows[0].cells[value] in MISSING and all(row.cells[value] not in MISSING for row in rows[1:])
+    is_of_whole_days |= lacks_first_value and first < last and first.time() == last.time() == midnight
     is_end = draft.layout.is_stamped_at_end or (is_export and not has_end and is_of_whole_days)
     draft.fill("time_is", "end" if is_end else "start")
     may_be_end = is_energy or (draft.quantity is not PRICE and begins_after_a_step)

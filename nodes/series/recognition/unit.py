@@ -1,12 +1,13 @@
 """Recognises the unit of a series, and of a price's fees."""
 
+import re
 from itertools import pairwise
 from statistics import median
 
 from nodes.documents.problems import found
 from nodes.series.columns import MISSING
-from nodes.series.layouts import OTHER_MEDIA, POWER_WORDS, PRICE, SUM_WORDS
-from nodes.series.recognition.draft import Draft
+from nodes.series.layouts import OTHER_MEDIA, POWER_WORDS, PRICE, SOLAR, SUM_WORDS
+from nodes.series.recognition.draft import ROWS_COMPARED, Draft
 from nodes.series.registers import only_rises
 from nodes.series.units import Stated, given_unit, is_unit, stated_unit, words_of
 
@@ -28,7 +29,10 @@ _PEAK_W_MIN = 1_000
 
 Below this peak, the user is asked whether the values are kilowatts.
 """
-_ROWS_COMPARED = 3_000
+_SURELY_KILO_MAX = 250
+"""Largest number without a unit that is advised as kW or kWh. Larger numbers may be the watts of a small site."""
+_POWER_LABEL = re.compile(r"(\S+_)?power")
+"""Matches the cell by which the export of a database says that a row has a power, such as ``sensor.roof_power``."""
 _PLAIN_PRICE = "(energy)?price|preis|preco|prix|prijs|precio|pris"
 
 
@@ -44,8 +48,9 @@ def find_unit(draft: Draft, value: int) -> None:
     if is_price:
         _price_unit(draft, value, Stated(unit, doubt))
         return
-    is_labelled_power = not {"ac_power", "power"}.isdisjoint(draft.rows[0].cells)  # as in exports of databases
-    best = "kW" if draft.candidates.words[value] & POWER_WORDS or is_labelled_power else "kWh"
+    is_labelled_power = any(map(_POWER_LABEL.fullmatch, draft.rows[0].cells))
+    is_power = is_labelled_power or not draft.candidates.words[value].isdisjoint(POWER_WORDS)
+    best = "kW" if is_power else "kWh"
     is_own_watts = draft.candidates.is_named(value, "powerw|w|watts")
     peak_w = max(draft.numbers(value, draft.rows)) if is_own_watts else 0
     if unit is None and not OTHER_MEDIA.isdisjoint(words_of(" ".join(_unit_cells(draft, value)))):
@@ -54,7 +59,7 @@ def find_unit(draft: Draft, value: int) -> None:
         doubt = doubt or "is it power or energy? The column names no unit"
         mentioned = stated_unit([*draft.titles, *draft.rows[0].cells], is_price=False).unit
         best = _by_size(draft, best, value) if mentioned is None else mentioned.text
-        draft.is_guess |= mentioned is None and _is_guess(draft, best, value)
+        draft.is_guess |= mentioned is None and _is_guess(draft, best, value, is_power=is_power)
     elif not doubt and 0 < peak_w < _PEAK_W_MIN:
         doubt = f"the peak is {peak_w:g} W; are these kilowatts?"
         best = "kW"
@@ -63,19 +68,25 @@ def find_unit(draft: Draft, value: int) -> None:
     draft.fill("unit", best, doubt, ["kWh", "kW", "Wh", "W", "MWh", "MW"], value)
 
 
-def _is_guess(draft: Draft, unit: str, value: int) -> bool:
+def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
     """Whether the likeliest reading of a column without a unit is no likelier than others.
 
-    Small numbers are nearly always kWh, but large whole numbers are watts as often as watt-hours.
+    A meter's small numbers are nearly always kWh. But large numbers are watts as often as watt-hours, and inverters
+    log power as often as energy. ``is_power`` says whether the file calls the values a power.
     """
-    is_named_as_energy = not draft.candidates.words[value].isdisjoint(_ENERGY_WORDS | draft.quantity.words)
-    is_register = only_rises(draft.numbers(value, draft.rows[:_ROWS_COMPARED]))
-    return unit == "Wh" and not is_named_as_energy and not is_register
+    numbers = draft.numbers(value, draft.rows[:ROWS_COMPARED])
+    if only_rises(numbers):
+        return False
+    is_energy = unit.endswith("h") and not draft.candidates.words[value].isdisjoint(_ENERGY_WORDS)
+    is_kind_named = is_power or is_energy
+    if not unit.startswith("k"):
+        return not is_kind_named
+    return max(numbers) > _SURELY_KILO_MAX or (draft.quantity is SOLAR and not is_kind_named)
 
 
 def _by_size(draft: Draft, unit: str, value: int) -> str:
     """Return a smaller unit in place of kW or kWh if the numbers would otherwise amount to megawatts."""
-    numbers = draft.numbers(value, draft.rows[:_ROWS_COMPARED])
+    numbers = draft.numbers(value, draft.rows[:ROWS_COMPARED])
     is_register = only_rises(numbers)
     if is_register:
         numbers = [after - before for before, after in pairwise(numbers)]

@@ -3,38 +3,45 @@
 import re
 from itertools import pairwise
 
+from nodes.documents.problems import found
 from nodes.series.columns import MISSING
-from nodes.series.layouts import REGISTER_WORDS
-from nodes.series.recognition.draft import Draft
+from nodes.series.layouts import PRICE, REGISTER_WORDS
+from nodes.series.recognition.draft import ROWS_COMPARED, Draft, has_no_values
 from nodes.series.registers import only_rises
 from nodes.series.units import words_of
 
-_ROWS_COMPARED = 3_000
 _STANDBY_SHARE_MAX = 0.02
 """Share of a solar plant's peak up to which values below 0 are the inverter's own use without a question."""
 _WITH_VAT = re.compile(
     r"\b(gross|brutto|bruttopreis|(inc|incl|inkl|including|with) (\d+ )?(vat|tax|taxes|mwst|ust|moms|btw|iva))\b"
 )
 _ERROR_CODE = re.compile(r"-(9{3,7}|1000000)(\.0{1,6})?")
+_MISSING_WORDS_MAX = 3
 _PLANT_SIZE = re.compile(r"(?:\(kWp\)|DC System Size \(kW\)):?\s+(\d+(?:\.\d+)?)")
 
 
 def find_error_codes(draft: Draft, value: int) -> None:
-    """Ask whether a number such as -999999, far beyond all others, is a logger's code for a missing value."""
-    codes = sorted({row.cells[value] for row in draft.rows if _ERROR_CODE.fullmatch(row.cells[value])})
-    if not codes or draft.given.missing is not None:
+    """Ask whether a word, or a number such as -999999 that is far beyond all others, stands for a missing value."""
+    if draft.given.missing is not None:
         return
-    others = draft.numbers(value, [row for row in draft.rows if row.cells[value] not in codes])
-    if -float(codes[0]) > 10 * max(map(abs, others)):
-        draft.fill("missing", codes, f"{codes[0]} seems to stand for a missing value", column=value)
-        draft.empty_cells(codes)
+    cells = {row.cells[value] for row in draft.rows if not has_no_values(row)}.difference(MISSING)
+    words = sorted(cell for cell in cells if not re.search(r"\d", cell))
+    are_few_words = len(words) <= _MISSING_WORDS_MAX and len(words) < len(cells)
+    missing = words if are_few_words and draft.quantity is not PRICE else []
+    if codes := sorted(filter(_ERROR_CODE.fullmatch, cells)):
+        others = draft.numbers(value, [row for row in draft.rows if row.cells[value] not in codes + missing])
+        if -float(codes[0]) > 10 * max(map(abs, others)):
+            missing = codes + missing
+    if missing:
+        draft.fill("missing", missing, f"{found(missing[0])} seems to stand for a missing value", column=value)
+        draft.empty_cells(missing)
 
 
 def find_running_total(draft: Draft, value: int) -> None:
     """Ask whether the energy is a meter's running total, if the name or the numbers suggest that."""
     if draft.given.running_total is not None:
         return
-    numbers = draft.numbers(value, [row for row in draft.rows if row.cells[value] not in MISSING][:_ROWS_COMPARED])
+    numbers = draft.numbers(value, [row for row in draft.rows if row.cells[value] not in MISSING][:ROWS_COMPARED])
     rises = only_rises(numbers) or only_rises(numbers[::-1])
     steps = {round(abs(after - before), 9) for before, after in pairwise(numbers)}
     is_ramp = len(steps) == 1 and min(numbers) < 100 * min(steps)  # as in invented files

@@ -35,3 +35,14 @@ QUARTERS = [
 
 def spans_of(series):
     return [(entry.from_s, entry.until_s, entry.value) for entry in series.entries]
+
+
+def export(header, row, first_hour=0):
+    """Return 47 hourly rows. ``{n}`` is 5 in the rows of 13:00, and otherwise 1."""
+    times = (datetime.fromisoformat("2026-06-15") + timedelta(hours=first_hour + hour) for hour in range(47))
+    return "\n".join([header, *(row.format(at=at, n=5 if at.hour == 13 else 1) for at in times)])
+
+
+def total_and_peak_hour(series):
+    peak = max(series.entries, key=lambda entry: entry.value)
+    return sum(entry.value for entry in series.entries) / 1000, datetime.fromtimestamp(peak.from_s, BERLIN).hour

@@ -194,8 +194,8 @@ def test_a_signed_load_keeps_what_is_fed_in(as_advised):
     assert watts_of(series) == [5_000, -2_000] * 48
 
 
-def test_large_fractions_without_a_unit_are_offered_as_watts_and_megawatts_get_a_warning(read_as, as_advised):
+def test_large_fractions_without_a_unit_are_offered_as_watts_and_megawatts_get_a_warning(read_as, choose):
     text = table("", lambda row: 325.76 if row % 2 else 5133.2, minutes=5)
 
-    assert max(watts_of(as_advised(text))) == 5133.2
+    assert max(watts_of(choose(text)[0])) == 5133.2
     assert any("check the unit" in note for note in read_as(text, unit="kWh").notes)

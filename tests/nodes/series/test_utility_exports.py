@@ -9,18 +9,7 @@ from nodes.series.layouts import LOAD, PRICE, SOLAR
 from nodes.series.reader import Reader
 from nodes.series.recognition import UncertainFileError
 from nodes.series.units import stated_unit
-from tests.nodes.series.exports import BERLIN
-
-
-def export(header, row, first_hour=0):
-    """Return 47 hourly rows. ``{n}`` is 5 in the rows of 13:00, and otherwise 1."""
-    times = (datetime.fromisoformat("2026-06-15") + timedelta(hours=first_hour + hour) for hour in range(47))
-    return "\n".join([header, *(row.format(at=at, n=5 if at.hour == 13 else 1) for at in times)])
-
-
-def total_and_peak_hour(series):
-    peak = max(series.entries, key=lambda entry: entry.value)
-    return sum(entry.value for entry in series.entries) / 1000, datetime.fromtimestamp(peak.from_s, BERLIN).hour
+from tests.nodes.series.exports import BERLIN, export, total_and_peak_hour
 
 
 @pytest.mark.parametrize(
@@ -108,7 +97,7 @@ def test_duplicates_keeps_both_hours_at_the_end_of_summer_time(read):
 
 def test_a_word_among_the_numbers_names_the_key_for_missing_values(read):
     with pytest.raises(DocumentError, match="list it in missing"):
-        read(export("time,kWh", "{at},{n}").replace(",5", ",offline"))
+        read(export("time,kWh", "{at},{n}").replace(",5", ",offline"), missing=["x"])
 
 
 def test_no_column_is_advised_if_neither_a_name_nor_a_unit_tells(read, paste):
@@ -118,7 +107,7 @@ def test_no_column_is_advised_if_neither_a_name_nor_a_unit_tells(read, paste):
 
 
 def test_a_single_column_is_advised_as_solar_power_although_it_never_stops(paste):
-    assert "doesn't stop at night" in str(paste(export("time,value", "{at},{n}"), SOLAR, "names no unit").notes)
+    assert "doesn't stop at night" in str(paste(export("time,energy", "{at},{n}"), SOLAR, "names no unit").notes)
 
 
 @pytest.mark.parametrize(("name", "is_price"), [("air (°C)", True), ("WS", False)])
@@ -162,8 +151,9 @@ def test_the_rows_below_another_header_are_not_mixed_in(read):
         return [f"{name} time,{name} (kW)", *(f"2026-06-{day} 0{hour}:00,{power_kw}" for hour in range(3))]
 
     lines = [*block("Delivered", 15, 2), *block("Received", 15, 9)]
+    assert total_and_peak_hour(read("\n".join(lines))) == (6, 0)
     with pytest.raises(DocumentError, match="expected a"):
-        read("\n".join(lines))
+        read("\n".join([*block("Delivered", 15, 2), *block("Received", 16, 9)]))
     series = read(
         "\n".join([*lines, *block("Delivered", 16, 2), "2026-06-16 03:00,NaN", "2026-06-16 04:00,2"]), header_line=1
     )

@@ -46,7 +46,7 @@ def test_values_below_zero_get_a_note_unless_signed_is_set(tmp_path, signed, is_
 
 
 def test_large_whole_numbers_without_a_unit_are_offered_as_watt_hours(paste):
-    text = quarters("time;usage", "{a};{v}000")
+    text = quarters("time;energy", "{a};{v}000")
     assert spans_of(paste(text, LOAD, "power or energy")) == QUARTERS
 
 

@@ -108,8 +108,9 @@ def test_a_mean_week_gives_a_year_only_without_a_battery(tmp_path, more, has_yea
     assert (found.bill_per_year_minor is not None) is has_year
 
 
-def test_a_long_gap_names_the_key_that_bridges_it(tmp_path):
-    rows = [f"2026-06-0{day} {hour:02}:00,20" for day in (1, 4, 5) for hour in range(24)]
+@pytest.mark.parametrize(("power_kw", "words"), [(20, "adds 960"), (0, "it has 1 gap")])
+def test_a_long_gap_names_the_key_that_bridges_it(tmp_path, power_kw, words):
+    rows = [f"2026-06-0{day} {hour:02}:00,{power_kw}" for day in (1, 4, 5) for hour in range(24)]
 
     def play_with(**keys):
         site = {"vehicles_per_day": 1, "power": {"limit_w": 90_000, "load": {"file": "gap.csv"} | keys}}
@@ -117,7 +118,7 @@ def test_a_long_gap_names_the_key_that_bridges_it(tmp_path):
 
     with pytest.raises(DocumentError, match="gap_s_max: 176400"):
         play_with()
-    assert "adds 960" in str(play_with(gap_s_max=176_400).warnings)
+    assert words in str(play_with(gap_s_max=176_400).warnings)
 
 
 def test_the_busiest_day_has_the_peak_of_quieter_days(tmp_path):
