@@ -133,7 +133,8 @@ class PartyCards:
         for party in allowing:
             await self._tokens.unlisted.note_consent(party, id_tag)
         if not allowing:
-            for party in {party.id: party for party, answer in answers if answer is not None}.values():
+            refusing = {party.id: party for party, answer in answers if answer is not None}
+            for party in refusing.values():
                 await self._tokens.unlisted.note_refusal(party, id_tag)
 
     async def _start_by_app(self, presentation: CardPresentation) -> Pass | None:
