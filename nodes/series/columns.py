@@ -266,6 +266,7 @@ class Candidates:
     def counts_hours(self, at: int) -> bool:
         """Whether a column numbers the hours of a day. A word among the numbers marks a day's sum."""
         is_named_so = bool(self.words[at] & _HOUR_WORDS) and self.words[at].isdisjoint(UNIT_WORDS)
+        is_named_so |= self.is_named(at, "from|time|tunti|timme|godzina") and len(set(self.cells[at])) in (24, 25)
         if not is_named_so or not "".join(self.cells[at][:1]).isdecimal():
             return False
         return all(cell.isalpha() or (cell.isdecimal() and len(cell) <= 2) for cell in self.cells[at])

@@ -70,7 +70,7 @@ FEE_WORDS = word_set(
 """The words that a fee's name consists of, apart from the unit."""
 SUM_WORDS = word_set("total gesamt gesamtpreis incl inc inkl including with excl exc exkl excluding without ohne")
 """Words that mark a name as a price although the name mentions fees, as "incl." does in "price incl. fees"."""
-OTHER_MEDIA = word_set("gas water wasser agua therms m3")
+OTHER_MEDIA = word_set("gas water wasser agua steam therms m3")
 """Words that name a column which is not about electricity."""
 MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges")
 """Words that name a column which is neither power nor energy."""
@@ -123,7 +123,7 @@ LAYOUTS = {
     "Octopus consumption": Layout("intervalstart", "consumption", unit="kWh", quantity=LOAD),
     "Energinet": Layout("(hour|time)(utc|dk)", "(spot|dayahead)price(dkk|eur)", ".*dkk", "/MWh", "Europe/Copenhagen"),
     "PVGIS": Layout("hsun|gi", "p", unit="W", has_footer=True, quantity=SOLAR),
-    "a meter's readings": Layout("(mess|ablese)zeitpunkt", is_stamped_at_end=True),
+    "a meter's readings": Layout("(mess|ablese)zeitpunkt|dateetheuredereleve.*", is_stamped_at_end=True),
 }
 
 AREAS = {

@@ -333,7 +333,8 @@ def _by_ends(table: Table, columns: Columns, times: Times, stamped: _Stamped) ->
     for row, written, value in stamped:
         # Some meters give the midnight that ends a day the date of that day.
         ends_its_day = written.time() == time() and written.date() == before.date() and before.hour == 23
-        before = written
+        if not ends_its_day:  # the midnight may be repeated
+            before = written
         until_s = times.end_s(written + timedelta(days=ends_its_day), until_s)
         other_row, other = by_end.setdefault(until_s, (row, value))
         if isnan(other):

@@ -39,6 +39,7 @@ Each row takes about 1 kB of memory.
 """
 _FIRST_ROWS = 2_000
 _HOURS = 24
+_NUMBERED_HOURS = " ".join(map(str, range(1, _HOURS)))
 _CLOCKS_IN_TITLES_MAX = 3
 """Number of different times of day that a sheet of days or months may have, such as the time of the export."""
 _LISTS_SHOWN = 10
@@ -143,7 +144,8 @@ def _is_row_of_units(row: Row, reading: Row) -> bool:
 
 def _names_intervals(row: Row) -> bool:
     """Whether a row is the header of a table that has a column for each interval of a day."""
-    return sum(bool(CLOCKS.fullmatch(cell)) for cell in row.cells) >= _HOURS
+    numbers_hours = _NUMBERED_HOURS in " ".join(row.cells) and not any(map(TIME.match, row.cells))
+    return numbers_hours or sum(bool(CLOCKS.fullmatch(cell)) for cell in row.cells) >= _HOURS
 
 
 def _from_workbook(content: bytes, file: SeriesFile) -> Table:

@@ -13,6 +13,7 @@ from nodes.series.columns import Candidates, Numbers, index_of, layout_of
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
+from nodes.series.spellings import split_units, with_dates
 from nodes.series.times import TIME
 from nodes.series.units import is_unit
 
@@ -46,7 +47,7 @@ class Draft:
         """Other values that the filled keys may have."""
         self.notes = list(table.warnings)
         """Notes for the user about assumptions."""
-        self.rows = rows_of(table, self.layout, given.footer_rows or 0)
+        self.rows = with_dates(rows_of(table, self.layout, given.footer_rows or 0))
         """The rows that are to be read."""
         self.row_count = len(self.rows)
         self.empty_cells(given.missing or [])
@@ -59,6 +60,8 @@ class Draft:
         if not self.rows:
             raise self.error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
         self.keep_rows(given.rows or {})
+        if self.unit_row is None and quantity is not PRICE:
+            self.unit_row, self.rows = split_units(self.rows)
         self.candidates = Candidates(table, self.rows)
         self.unit_columns = [at for at in range(len(table.header)) if self._has_units(at)]
 

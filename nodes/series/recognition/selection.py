@@ -54,6 +54,8 @@ def _has_equal(draft: Draft, value: int, columns: list[int]) -> bool:
     candidates = draft.candidates
     parts = parts_with(value, draft.table, columns)
     others = [at for at in columns if at not in parts and candidates.varies(at)]
+    if not candidates.has_unit(value, draft.quantity) and any(candidates.has_unit(at, draft.quantity) for at in others):
+        return True
     best = narrowed([value, *others], lambda at: candidates.words[at] & draft.quantity.words)
     return best != [value]
 

@@ -74,8 +74,8 @@ def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:
     A meter's small numbers are nearly always kWh. But large numbers are watts as often as watt-hours, and inverters
     log power as often as energy. ``is_power`` says whether the file calls the values a power.
     """
-    numbers = draft.numbers(value, draft.rows[:ROWS_COMPARED])
-    if only_rises(numbers):
+    numbers = draft.numbers(value, draft.rows)
+    if only_rises(numbers[:ROWS_COMPARED]):
         return False
     is_energy = unit.endswith("h") and not draft.candidates.words[value].isdisjoint(_ENERGY_WORDS)
     is_kind_named = is_power or is_energy

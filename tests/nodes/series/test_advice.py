@@ -15,6 +15,7 @@ from tests.nodes.series.exports import export, total_and_peak_hour
         ("time,usage", "{at},{n}", LOAD, True),
         ("time,usage", "{at},{n}00", LOAD, False),
         ("time,usage", "{at},{n}000", LOAD, False),
+        ("time,oil usage,hall (kWh)", "{at},{n},{n}", LOAD, False),
         ("time,production", "{at},{n}", SOLAR, False),
         ("time,pac", "{at},{n}", SOLAR, True),
         ("time,pac", "{at},{n}00", SOLAR, False),

@@ -18,6 +18,10 @@ from tests.nodes.series.exports import BERLIN, QUARTERS, export, quarters, spans
         ("Timestamp;kWh", "{at:%d-%b-%y %I:%M %p} ICT;{n}", 8),
         ("Time;Hall AC;Hall AC Unit", "{at};{n}000;W", 13),
         ("Time;kWh;Status", "{at};{n};W", 13),
+        ("Date;Consommation", "{at};{n}.0 kWh", 13),
+        ("time;plant;kWh", "{at};30 kW;{n}", 13),
+        ("date;from;kWh", "{at:%F};{at.hour};{n}", 13),
+        ("time;Steam Usage;Electric (kWh)", "{at};{n}7;{n}", 13),
         ("Time;kwHUsage", "{at};{n}", 13),
         (";Client;Export\n;Debut;Valeur (kW)", ";{at};{n}", 13),
         ('# Units: time in UTC, electricity in kW\n# {"a": "b", "c": "d"}\ntime,kW', "{at},{n}", 15),
@@ -77,6 +81,23 @@ def test_a_word_in_place_of_the_hour_marks_a_days_sum(read):
 def test_a_spike_of_a_register_is_no_peak(read, readings, peak_w, has_spike):
     series = read(quarters("time;kWh", "{a};{v}", readings), running_total=True)
     assert (max(values_of(series)), "falls back" in str(series.notes)) == (peak_w, has_spike)
+
+
+def test_a_cell_with_another_unit_is_an_error(read):
+    with pytest.raises(DocumentError, match=r":3:2: .* '1\.2 kW'"):
+        read(quarters("time;power", "{a};{v}", ("900 W", "1.2 kW", "800 W")))
+
+
+def test_a_date_may_head_its_day_whose_midnight_is_repeated(read):
+    hours = [f"{hour:02}:00:00;{5_000 if hour == 14 else 1_000}" for hour in (0, 0, *range(23, 0, -1))]
+    lines = ["Date et heure de relève;Puissance (W)", "16/06/2026;", *hours, "15/06/2026;", *hours]
+    assert total_and_peak_hour(read("\n".join(lines))) == (56, 13)
+
+
+def test_hours_may_be_numbered_in_the_header(read):
+    days = (f"{day} Jun 2026,{'2,' * 24}48" for day in (15, 16))
+    header = f"Date,{','.join(map(str, range(1, 25)))},Total"
+    assert total_and_peak_hour(read("\n".join([header, *days, f"{',' * 25}96,Usage"]), unit="kWh")) == (96, 0)
 
 
 def read_workbook(folder, *texts, **keys):
