@@ -25,13 +25,13 @@ from nodes.series.layouts import (
     word_set,
 )
 from nodes.series.series_file import Column
-from nodes.series.times import CLOCKS, TIME, weekdays
+from nodes.series.times import CLOCKS, PERIOD_MINUTES, TIME, weekdays
 from nodes.series.units import UNIT_WORDS, stated_unit, words_of
 
 MISSING = ("", "-", "--", "n/e", "N/A", "n/a", "#N/A", "NA", "NaN", "nan", "NAN", "null", "NULL", "None", "No Data",
            "unavailable", "unknown")  # fmt: skip
 """The texts that downloads have in place of a missing value."""
-_END_WORDS = word_set("end ende ended ending until bis to tot fim fin til till slut")
+_END_WORDS = word_set("end ende ended ending until bis to tot hasta fim fin til till slut")
 _JOINED_END = r"(delivery|valid|datum|date|time|zeit|interval|period)?(ende?|until|bis|to)(time|timestamp|date|datum|(uhr)?zeit)?(utc)?"
 _WEATHER_WORDS = word_set(
     "temperature temperatur temperatura temperatuur buitentemperatuur irradiance irradiation radiation poa ghi"
@@ -44,6 +44,9 @@ _ID = re.compile(r"[\d ]{7,}")
 _CODES_MAX = 60
 """Number of distinct values up to which a column may be a part of the time, a rate or a status."""
 _HOUR_WORDS = word_set("hour hours hora ora stunde heure uur")
+_PERIOD_NAME = "from|time|tunti|timme|godzina|he|(settlement|trading)?period[oe]?|interval"
+"""Pattern of the names of a column that numbers a day's periods, provided that the numbers fill a day."""
+_NUMBERED_SHARE_MIN = 0.9
 _START_WORDS = word_set(
     "start started from fra fran von van vanaf begin beginn inicio starttime startdate startdatum startzeit startuhrzeit"
 )
@@ -252,7 +255,7 @@ class Candidates:
 
         # An end is of use only if it is as precise as the start. One in the same zone is preferred.
         needs_clock = bool(ways) and (self._has_clock(ways[0][0]) or bool(clocks))
-        unused_ends = [at for at in ends if at not in (*days, *clocks)]
+        unused_ends = [at for at in ends if at not in (*days, *clocks) and not self._is_repeated(at)]
         whole_ends = [at for at in unused_ends if self._has_clock(at) or not needs_clock]
         in_utc = bool(ways) and "utc" in self.words[ways[0][0]]
         best_ends = narrowed(whole_ends, lambda at: ("utc" in self.words[at]) == in_utc)
@@ -264,12 +267,15 @@ class Candidates:
         return is_named_so and not self.words[at] & _START_WORDS
 
     def counts_hours(self, at: int) -> bool:
-        """Whether a column numbers the hours of a day. A word among the numbers marks a day's sum."""
-        is_named_so = bool(self.words[at] & _HOUR_WORDS) and self.words[at].isdisjoint(UNIT_WORDS)
-        is_named_so |= self.is_named(at, "from|time|tunti|timme|godzina") and len(set(self.cells[at])) in (24, 25)
-        if not is_named_so or not "".join(self.cells[at][:1]).isdecimal():
+        """Whether a column numbers the hours of a day, or its shorter periods from 1. A few rows may be sums."""
+        is_named_as_hours = bool(self.words[at] & _HOUR_WORDS) and self.words[at].isdisjoint(UNIT_WORDS)
+        if not is_named_as_hours and not self.is_named(at, _PERIOD_NAME):
             return False
-        return all(cell.isalpha() or (cell.isdecimal() and len(cell) <= 2) for cell in self.cells[at])
+        numbers = [int(cell) for cell in self.cells[at] if cell.isdecimal() and len(cell) <= 3]
+        if len(numbers) <= _NUMBERED_SHARE_MIN * len(self.cells[at]):
+            return False
+        is_whole_day = max(numbers) in PERIOD_MINUTES and set(numbers) == set(range(1, max(numbers) + 1))
+        return is_whole_day or set(numbers) == set(range(24)) or (is_named_as_hours and max(numbers) < 100)
 
     def is_named(self, at: int, pattern: str) -> bool:
         """Whether a pattern matches the whole name of a column."""
@@ -286,6 +292,10 @@ class Candidates:
     def varies(self, at: int) -> bool:
         """Whether a column has at least two different values."""
         return any(cell != self.cells[at][0] for cell in self.cells[at])
+
+    def _is_repeated(self, at: int) -> bool:
+        """Whether several rows all have the same cell, such as the end of the whole export."""
+        return len(self.cells[at]) > 1 and not self.varies(at)
 
     def _has_other_unit(self, at: int, quantity: Quantity) -> bool:
         return _OTHER_UNIT.search(self._table.header[at]) is not None and not self.has_unit(at, quantity)

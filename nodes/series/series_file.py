@@ -64,10 +64,11 @@ class SeriesFile(BaseModel):
     """The first and the last of the columns that divide the day into equal intervals, in a table with a row for
     each day.
     """
-    time_column: Column | Annotated[list[Column], Field(min_length=1, max_length=3)] | None = None
+    time_column: Column | Annotated[list[Column], Field(min_length=1, max_length=5)] | None = None
     """The column with the time.
 
-    May also be two columns with date and time of day, or three with month, day and hour.
+    May also be several columns: date and time of day; date, hour and minute; month, day and hour; or year, month, day,
+    hour and perhaps minute.
     """
     time_format: Annotated[str, Field(min_length=2, max_length=100)] | None = None
     """Format of the times in the codes of ``strftime``, such as ``%d/%B/%Y %Hh%M``. ``%B`` is a month's name."""

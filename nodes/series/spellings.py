@@ -1,6 +1,7 @@
-"""Rewrites rows that are laid out for people: units behind the numbers, and a date only at the top of each day."""
+"""Rewrites rows that are laid out for people: units behind numbers, odd times, and dates only at the top of a day."""
 
 import re
+from collections.abc import Sequence
 
 from nodes.documents.tables import Row
 from nodes.series.columns import MISSING
@@ -8,6 +9,41 @@ from nodes.series.times import CLOCK
 
 _WITH_UNIT = re.compile(r"-?[\d.,]+\s?(?P<unit>[kKM]?W[hH]?)")
 _DATE = re.compile(r"\d{1,4}([-/.])\d\d?\1\d{2,4}")
+_SPELLINGS = (
+    (r'="(.*)"', r"\1"),  # keeps a spreadsheet from converting the text
+    (r"[^\W\d]{2,12}\.?,? ([\d./-]{8,10})", r"\1"),  # a weekday before a date
+    (r"1899-12-3[01] (.+)", r"\1"),  # a spreadsheet's time of day
+    (r"(.*:\d\d) Uhr", r"\1"),
+    (r"([\d:]{4,8}) ?(?:~|to|bis) ?([\d:]{4,8})", r"\1-\2"),
+    (r"(.*:\d\d)[-/]([\d./-]{8,10}[ T]\d.*)", r"\1 - \2"),  # a start and an end, each with a date
+    (r"(\d\d?)h(\d\d)", r"\1:\2"),
+    (r"([\d./-]{8,10})[ T]00?:00(?::00)?", r"\1"),  # a date, whose time of day is in another column
+)
+"""Patterns of whole cells, each with its usual spelling."""
+_HOUR_RANGE = (r"([012]?\d) ?- ?[012]?\d ?h?", r"\1:00")
+_CLOCK_RANGE = (r"(.+ \d\d?:\d\d)-(\d\d?:\d\d)", r"\1 - \2")
+_HOURS = 24
+_OFFSETS_MAX = 2
+
+
+def with_usual_spellings(rows: list[Row]) -> list[Row]:
+    """Respell the columns of times whose cells all have one unusual spelling."""
+    columns = [_respelled(cells) for cells in zip(*(row.cells for row in rows), strict=True)]
+    return [Row(row.line, cells) for row, *cells in zip(rows, *columns, strict=True)]
+
+
+def _respelled(cells: Sequence[str]) -> Sequence[str]:
+    spellings = list(_SPELLINGS)
+    if len(set(cells)) == _HOURS:
+        spellings.append(_HOUR_RANGE)
+    # The end of "00:30-01:00" looks like an offset from UTC, but an offset changes only with summer time.
+    if len({cell.rpartition("-")[2] for cell in cells[:_HOURS]}) > _OFFSETS_MAX:
+        spellings.append(_CLOCK_RANGE)
+    for pattern, usual in spellings:
+        whole = re.compile(f"^{pattern}$")
+        if all(map(whole.match, filter(None, cells))):
+            cells = [whole.sub(usual, cell) for cell in cells]
+    return cells
 
 
 def split_units(rows: list[Row]) -> tuple[Row | None, list[Row]]:

@@ -27,6 +27,8 @@ TIME = re.compile(
 """Matches the beginning of a cell with a date or a time of day."""
 MONDAY = datetime(2024, 1, 8)  # noqa: DTZ001 - by the site's clocks
 """The nominal start of a typical day or week. No clocks change in the week that begins on this day."""
+PERIOD_MINUTES = {24: 60, 25: 60, 48: 30, 50: 30, 96: 15, 100: 15}
+"""Length of a day's numbered periods, by the highest number. The day on which summer time ends has more periods."""
 _WEEKDAYS = ("monday montag segunda", "tuesday dienstag terca", "wednesday mittwoch quarta", "thursday donnerstag quinta",
              "friday freitag sexta", "saturday samstag sabado", "sunday sonntag domingo")  # fmt: skip
 _TYPICAL = re.compile(rf"(?P<days>[^\d]*){CLOCKS.pattern}")
@@ -79,6 +81,7 @@ class Times:
         self._format = file.time_format
         self._counts_hours = file.time_is == "end" and len(columns) == 2 and first.cells[columns[1]].isdecimal()
         """Whether hours are numbered from 1, up to 23 or 25 on the days on which clocks change."""
+        self._period = _period_of(table, columns[1]) if self._counts_hours else timedelta()
         self._local: Counter[datetime] = Counter()
         """How often each time without an offset was read as a start."""
         self.has_local = False
@@ -121,7 +124,7 @@ class Times:
             if self._counts_hours:
                 self.has_local = True
                 midnight = _written(row.cells[columns[0]], self._order).replace(tzinfo=self.zone)
-                return [midnight.astimezone(UTC) + timedelta(hours=int(row.cells[columns[1]]))]
+                return [midnight.astimezone(UTC) + int(row.cells[columns[1]]) * self._period]
             return [_written(text, self._order)]
         except (ValueError, OverflowError) as error:
             raise self._table.error(row.line, columns[0], f"{error}; see time_format and time_column") from None
@@ -177,9 +180,21 @@ class Times:
         return time.replace(tzinfo=self.zone, fold=int(fold)).timestamp()
 
 
+def _period_of(table: Table, column: int) -> timedelta:
+    """Return the length of the periods that a column numbers from 1."""
+    cells = table.without_broken_rows().column(column)
+    highest = max((int(cell) for cell in cells if cell.isdecimal() and len(cell) <= 3), default=0)
+    return timedelta(minutes=PERIOD_MINUTES.get(highest, 60))
+
+
 def time_text(row: Row, columns: list[int]) -> str:
-    """Return a row's time as text. ``columns`` hold the whole time, or date and time of day, or month, day and hour."""
+    """Return a row's time as text. ``SeriesFile.time_column`` says what ``columns`` may hold."""
     cells = [row.cells[at] for at in columns]
+    if len(cells) > 3:
+        year, month, day, hour, *minute = cells
+        return f"{year}-{month}-{day} {hour}:{''.join(minute):0>2}"
+    if len(cells) == 3 and TIME.match(cells[0]):
+        return f"{cells[0]} {cells[1]}:{cells[2]:0>2}"
     if len(cells) == 3:
         return f"{_TYPICAL_YEAR}-{cells[0]}-{cells[1]} {cells[2]}:00"
     if len(cells) == 2 and (clocks := CLOCKS.fullmatch(cells[1])):  # its end would be taken for an offset

@@ -13,7 +13,7 @@ from nodes.series.columns import Candidates, Numbers, index_of, layout_of
 from nodes.series.layouts import PRICE, Quantity
 from nodes.series.series_file import Column, SeriesFile
 from nodes.series.sources import rows_of
-from nodes.series.spellings import split_units, with_dates
+from nodes.series.spellings import split_units, with_dates, with_usual_spellings
 from nodes.series.times import TIME
 from nodes.series.units import is_unit
 
@@ -60,6 +60,8 @@ class Draft:
         if not self.rows:
             raise self.error(f"the file has no {'prices' if quantity is PRICE else 'values'}")
         self.keep_rows(given.rows or {})
+        if quantity is not PRICE and not given.time_format:
+            self.rows = with_usual_spellings(self.rows)
         if self.unit_row is None and quantity is not PRICE:
             self.unit_row, self.rows = split_units(self.rows)
         self.candidates = Candidates(table, self.rows)
@@ -134,4 +136,4 @@ class Draft:
 
 def has_no_values(row: Row) -> bool:
     """Whether a row has neither a number nor a time, like a header or a row of units."""
-    return not any(is_value(cell) or TIME.match(cell) for cell in row.cells)
+    return not any(is_value(cell.strip('="')) or TIME.match(cell) for cell in row.cells)

@@ -61,12 +61,14 @@ def _has_equal(draft: Draft, value: int, columns: list[int]) -> bool:
 
 
 def choose_time_columns(draft: Draft, value: int) -> list[int]:
-    """Return the one to three columns with the time."""
+    """Return the columns with the time."""
     ways, end = draft.candidates.times(value)
     if draft.given.time_column is not None:
         ways = [indices_of(draft.table, draft.given.time_column)]
     elif draft.layout is PVWATTS:
         ways = [indices_of(draft.table, ["Month", "Day", "Hour"])]
+    else:
+        ways = [_with_parts_of_time(draft, way) for way in ways]
     if not ways:
         raise _missing_columns(draft)
     names = [[draft.name(at) for at in way] if way[1:] else draft.name(way[0]) for way in ways]
@@ -78,6 +80,21 @@ def choose_time_columns(draft: Draft, value: int) -> list[int]:
     return ways[0]
 
 
+def _with_parts_of_time(draft: Draft, way: list[int]) -> list[int]:
+    """Add the columns of year, month, day and minute to a time whose hour has a column of its own."""
+    if not draft.candidates.counts_hours(way[-1]):
+        return way
+
+    def named(*patterns: str) -> list[int]:
+        return [at for name in patterns for at in draft.candidates.numbers if draft.candidates.is_named(at, name)]
+
+    minute = [at for at in named("minutes?") if draft.candidates.varies(at)][:1]
+    if len(way) == 2:
+        return [*way, *minute]
+    date = named("year|jahr", "month|monat", "day|tag")
+    return [*date, *way, *minute] if len(date) == 3 else way
+
+
 def drop_footer(draft: Draft, times: list[int]) -> None:
     """Leave out the rows at the end that have a text in place of a time."""
     footer = list(takewhile(lambda row: not _may_be_time(time_text(row, times)), reversed(draft.rows)))
@@ -87,10 +104,10 @@ def drop_footer(draft: Draft, times: list[int]) -> None:
 
 
 def drop_sums_of_days(draft: Draft, times: list[int]) -> None:
-    """Leave out the rows that have a word in place of the hour's number, such as "Total" in any language."""
-    hours = [row for row in draft.rows if not row.cells[times[-1]].isalpha()]
-    if len(hours) < len(draft.rows) and draft.candidates.counts_hours(times[-1]):
-        draft.notes.append(f"{len(draft.rows) - len(hours):,} rows have a word in place of the hour, and are left out")
+    """Leave out the rows that have a text in place of the hour's number, such as "Total" in any language."""
+    hours = [row for row in draft.rows if row.cells[times[-1]].isdecimal()]
+    if 0 < len(hours) < len(draft.rows) and draft.candidates.counts_hours(times[-1]):
+        draft.notes.append(f"{len(draft.rows) - len(hours):,} rows have no number of an hour, and are left out")
         draft.rows = hours
 
 
@@ -158,10 +175,8 @@ def add_parts(draft: Draft, value: int) -> int:
 
 
 def _inverters_with(draft: Draft, value: int) -> list[int]:
-    """Return the columns that have the name and the unit of ``value``. Only the titles tell SMA's inverters apart."""
-    if draft.unit_row is None:
-        return [value]
-    units = draft.unit_row.cells
+    """Return the columns that have the name and the unit of ``value``, as SMA's and Solar-Log's inverters have."""
+    units = draft.table.header if draft.unit_row is None else draft.unit_row.cells
     return [at for at in namesakes(value, draft.table) if units[at] == units[value]]
 
 

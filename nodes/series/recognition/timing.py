@@ -9,7 +9,7 @@ from nodes.documents.problems import DocumentError, found
 from nodes.series.columns import MISSING
 from nodes.series.layouts import PRICE
 from nodes.series.recognition.draft import Draft
-from nodes.series.times import Times, order_of_dates, time_text, zone_in
+from nodes.series.times import TIME, Times, order_of_dates, time_text, zone_in
 
 _SHORTEST_DAY = timedelta(hours=23)
 _ROWS_TIMED = 100
@@ -20,7 +20,7 @@ def find_zone_and_order(draft: Draft, times: list[int]) -> None:
     zone = zone_in(" ".join(draft.table.header[at] for at in times)) or draft.layout.zone
     if any(title.endswith(f"Units: {draft.table.header[times[0]]} in UTC") for title in draft.titles):
         zone = "UTC"  # as Renewables.ninja states it
-    if len(times) == 3:  # a typical year has no summer time
+    if len(times) == 3 and not TIME.match(draft.rows[0].cells[times[0]]):  # a typical year has no summer time
         winter = datetime(2023, 1, 1, tzinfo=draft.zone)
         standard = (winter.utcoffset() or timedelta()) - (winter.dst() or timedelta())
         zone = f"{'-' if standard < timedelta() else '+'}{datetime.min + abs(standard):%H:%M}"  # noqa: DTZ901 - a duration
@@ -49,7 +49,8 @@ def refuse_days(draft: Draft, times: list[int]) -> None:
     if steps[1:] and steps[len(steps) // 2] >= _SHORTEST_DAY:
         raise draft.error(
             "its values are for days or longer, which is too coarse, because sums of days hide the peaks; export the "
-            "energy of each quarter of an hour, or at least of each hour. If the file has such values, set time_column",
+            "energy of each quarter of an hour, or at least of each hour. If the file has such values, set time_column to the columns of "
+            "date and time of day, and time_format if needed",
             times[0],
         )
 

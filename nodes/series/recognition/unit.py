@@ -65,7 +65,9 @@ def find_unit(draft: Draft, value: int) -> None:
         best = "kW"
     else:
         best = unit.text
-    draft.fill("unit", best, doubt, ["kWh", "kW", "Wh", "W", "MWh", "MW"], value)
+    is_register = bool(doubt) and only_rises(draft.numbers(value, draft.rows[:ROWS_COMPARED]))
+    others = ["kWh", "Wh", "MWh"] if is_register else ["kWh", "kW", "Wh", "W", "MWh", "MW"]
+    draft.fill("unit", best, doubt, others, value)
 
 
 def _is_guess(draft: Draft, unit: str, value: int, *, is_power: bool) -> bool:

@@ -34,6 +34,7 @@ def test_a_file_is_read_at_once(read, header, row, hour):
 @pytest.mark.parametrize(
     ("header", "row"),
     [
+        ("time;Pac;Udc;Pac;Udc", "{a};{v}000;7;{v}000;7"),
         ("time;POA;Inv1_AC (kW);Inv2_AC (kW)", "{a};{v}00;{v};{v}"),
         (";Counter;Analog;Counter;Analog\ndd.MM.yyyy HH:mm;kWh;kW;kWh;kW", "{a};7;{v};8;{v}"),
     ],
@@ -67,7 +68,7 @@ def test_a_word_in_place_of_the_hour_marks_a_days_sum(read):
     rows = (f"2;{day}.06.2026;{hour}" for day in (15, 16) for hour in (*range(1, 25), "Kokku"))
     series = read("\n".join(["kWh;date;hour", *rows]))
     assert total_and_peak_hour(series) == (96, 0)
-    assert "2 rows have a word" in str(series.notes)
+    assert "2 rows have no number" in str(series.notes)
 
 
 @pytest.mark.parametrize(

@@ -1,0 +1,63 @@
+"""One load gives the same values, however its times are spelled."""
+
+from datetime import datetime, timedelta
+
+import pytest
+
+from nodes.documents import DocumentError
+from tests.nodes.series.exports import BERLIN, export, spans_of, total_and_peak_hour
+
+
+@pytest.mark.parametrize(
+    ("header", "row", "minutes"),
+    [
+        ("Fecha;Hora", "{start:%F};{start.hour}-{number}", 60),
+        ("Date;Heure", "{start:%F;%Hh%M}", 30),
+        ("Date;Settlement Period", "{start:%F};{number}", 30),
+        ("Date;Interval", "{start:%F};{number}", 15),
+        ("Date;HE", "{start:%F} 00:00:00;{number}", 60),
+        ("Date;Time;Interval", "{start:%F;%R};24", 60),
+        ("Year;Month;Day;Hour", "{start:%Y;%m;%d};{number}", 60),
+        ("Year;Month;Day;Hour;Minute", "{start:%Y;%m;%d;%H};{start.minute}", 30),
+        ("Date;Hour;Minute", "{start:%F;%H};{start.minute}", 30),
+        ("Date;Time;Minute", "{start:%F;%R;%M}", 30),
+        ("Date;Time", "{start:%a %d/%m/%Y;%R} to {end:%R}", 30),
+        ("Date;Time", "{start:%F};1899-12-30 {start:%T}", 30),
+        ("Time", "{start:%F %R}-{end:%R}", 30),
+        ("Time", "{start:%FT%T}/{end:%FT%T}", 30),
+        ("Time", '="{start:%d.%m.%Y %R} Uhr"', 30),
+        ("Date de fin;Horodate", "2026-06-17 12:00;{start:%F %R}", 30),
+    ],
+)
+def test_a_spelling_changes_no_value(read, header, row, minutes):
+    step = timedelta(minutes=minutes)
+    lines = [f"{header};kW"]
+    expected = []
+    for day in (15, 16):
+        for number in range(1, 1_440 // minutes + 1):
+            end = datetime(2026, 6, day, tzinfo=BERLIN) + number * step
+            lines.append(f"{row.format(start=end - step, end=end, number=number)};{number % 7}")
+            expected.append(((end - step).timestamp(), end.timestamp(), 1_000 * (number % 7)))
+    assert spans_of(read("\n".join(lines))) == expected
+
+
+def test_an_offset_is_no_end(read):
+    assert total_and_peak_hour(read(export("time,kW", "{at:%F %R}-03:00,{n}"))) == (55, 18)
+
+
+def test_a_format_describes_the_times_as_the_file_has_them(read):
+    text = export("time,kW", "{at:%F %R} Uhr,{n}")
+    assert total_and_peak_hour(read(text, time_format="%Y-%m-%d %H:%M Uhr")) == (55, 13)
+
+
+def test_the_longest_day_has_fifty_half_hours(read):
+    entries = read("\n".join(["Date,Period,kWh", *(f"2026-10-25,{number},1" for number in range(1, 51))])).entries
+    assert entries[-1].until_s == datetime(2026, 10, 26, tzinfo=BERLIN).timestamp()
+    assert {entry.value for entry in entries} == {2_000}
+
+
+@pytest.mark.parametrize("rates", [("1", "2", "3"), ("0-8", "8-16", "16-24")])
+def test_a_tariffs_periods_are_no_hours(read, rates):
+    rows = (f"2026-06-{day},{rate},{day}" for day in range(15, 20) for rate in rates)
+    with pytest.raises(DocumentError, match="too coarse"):
+        read("\n".join(["Date,Period,kWh", *rows]))
