@@ -96,10 +96,26 @@ def sentences(site: SitePower) -> Iterator[str]:
         return
     if use.control == BatteryControl.LIMIT:
         yield "The battery did only what the connection's limit needs, because using it further would have cost more."
-    if (use.saving_per_year_minor or 0) < 0:
-        yield "The battery raises the bill, because the building or the drivers need more than the connection gives."
+    yield from _about_saving(use, found.bill, found.connection_w)
     if use.optimum_note:
         yield f"The battery's optimum was not computed: {use.optimum_note}."
+
+
+def _about_saving(use: BatteryUse, bill: Bill, connection_w: int | None) -> Iterator[str]:
+    """Yield a sentence if the battery raises the bill, or saves only against more power than the connection gives."""
+    without = use.bill_without or bill
+    saving_minor = use.saving_per_year_minor
+    if saving_minor is None:  # the run stands for no year
+        saving_minor = round(without.total_minor - bill.total_minor)
+    if saving_minor < 0:
+        yield "The battery raises the bill, because the building or the drivers need more than the connection gives."
+    peak_w = max(without.peaks_w.values())
+    if saving_minor > 0 and connection_w is not None and peak_w > connection_w:
+        yield (
+            f"The battery's saving is measured against the same charging, which would take {power(peak_w)} from a "
+            f"connection of {power(connection_w)}. Run the scenario without the battery to see the bill and the "
+            "charging that this connection allows."
+        )
 
 
 def figure_rows(site: SitePower) -> list[list[str]]:

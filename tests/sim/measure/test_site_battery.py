@@ -83,6 +83,19 @@ def test_it_pays_for_a_higher_peak_that_only_many_cheap_nights_earn_back(tmp_pat
     assert share_of_optimum(site) > 0.98
 
 
+@pytest.mark.parametrize(("limit_w", "is_said"), [(70_000, True), (250_000, False)])
+def test_the_report_says_when_the_saving_assumes_a_larger_connection(tmp_path, limit_w, is_said):
+    (site,) = hall(tmp_path, SHAVING | {"limit_w": limit_w}).power
+    assert ("Run the scenario without the battery" in " ".join(sentences(site))) is is_said
+
+
+def test_a_higher_bill_is_explained_without_a_year(tmp_path):
+    (site,) = hall(tmp_path, HALL | {"limit_w": 60_000}).power
+    use = replace(site.balance.battery, saving_per_year_minor=None)
+    site = replace(site, balance=replace(site.balance, battery=use))
+    assert "The battery raises the bill" in " ".join(sentences(site))
+
+
 def test_the_report_says_when_the_connection_makes_it_dearer(tmp_path):
     report = hall(tmp_path, HALL | {"limit_w": 60_000})
     assert "The battery raises the bill, because the building or" in " ".join(sentences(report.power[0]))
