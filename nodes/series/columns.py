@@ -122,6 +122,8 @@ class Numbers:
             value = number(_bare(text), self._mark)
         except ValueError as error:
             hint = "" if re.search(r"\d", text) else "; if that stands for no value, list it in missing beside file"
+            if re.search(r"\d ?[kKM]?W", text):
+                hint = "; export the column with one unit for all numbers"
             raise self._table.error(row.line, self._column, f"{error}{hint}") from None
         if not isfinite(value):
             raise self._table.error(row.line, self._column, f"expected a number, found {found(text)}")
@@ -275,7 +277,7 @@ class Candidates:
         if len(numbers) <= _NUMBERED_SHARE_MIN * len(self.cells[at]):
             return False
         is_whole_day = max(numbers) in PERIOD_MINUTES and set(numbers) == set(range(1, max(numbers) + 1))
-        return is_whole_day or set(numbers) == set(range(24)) or (is_named_as_hours and max(numbers) < 100)
+        return is_whole_day or set(numbers) == set(range(24)) or (is_named_as_hours and max(numbers) <= 25)
 
     def is_named(self, at: int, pattern: str) -> bool:
         """Whether a pattern matches the whole name of a column."""

@@ -2,8 +2,10 @@
 
 import re
 from collections.abc import Iterator, Sequence
+from itertools import pairwise
 from typing import NamedTuple
 
+from nodes.documents.table_cells import is_value
 from nodes.documents.tables import Row
 from nodes.series.columns import narrowed
 from nodes.series.layouts import OTHER_MEDIA, PRICE, SOLAR, Quantity
@@ -11,6 +13,8 @@ from nodes.series.units import is_unit, words_of
 
 _OBIS_IMPORT = re.compile(r"\b1\.(8|9|29)\.\d")
 _OBIS_EXPORT = re.compile(r"\b2\.(8|9|29)\.\d")
+_ODD_SECOND = re.compile(r":\d\d:(?!00|59)\d\d")
+_DEVICES_MAX = 20
 _KINDS_MAX = 200
 _LABEL_WORDS = (1, 2, 3, None)
 """How many of a cell's words may be its label, or None for all. "Meter 7 day" and "Meter 7 night" take turns."""
@@ -46,19 +50,33 @@ class Labels(NamedTuple):
 
 
 def telling_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Labels | None:
-    """Return the column that best distinguishes rows with the same time.
+    """Return the column that best distinguishes rows with the same time, or with nearly the same time.
 
     None if few times repeat, or no column helps.
     """
     distinct_times = len(set(times))
     repeats = len(times) - distinct_times
     if repeats < min(0.4 * len(times), max(_REPEATS_MIN, _REPEATED_SHARE * len(times))):
-        return None
+        return _polled_devices(rows, times)
     helping = [
         labels for labels in _all_labels(rows, times, value) if labels.distinct_rows - distinct_times > repeats / 4
     ]
     complete = (labels for labels in helping if len(times) - labels.distinct_rows < repeats / 5)
     return next(complete, None) or min(helping, key=lambda labels: len(labels.kinds), default=None)
+
+
+def _polled_devices(rows: Sequence[Row], times: Sequence[str]) -> Labels | None:
+    """Return a column of names that take turns, in the file of a logger that asks its devices some seconds apart."""
+    if sum(bool(_ODD_SECOND.search(time)) for time in times) < max(_REPEATS_MIN, len(times) / 3):
+        return None
+    by_time = [row for _, row in sorted(zip(times, rows, strict=True))]
+    for at in range(len(rows[0].cells)):
+        cells = [row.cells[at] for row in by_time]
+        kinds = list(dict.fromkeys(cells))
+        take_turns = sum(before != after for before, after in pairwise(cells)) > 0.9 * len(cells)
+        if take_turns and len(kinds) <= _DEVICES_MAX and not any(map(is_value, kinds)):
+            return Labels(at, kinds, len(rows))
+    return None
 
 
 def _all_labels(rows: Sequence[Row], times: Sequence[str], value: int) -> Iterator[Labels]:

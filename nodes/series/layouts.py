@@ -72,7 +72,7 @@ SUM_WORDS = word_set("total gesamt gesamtpreis incl inc inkl including with excl
 """Words that mark a name as a price although the name mentions fees, as "incl." does in "price incl. fees"."""
 OTHER_MEDIA = word_set("gas water wasser agua steam therms m3")
 """Words that name a column which is not about electricity."""
-MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges")
+MONEY_WORDS = PRICE.words | word_set("cost costs kosten charges dollar")
 """Words that name a column which is neither power nor energy."""
 PART_WORDS = word_set(
     "0 1 2 3 4 t1 t2 t3 t4 f1 f2 f3 l1 l2 l3 a b c ht nt high low normal hoog laag normaal dal piek peak off offpeak shoulder "

@@ -33,6 +33,10 @@ _SELECTING = ("column", "rows", "header_line")
 """Keys that select other values, whose unit and kind have to be recognised anew."""
 
 
+class DuplicateRowsError(UncertainFileError):
+    """A file needs the key ``duplicates``, unless its repeated times are the end of summer time in another zone."""
+
+
 @dataclass(frozen=True, slots=True)
 class Trial:
     """Keys with which a file was read without a question, and the result."""
@@ -158,7 +162,7 @@ class Reader:
             return None
         contradiction = error.problems[0]
         reason = f"beside {recognition.table.place(contradiction.line)}, {contradiction.message}"
-        return self._refusal(by_last, recognition, reason)
+        return DuplicateRowsError(self._refusal(by_last, recognition, reason).problems)
 
     def _comment(self, keys: dict[str, Any], other: Trial) -> str:
         """Return a comment with another reading: the one key that differs from ``keys``, or else the whole line."""
@@ -186,7 +190,7 @@ def _is_implausible(best: Trial, others: list[Trial], recognition: Recognition) 
     if best.summary.peak > _PEAK_W_MAX and not best.series.unit.text.startswith("M"):
         return True
     by_other_times = (other for other in others if other.series.columns.time != best.series.columns.time)
-    if "time_column" in open_keys and any(other.summary.peak_at != best.summary.peak_at for other in by_other_times):
+    if any(other.summary.peak_at != best.summary.peak_at for other in by_other_times):
         return True
     covers_less = any(len(best.series.entries) < _COVERED_SHARE_MIN * len(other.series.entries) for other in others)
     return not open_keys.isdisjoint(_SELECTING) and (best.summary.is_never_dark or covers_less)

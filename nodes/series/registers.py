@@ -12,8 +12,8 @@ _DIP_ROWS_MAX = 100
 
 A running total that recovers within so many rows and an hour was misreported, not reset.
 """
-_SPIKE_FACTOR = 10
-"""Factor by which a misreported rise exceeds the register's real rise over three readings."""
+_GLITCH_FACTOR = 4
+"""Factor by which the jump of a glitch exceeds the register's real rise during the glitch."""
 _COARSE_TICKS = 5
 """Largest usual rise between two readings at which a register counts as coarse, in the register's smallest steps."""
 _READINGS_MIN = 20
@@ -47,7 +47,7 @@ def differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> l
         for entry in entries
         if not isnan(entry.value)
     ]
-    readings = _without_spikes(readings, notes)
+    readings = _without_glitches(readings, notes)
 
     # Drop the readings that are too low for a short while. Taken for resets, they would add a huge step afterwards.
     kept = readings[:1]
@@ -80,16 +80,32 @@ def differences(entries: list[Entry], notes: list[str], *, is_at_end: bool) -> l
     return smoothed
 
 
-def _without_spikes(readings: list[Entry], notes: list[str]) -> list[Entry]:
-    """Leave out single readings that are far too high, after which the register goes on from its former value."""
-    spikes = set()
-    for before, reading, after, later in zip(readings, readings[1:], readings[2:], readings[3:], strict=False):
-        goes_on = 0 < before.value <= after.value <= later.value
-        if goes_on and reading.value - before.value > _SPIKE_FACTOR * (later.value - before.value):
-            spikes.add(reading)
-    if spikes:
-        notes.append(f"its register jumps and falls back, so {len(spikes):,} of its readings are left out")
-    return [reading for reading in readings if reading not in spikes]
+def _without_glitches(readings: list[Entry], notes: list[str]) -> list[Entry]:
+    """Leave out readings that are far too high or too low, after which the register goes on from its former value."""
+    kept = readings[:1]
+    at = 1
+    while at < len(readings):
+        at = _end_of_glitch(readings, at)
+        kept.append(readings[at])
+        at += 1
+    if left_out := len(readings) - len(kept):
+        notes.append(f"its register jumps away and back, so {left_out:,} of its readings are left out")
+    return kept
+
+
+def _end_of_glitch(readings: list[Entry], first: int) -> int:
+    """Return the index after a glitch that begins at ``first``, or ``first`` if no glitch begins there.
+
+    A glitch ends with a jump back. After a reset, a register comes back step by step.
+    """
+    before = readings[first - 1].value
+    jump = abs(readings[first].value - before)
+    for at in range(first, len(readings) - 1):
+        if abs(readings[at].value - readings[first].value) >= jump / 2:
+            goes_on = 0 < before <= readings[at].value <= readings[at + 1].value
+            real_rise = readings[at + 1].value - before
+            return at if goes_on and jump > _GLITCH_FACTOR * real_rise else first
+    return first
 
 
 def _with_ticks_spread(energies: list[Entry], tick: float) -> list[Entry]:

@@ -1,14 +1,15 @@
 """Rewrites rows that are laid out for people: units behind numbers, odd times, and dates only at the top of a day."""
 
 import re
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
+from itertools import accumulate
 
 from nodes.documents.tables import Row
 from nodes.series.columns import MISSING
 from nodes.series.times import CLOCK
 
 _WITH_UNIT = re.compile(r"-?[\d.,]+\s?(?P<unit>[kKM]?W[hH]?)")
-_DATE = re.compile(r"\d{1,4}([-/.])\d\d?\1\d{2,4}")
+_DATE = re.compile(r"\d{1,4}([-/.])\d\d?\1\d{2,4}|\d\d?\.? [^\W\d]{3,9} \d{4}")
 _SPELLINGS = (
     (r'="(.*)"', r"\1"),  # keeps a spreadsheet from converting the text
     (r"[^\W\d]{2,12}\.?,? ([\d./-]{8,10})", r"\1"),  # a weekday before a date
@@ -43,6 +44,10 @@ def _respelled(cells: Sequence[str]) -> Sequence[str]:
         whole = re.compile(f"^{pattern}$")
         if all(map(whole.match, filter(None, cells))):
             cells = [whole.sub(usual, cell) for cell in cells]
+    if 2 * cells.count("") > len(cells) and all(map(_DATE.fullmatch, filter(None, cells))):
+        # Only the first row of each day has the date.
+        dates: Iterable[str] = accumulate(cells, lambda above, cell: cell or above)
+        return list(dates)
     return cells
 
 
@@ -61,9 +66,7 @@ def split_units(rows: list[Row]) -> tuple[Row | None, list[Row]]:
 def _unit_of(rows: list[Row], column: int) -> str:
     first = next((row.cells[column] for row in rows if row.cells[column] not in MISSING), "")
     amount = _WITH_UNIT.fullmatch(first)
-    if amount is None or all(row.cells[column] == first for row in rows):  # such as a plant's size
-        return ""
-    return amount["unit"]
+    return "" if amount is None else amount["unit"]
 
 
 def _without_unit(cell: str, unit: str) -> str:

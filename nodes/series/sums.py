@@ -30,7 +30,7 @@ def parts_with(value: int, table: Table, columns: Sequence[int]) -> list[int]:
 
 def namesakes(value: int, table: Table) -> list[int]:
     """Return the columns with the same name as ``value``, unless the header is that of two tables side by side."""
-    if table.header.count(table.header[0]) > 1 or not table.header[value]:
+    if table.header.count(table.header[0]) > 1:
         return [value]
     return [at for at, name in enumerate(table.header) if name == table.header[value]]
 

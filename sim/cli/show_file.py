@@ -72,6 +72,9 @@ def _show_sessions_or_series(path: Path, changes: list[str], *, json: bool) -> N
     from sim.cli.shown_series import reads_as_series, show_series
     from sim.cli.shown_sessions import show_sessions
 
+    if changes and not changes[0].startswith("fleet.") and reads_as_series(path):
+        show_series(path, changes, json=json)
+        return
     try:
         show_sessions(path, changes, json=json)
     except DocumentError:

@@ -160,7 +160,10 @@ def add_parts(draft: Draft, value: int) -> int:
         parts = _inverters_with(draft, value)
     if given.plus is not None or draft.layout.value or len(parts) == 1:
         return value
-    first, *others = without_double_counting(parts, draft.all_numbers)
+    # Inverter 1 may happen to give as much as inverters 2 and 3, but a total has no such number.
+    are_numbered = len({re.sub(r"[1-9]\d*", "1", draft.table.header[at]) for at in parts}) == 1
+    are_distinct = draft.table.header.count(draft.table.header[value]) == 1
+    first, *others = parts if are_numbered and are_distinct else without_double_counting(parts, draft.all_numbers)
     if given.column is not None:
         if others:
             names = [draft.name(at) for at in parts if at != value]
@@ -169,6 +172,9 @@ def add_parts(draft: Draft, value: int) -> int:
     draft.listed = list(dict.fromkeys(parts + draft.listed))
     draft.fill("column", draft.name(first))
     if others:
+        words = draft.candidates.words
+        may_include_another = any(words[one] < words[other] for one in parts for other in parts)  # usage, peak usage
+        draft.is_guess |= may_include_another and not are_numbered
         doubt = "its columns seem to be rates or phases, or inverters, which have to be added"
         draft.fill("plus", [draft.name(at) for at in others], doubt, [[]], first)
     return first

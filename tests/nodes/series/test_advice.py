@@ -16,6 +16,7 @@ from tests.nodes.series.exports import export, total_and_peak_hour
         ("time,usage", "{at},{n}00", LOAD, False),
         ("time,usage", "{at},{n}000", LOAD, False),
         ("time,oil usage,hall (kWh)", "{at},{n},{n}", LOAD, False),
+        ("time,usage kWh,peak usage kWh", "{at},{n},{n}", LOAD, False),
         ("time,production", "{at},{n}", SOLAR, False),
         ("time,pac", "{at},{n}", SOLAR, True),
         ("time,pac", "{at},{n}00", SOLAR, False),
@@ -72,3 +73,10 @@ def test_a_harmless_duplicate_gets_a_line(paste):
 def test_a_duplicate_that_matters_gets_no_line(read, name, quantity, more):
     with pytest.raises(DocumentError, match=r"first or last$"):
         read(export(f"time,{name}", "{at},{n}") + more, quantity)
+
+
+@pytest.mark.parametrize("ends", [("04:00", "05:00"), ("05:00", "04:00")])
+def test_a_duplicate_that_cannot_be_read_gets_no_line(read, ends):
+    rows = [f"2026-06-15 03:00,2026-06-15 {end},{end[1]}" for end in ends]
+    with pytest.raises(DocumentError, match=r"first or last$"):
+        read("\n".join(["start,end,kW", *rows, "2026-06-15 04:00,2026-06-15 05:00,1"]))

@@ -35,6 +35,7 @@ def test_a_file_is_read_at_once(read, header, row, hour):
     ("header", "row"),
     [
         ("time;Pac;Udc;Pac;Udc", "{a};{v}000;7;{v}000;7"),
+        ("time;Inverter 1 (kW);Inverter 2 (kW);Inverter 3 (kW)", "{a};{v};1.5;1.25"),
         ("time;POA;Inv1_AC (kW);Inv2_AC (kW)", "{a};{v}00;{v};{v}"),
         (";Counter;Analog;Counter;Analog\ndd.MM.yyyy HH:mm;kWh;kW;kWh;kW", "{a};7;{v};8;{v}"),
     ],
@@ -76,12 +77,16 @@ def test_a_word_in_place_of_the_hour_marks_a_days_sum(read):
     [
         ((100, 101, 190, 103, 104, 105), 4_000, True),
         ((100, 101, 190, 191, 192), 356_000, False),
+        ((100, 101, 190, 191, 104, 105), 4_000, True),
+        ((100, 101, *[0] * 7, 109, 110), 4_000, True),
+        ((6, 9, 0, 3, 6, 9, 9, 9), 12_000, False),
+        ((1, 2, *[0] * 6, 5, 9), 20_000, False),
         ((0, 0, 9, 0, 0), 36_000, False),
     ],
 )
 def test_a_spike_of_a_register_is_no_peak(read, readings, peak_w, has_spike):
     series = read(quarters("time;kWh", "{a};{v}", readings), running_total=True)
-    assert (max(values_of(series)), "falls back" in str(series.notes)) == (peak_w, has_spike)
+    assert (max(values_of(series)), "away and back" in str(series.notes)) == (peak_w, has_spike)
 
 
 def test_a_cell_with_another_unit_is_an_error(read):
@@ -99,6 +104,33 @@ def test_hours_may_be_numbered_in_the_header(read):
     days = (f"{day} Jun 2026,{'2,' * 24}48" for day in (15, 16))
     header = f"Date,{','.join(map(str, range(1, 25)))},Total"
     assert total_and_peak_hour(read("\n".join([header, *days, f"{',' * 25}96,Usage"]), unit="kWh")) == (96, 0)
+
+
+def test_inverters_that_are_polled_in_turn_are_not_one_series(choose):
+    offered = choose(export("time,inverter,kW", "{at:%F %R}:07,INV1,{n}\n{at:%F %R}:14,INV2,{n}0"))
+    assert list(map(total_and_peak_hour, offered)) == [(55, 13), (550, 13)]
+
+
+@pytest.mark.parametrize(("second", "labels"), [("00", "AB"), ("07", "AA"), ("07", "12")])
+def test_other_labels_are_no_inverters(read, second, labels):
+    rows = f"{{at:%FT%H}}:00:{second},{labels[0]},{{n}}\n{{at:%FT%H}}:30:{second},{labels[1]},{{n}}"
+    assert len(read(export("time,label,kW", rows)).entries) == 94
+
+
+def test_the_total_beside_its_inverters_is_not_added(read):
+    with pytest.raises(DocumentError, match=r"column: 4, unit: W}\n *# gives 5\.500"):
+        read(quarters("time;Pac;Pac;Pac", "{a};{v}000;{v}000;5500"), SOLAR)
+
+
+def test_two_tables_may_take_turns_with_different_times(read):
+    lines = ["time,kW", "2026-06-15 00:00,2", "time,kvar", "2026-06-15 00:30,9", "time,kW", "2026-06-15 01:00,3"]
+    assert values_of(read("\n".join(lines), header_line=1)) == [2_000, 3_000]
+
+
+def test_one_missing_row_is_no_new_interval(read):
+    lines = quarters("end;kWh", "{b};{v}", [2] * 8).splitlines()
+    del lines[4]
+    assert set(values_of(read("\n".join(lines)))) == {8_000}
 
 
 def read_workbook(folder, *texts, **keys):

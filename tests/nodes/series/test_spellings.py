@@ -1,10 +1,14 @@
 """One load gives the same values, however its times are spelled."""
 
+import re
 from datetime import datetime, timedelta
 
 import pytest
 
 from nodes.documents import DocumentError
+from nodes.documents.tables import Row, parse_table
+from nodes.series.columns import Candidates
+from nodes.series.spellings import with_dates
 from tests.nodes.series.exports import BERLIN, export, spans_of, total_and_peak_hour
 
 
@@ -61,3 +65,29 @@ def test_a_tariffs_periods_are_no_hours(read, rates):
     rows = (f"2026-06-{day},{rate},{day}" for day in range(15, 20) for rate in rates)
     with pytest.raises(DocumentError, match="too coarse"):
         read("\n".join(["Date,Period,kWh", *rows]))
+
+
+def test_a_date_holds_for_the_rows_below(read):
+    text = export("date,time,kW", "{at:%d %B %Y},{at:%R},{n}")
+    assert total_and_peak_hour(read(re.sub(r".*2026(?!,00)", "", text))) == (55, 13)
+
+
+@pytest.mark.parametrize(
+    "lines",
+    [("2026-06-15,7", "01:00,2"), ("00:00,", "01:00,2"), ("2026-06-15,", "2026-06-15 01:00,2"), ("2026-06-15,",)],
+)
+def test_only_an_empty_date_above_a_time_of_day_is_a_heading(lines):
+    rows = [Row(number, line.split(",")) for number, line in enumerate(lines)]
+    assert with_dates(rows) == rows
+
+
+@pytest.mark.parametrize(("name", "numbers"), [("status", range(24)), ("period", (8, 16, 24)), ("hours", range(70))])
+def test_other_numbers_count_no_hours(name, numbers):
+    table = parse_table("\n".join([f"{name},kW", *(f"{number},1" for number in numbers)]).encode(), "meter.csv")
+    assert not Candidates(table, list(table.rows())).counts_hours(0)
+
+
+def test_a_single_missing_date_is_not_taken_from_the_row_above(read):
+    text = export("date,time,kW", "{at:%F},{at:%R},{n}")
+    with pytest.raises(DocumentError, match="expected a time"):
+        read(text.replace("2026-06-16,00:00", ",00:00"))

@@ -48,3 +48,16 @@ def test_a_meter_with_columns_like_those_of_sessions_is_shown_as_a_site_reads_it
         '# or column: "Export (kWh)"',
         "#   gives 3.000 kWh, with a peak of 3.000 kW at 12:00; it stops every night, so it may belong under solar",
     ]
+
+
+def test_the_end_of_summer_time_is_no_duplicate(tmp_path: Path) -> None:
+    rows = [f"25.10.2026 {hour:02}:00 Uhr;{20 + hour % 2} kWh" for hour in range(24)]
+    rows.insert(3, "25.10.2026 02:00 Uhr;19 kWh")
+    (path := tmp_path / "meter.csv").write_text("\n".join(["Zeit;Verbrauch", *rows]))
+    assert "total: 511.000 kWh" in recarga("show", path).out
+
+
+def test_a_zone_can_be_set_for_a_meter_that_looks_like_sessions(tmp_path: Path) -> None:
+    rows = (f"Hall;2026-06-15 {hour:02}:00;2" for hour in range(24))
+    (path := tmp_path / "meter.csv").write_text("\n".join(["Station;Zeit;kWh", *rows]))
+    assert "zone: Europe/Vienna" in recarga("show", path, "--set", "time_zone=Europe/Vienna").out
