@@ -14,10 +14,12 @@ _FIRST = (
     "tests/nodes/store/",
     "tests/nodes/stations/",
     "tests/recarga/",
+    "tests/sim/audit/",
+    "tests/nodes/contracts/",  # these tests mostly wait, so they run beside simulations, which never do
+    "tests/nodes/ocpi/",
     "tests/sim/outside/",
     "tests/sim/measure/",
     "tests/sim/report/",
-    "tests/nodes/contracts/",  # these tests mostly wait, so they run beside simulations, which never do
     "tests/sim/",
     "tests/nodes/web/",
     "tests/nodes/clients/",
@@ -28,6 +30,17 @@ _FIRST = (
 _LAST = "tests/nodes/domain/"
 """The tests of pure rules are short and never wait, so they keep all cores busy until the end."""
 _WITH_POSTGRES = ("tests/nodes/store/", "tests/nodes/contracts/test_store", "tests/nodes/runtime/test_standby")
+_MOSTLY_WAITING = (
+    "tests/nodes/attacks/",
+    "tests/nodes/clients/",
+    "tests/nodes/cluster/",
+    "tests/nodes/contracts/",
+    "tests/nodes/drivers/",
+    "tests/nodes/http_server/",
+    "tests/nodes/runtime/",
+)
+"""The folders whose tests wait for sockets and timers. On two cores, one core is idle whenever two workers wait."""
+_FEW_WORKERS = 3
 
 
 @pytest.hookimpl(trylast=True)
@@ -63,6 +76,8 @@ class _ByFolders(LoadFileScheduling):
         file = super()._split_scope(nodeid)
         if file.startswith(_WITH_POSTGRES):
             return "postgres"
+        if file.startswith(_MOSTLY_WAITING) and self.numnodes == _FEW_WORKERS:
+            return "waiting"
         return file if file.startswith(_LAST) else file.rpartition("/")[0]
 
 
