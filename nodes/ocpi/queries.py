@@ -28,7 +28,7 @@ _PASS = PassRow.__table__.c
 _SESSION = PartySessionRow.__table__.c
 _ENTRY = PartnerBillRow.__table__.c
 
-# Every attempt to send a session or a CDR runs these statements, and building one takes longer than running it.
+# Every attempt to send a session or a CDR runs these statements, so they are built only once.
 _PASS_BY_ID = select(PassRow).where(_PASS.id == bindparam("id"))
 _SESSION_WITH_PASS = select(PartySessionRow).where(_SESSION.id == bindparam("id"), _PASS.id == _SESSION.pass_id)
 _ENTRIES_OF_PASS = select(PartnerBillRow).where(_ENTRY.contract_id == bindparam("id"))

@@ -14,6 +14,7 @@ from nodes.series.units import is_unit, words_of
 _OBIS_IMPORT = re.compile(r"\b1\.(8|9|29)\.\d")
 _OBIS_EXPORT = re.compile(r"\b2\.(8|9|29)\.\d")
 _ODD_SECOND = re.compile(r":\d\d:(?!00|59)\d\d")
+"""Matches a time whose second is neither the start nor the end of a minute."""
 _DEVICES_MAX = 20
 _KINDS_MAX = 200
 _LABEL_WORDS = (1, 2, 3, None)

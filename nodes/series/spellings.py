@@ -12,7 +12,7 @@ _WITH_UNIT = re.compile(r"-?[\d.,]+\s?(?P<unit>[kKM]?W[hH]?)")
 _DATE = re.compile(r"\d{1,4}([-/.])\d\d?\1\d{2,4}|\d\d?\.? [^\W\d]{3,9} \d{4}")
 _SPELLINGS = (
     (r'="(.*)"', r"\1"),  # keeps a spreadsheet from converting the text
-    (r"[^\W\d]{2,12}\.?,? ([\d./-]{8,10})", r"\1"),  # a weekday before a date
+    (r"[^\W\d]{2,12}\.?,? (\d{1,4}[-/.]\d\d?[-/.]\d{2,4})", r"\1"),  # a weekday before a date
     (r"1899-12-3[01] (.+)", r"\1"),  # a spreadsheet's time of day
     (r"(.*:\d\d) Uhr", r"\1"),
     (r"([\d:]{4,8}) ?(?:~|to|bis) ?([\d:]{4,8})", r"\1-\2"),

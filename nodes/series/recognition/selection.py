@@ -50,7 +50,10 @@ def choose_value_column(draft: Draft, currency: str) -> int:
 
 
 def _has_equal(draft: Draft, value: int, columns: list[int]) -> bool:
-    """Whether another column with varying values, and not a further rate or phase, is named as fittingly as ``value``."""
+    """Whether another column with varying values, and not a further rate or phase, is named as fittingly as ``value``.
+
+    A name with a unit fits at least as well as a name without a unit.
+    """
     candidates = draft.candidates
     parts = parts_with(value, draft.table, columns)
     others = [at for at in columns if at not in parts and candidates.varies(at)]

@@ -65,7 +65,7 @@ def find_unit(draft: Draft, value: int) -> None:
         best = "kW"
     else:
         best = unit.text
-    is_register = only_rises(draft.numbers(value, draft.rows[:ROWS_COMPARED]))
+    is_register = bool(doubt) and only_rises(draft.numbers(value, draft.rows[:ROWS_COMPARED]))
     others = ["kWh", "Wh", "MWh"] if is_register else ["kWh", "kW", "Wh", "W", "MWh", "MW"]
     draft.fill("unit", best, doubt, others, value)
 

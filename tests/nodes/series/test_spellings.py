@@ -91,3 +91,12 @@ def test_a_single_missing_date_is_not_taken_from_the_row_above(read):
     text = export("date,time,kW", "{at:%F},{at:%R},{n}")
     with pytest.raises(DocumentError, match="expected a time"):
         read(text.replace("2026-06-16,00:00", ",00:00"))
+
+
+def test_a_meters_number_is_no_date_behind_a_weekday(choose):
+    offered = choose(export("time,meter,kW", "{at},Meter 12345678,{n}\n{at},Meter 12345679,{n}0"))
+    assert list(map(total_and_peak_hour, offered)) == [(55, 13), (550, 13)]
+
+
+def test_watts_in_a_row_of_units_may_have_thousands(read):
+    assert total_and_peak_hour(read(export("time,hall\n,W", '{at},"{n},000"'))) == (55, 13)
